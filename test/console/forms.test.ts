@@ -24,7 +24,7 @@ describe("a generated form", () => {
     const page = await open("logins/token/roles/ci");
     await field(page, "allowed_policies_glob").fill("*");
     await field(page, "disallowed_policies").fill("shop,pay");
-    await page.getByRole("option", { name: /shop,pay/ }).click();
+    await page.getByRole("option", { name: "shop, pay 2 entries" }).click();
     await sees(page, "disallowed_policies=shop disallowed_policies=pay");
     await field(page, "allowed_policies_glob").press("Enter");
     await sees(page, "Saved.");

@@ -39,6 +39,18 @@ async function pick(page: Page, label: string, text: string): Promise<void> {
   await page.keyboard.press("Enter");
 }
 
+/** Lets another administrator write after the page has read the object for its own next write. */
+async function overtake(page: Page, path: string, body: object): Promise<void> {
+  let isFirst = true;
+  await page.route("**/v1/identity/**", async (route) => {
+    if (route.request().method() === "POST" && isFirst) {
+      isFirst = false;
+      await api("POST", path, body);
+    }
+    await route.continue();
+  });
+}
+
 function row(within: Page | Locator, name: RegExp): Locator {
   return within.getByRole("row", { name });
 }
@@ -64,23 +76,22 @@ describe("people and groups", () => {
     await link(page, "Groups").click();
     await button(page, "New group").press("Enter");
     await page.getByLabel("Name", { exact: true }).fill("<i>on call");
-    await pick(page, "Policies", "shop");
+    await page.getByRole("combobox", { name: "Policies" }).fill("shop, later");
+    await sees(page, "2 entries; later does not exist yet");
+    await inspect(page, "picker-commas");
+    await page.keyboard.press("Enter");
     await confirm(page, "Create");
+    expect(await stored("identity/group/name/<i>on call")).toMatchObject({ policies: ["later", "shop"] });
+    await button(page, "Edit policies").click();
+    await button(page, "Remove later").click();
+    await confirm(page, "Save");
     await button(page, "Add members").press("Enter");
     await page.getByRole("combobox", { name: "People" }).fill("mi");
     await page.getByRole("option", { name: "userpass-mia" }).waitFor();
     await inspect(page, "picker");
     for (const key of ["Escape", "ArrowDown", "Enter"]) await page.keyboard.press(key);
-    // The other administrator writes after this page has read the group for its own write.
     const group = "identity/group/name/<i>on call";
-    let isFirst = true;
-    await page.route("**/v1/identity/group/id/*", async (route) => {
-      if (route.request().method() === "POST" && isFirst) {
-        isFirst = false;
-        await api("POST", group, { member_entity_ids: [tom.entity_id] });
-      }
-      await route.continue();
-    });
+    await overtake(page, group, { member_entity_ids: [tom.entity_id] });
     await confirm(page, "Add");
     expect(await stored(group)).toMatchObject({
       policies: ["shop"],
@@ -109,7 +120,7 @@ describe("people and groups", () => {
     await button(page, "Add metadata").click();
     await page.getByLabel("Key 1", { exact: true }).fill("desk");
     await page.getByLabel("Value 1").fill("4");
-    await api("POST", `identity/entity/id/${mia.entity_id}`, { metadata: { floor: "2" } });
+    await overtake(page, `identity/entity/id/${mia.entity_id}`, { metadata: { floor: "2" } });
     await confirm(page, "Save");
     expect((await stored(`identity/entity/id/${mia.entity_id}`))["metadata"]).toEqual({ desk: "4", floor: "2" });
     await inspect(page, "person");
@@ -160,6 +171,12 @@ describe("people and groups", () => {
     await confirm(page, "Save");
     await row(page, /everyone.*auth\/userpass\/.*userpass-ann Shop/).waitFor();
     await inspect(page, "mfa");
+    const enforcement = "team/identity/mfa/login-enforcement/everyone";
+    await button(page, "Edit everyone").click();
+    await pick(page, "Types of logins", "ldap");
+    await overtake(page, enforcement, { auth_method_types: "userpass" });
+    await confirm(page, "Save");
+    expect(await stored(enforcement)).toMatchObject({ auth_method_types: ["userpass", "ldap"] });
     await link(page, "userpass-ann").click();
     await sees(page, "enforced, not enrolled");
     await button(page, "Enrol").click();
@@ -174,6 +191,34 @@ describe("people and groups", () => {
     // Only the root namespace has audit devices.
     await page.goto(url("audit/devices?namespace=team"));
     await sees(page, "The newest 200 requests");
+  });
+
+  it("come in pages, and are searched beyond the first", async () => {
+    await api("POST", "sys/namespaces/crowd");
+    const create = async (index: number) =>
+      (await api("POST", "crowd/identity/entity", { name: `p${1000 + index}` })).data.id;
+    const ids = await Promise.all(Array.from({ length: 130 }, (_, index) => create(index)));
+    await api("POST", "crowd/identity/group", { name: "all", member_entity_ids: ids.slice(0, -1) });
+    const page = await open("People", nodes.cluster.rootToken, "?namespace=crowd");
+    await sees(page, "100 of 130");
+    await inspect(page, "people-paged");
+    await button(page, "Show more").click();
+    await sees(page, "130 in all");
+    await page.getByRole("searchbox", { name: "Search people" }).pressSequentially("p1128\n");
+    await page.getByRole("heading", { name: "p1128" }).waitFor();
+
+    await link(page, "all").click();
+    await page.getByRole("searchbox", { name: "Search members" }).fill("p1127");
+    await link(page, "p1127").waitFor();
+    await button(page, "Add members").click();
+    await pick(page, "People", "p112");
+    await button(page.getByRole("dialog"), "Remove p1129").waitFor();
+    await confirm(page, "Add");
+    await button(page, "Search everything").click();
+    await page.getByRole("combobox").fill("p1");
+    await sees(page, "6 of 130");
+    await page.getByRole("combobox").fill("p1129");
+    await page.getByRole("option", { name: "p1129" }).waitFor();
   });
 
   it("are offered to the owner of one group only as far as its rules go", async () => {

@@ -115,9 +115,19 @@ describe("a token", () => {
     await row(page, "a/kv/").waitFor();
   });
 
-  it("without the default policy is told what it lacks, copies the newest values, and can be copied", async () => {
+  it("without the default policy finds its folders, also when it logs in at a namespace below its own", async () => {
+    await api("POST", "team/sys/namespaces/web");
+    await api("POST", "team/web/sys/mounts/kv", { type: "kv" });
+    await api("POST", "team/sys/policies/acl/bare", { policy: rule("web/kv/shop/*", "read") });
+    const { auth } = await api("POST", "team/auth/token/create", { policies: ["bare"], no_default_policy: true });
+    const page = await newPage();
+    await logIn(page, url("?namespace=team/web"), auth.client_token);
+    await row(page, "kv/shop/").waitFor();
+  });
+
+  it("that is denied its rules is told what it lacks, copies the newest values, and can be copied", async () => {
     await api("POST", "secret/data/own/first", { data: { n: "1" } });
-    const policy = rule("secret/data/own/*", "create", "read");
+    const policy = rule("secret/data/own/*", "create", "read") + rule("sys/*", "deny");
     const page = await newPage();
     await logIn(page, url(""), await nodes.tokenWith("bare", policy, { no_default_policy: true }));
     await sees(page, "Your token may not read its own rules");
@@ -324,11 +334,24 @@ describe("every link", () => {
         rule("sys/overview", "read"),
       "/ui/access/policies/of-dev?view=history",
     ],
+    "token without the default policy": [
+      DEVELOPER +
+        rule("totp/keys/*", "list", "read") +
+        rule("sys/overview", "read") +
+        rule("sys/namespaces", "list") +
+        rule("sys/policies/acl", "list") +
+        ["sys/auth/*", "auth/approle/*"].map((path) => rule(path, "create", "read", "update", "sudo")).join(""),
+      "/ui/engines/totp/keys/shop",
+    ],
   } as const;
 
   it.each(Object.entries(TOKENS))("leads a %s to no refusal", async (name, [policy, reached]) => {
     const page = await newPage();
-    await logIn(page, url(""), await nodes.tokenWith(name.replaceAll(" ", "-"), policy));
+    await logIn(
+      page,
+      url(""),
+      await nodes.tokenWith(name.replaceAll(" ", "-"), policy, { no_default_policy: name.includes("default") }),
+    );
     const { visited, refusals } = await followLinks(page);
     expect(refusals).toEqual([]);
     expect(visited).toContain(reached);

@@ -2,7 +2,6 @@
  * Every generated form of the console and the command that it shows give the handler the same values. The command goes
  * through a real shell and the real tool, and its user enters what the form holds wherever the tool asks.
  */
-import { execFileSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -27,10 +26,10 @@ import { JsonNode } from "@strongroom/runtime/json";
 import fc from "fast-check";
 import { afterAll, describe, expect, it } from "vitest";
 import { MOUNT_PATHS, RouteTable } from "./route-table.ts";
+import { AWKWARD, argumentsOf, SEED } from "./shell-words.ts";
 
 type Data = Readonly<Record<string, unknown>>;
 
-const SEED = Number(process.env["SEED"] ?? 45);
 const directory = mkdtempSync(join(tmpdir(), "strongroom-forms-"));
 const harness = await startHarness();
 const table = new RouteTable();
@@ -39,7 +38,6 @@ afterAll(async () => {
   await Promise.all([harness.close(), table.close()]);
 });
 
-const AWKWARD = [...",, =@-\\'\"$`!#*~;{[\n\t\u00a0\u200bé…".split(""), "\r\n", "\\@", "shop", "pay", "1", "true"];
 const texts = fc.string({ unit: fc.constantFrom(...AWKWARD), maxLength: 4 });
 const names = texts.map((text) => `n${text.replaceAll("\\", "")}`);
 const objects = fc
@@ -77,13 +75,6 @@ function writes({ pattern, fields, operations, rewrite }: Endpoint): fc.Arbitrar
     edits: some(inputs),
     kept: rewrite === "whole" ? some(storedValues) : fc.constant(undefined),
   });
-}
-
-/** Returns the arguments that a POSIX shell passes for each line. */
-function argumentsOf(lines: readonly string[]): string[][] {
-  const input = [`strongroom() { printf '%s\\0' "$@"; printf '\\1'; }`, ...lines].join("\n");
-  const calls = execFileSync("sh", { input, encoding: "utf8" }).split("\u0001");
-  return calls.slice(0, -1).map((call) => call.split("\0").slice(0, -1));
 }
 
 /** Runs a command for a user who has `data` at hand, and returns the request. */

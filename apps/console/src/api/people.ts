@@ -1,6 +1,6 @@
 /** The entities and groups of the namespace, under the names by which users know them. */
 import type { UseQueryResult } from "@tanstack/react-query";
-import { encodePath } from "./paths.ts";
+import { encodePath, type Query } from "./paths.ts";
 import { type Listing, useLoad } from "./queries.ts";
 import { type Envelope, orMissing, request } from "./request.ts";
 import { useRules } from "./rules.ts";
@@ -23,6 +23,14 @@ export interface ListedGroup {
   readonly alias?: { readonly name: string; readonly mount_path: string } | undefined;
 }
 
+/** The first results of a search. */
+export interface Found<T> {
+  readonly items: readonly T[];
+  readonly hasMore: boolean;
+  /** Undefined if there are more and a policy filters the list. */
+  readonly total: number | undefined;
+}
+
 interface BriefEntity {
   readonly name: string;
   readonly logins?: readonly string[];
@@ -33,26 +41,68 @@ type BriefGroup = Pick<ListedGroup, "name" | "alias"> & { readonly num_member_en
 
 export const PEOPLE_LIST = "identity/entity/id/";
 export const GROUP_LIST = "identity/group/id/";
+/** This many IDs also fit in one field of a request. */
+export const PEOPLE_A_PAGE = 100;
 
-const GENERATED_NAME = /^(?:entity|group)_[0-9a-f]{8}$/;
+/** With more requests than these, one list of all people is faster. */
+const MOST_LOOKUPS = 10;
+/** A longer text may not fit in a field of a request. */
+const SEARCH_LENGTH = 512;
+const GENERATED_NAME = /^(?:entity|group)_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
 /** The server describes no more groups in one response. */
 const GROUPS_A_PAGE = 10_000;
 
-/** Lists all entities by name. The query stays without data if the token may not list them. */
-export function usePeople({ enabled = true }: { readonly enabled?: boolean } = {}): UseQueryResult<readonly Person[]> {
-  const load = async (signal: AbortSignal): Promise<readonly Person[]> => {
-    const entities = await described<BriefEntity>(PEOPLE_LIST, { brief: true }, signal);
-    return sorted(
-      entities.map(([id, { name, logins = [], disabled = false }]) => ({
-        id,
-        name: shownName(name, logins[0]),
-        logins,
-        entityName: name,
-        isDisabled: disabled,
-      })),
-    );
+/** Searches people on the server. The query stays without data if the token may not list them. */
+export function useFoundPeople(
+  text: string,
+  { limit = PEOPLE_A_PAGE, enabled = true }: { readonly limit?: number; readonly enabled?: boolean } = {},
+): UseQueryResult<Found<Person>> {
+  return useLoad(["people", text.trim(), limit], (signal) => findPeople(text, limit, signal), {
+    enabled: useRules().may(PEOPLE_LIST, "list") && enabled,
+    keepsLast: true,
+  });
+}
+
+/** Returns the first people whose names contain each word of the text, the best match first. */
+export async function findPeople(text: string, limit: number, signal?: AbortSignal): Promise<Found<Person>> {
+  const query = { brief: true, search: text.trim().slice(0, SEARCH_LENGTH).toWellFormed() || undefined, limit };
+  const { entries, total } = await described<BriefEntity>(PEOPLE_LIST, query, signal);
+  const hasMore = total === undefined ? entries.length === limit : total > entries.length;
+  return { items: entries.map(personOf), hasMore, total: hasMore ? total : entries.length };
+}
+
+/** Reads the people with these IDs. The query stays without data if the token may not list people. */
+export function usePeople(ids: readonly string[]): UseQueryResult<readonly Person[]> {
+  const load = async (): Promise<readonly Person[]> => {
+    const people = await readTogether(ids);
+    return ids.flatMap((id) => withId(people, id) ?? []);
   };
-  return useLoad(["people"], load, { enabled: useRules().may(PEOPLE_LIST, "list") && enabled });
+  return useLoad(["people", ids], load, {
+    enabled: useRules().may(PEOPLE_LIST, "list") && ids.length > 0,
+    keepsLast: ids.length > 1,
+  });
+}
+
+let batch: { readonly ids: Set<string>; readonly people: Promise<readonly Person[]> } | undefined;
+
+/** Joins the reads of one rendering, so that a table of names takes one request. The result may have more people. */
+function readTogether(ids: readonly string[]): Promise<readonly Person[]> {
+  const read = async (): Promise<readonly Person[]> => {
+    const wanted = [...(batch?.ids ?? [])];
+    batch = undefined;
+    const count = Math.ceil(wanted.length / PEOPLE_A_PAGE);
+    const idsOf = (index: number) => ({ ids: wanted.slice(index * PEOPLE_A_PAGE, (index + 1) * PEOPLE_A_PAGE).join() });
+    const parts = count > MOST_LOOKUPS ? [{ brief: true }] : Array.from({ length: count }, (_, index) => idsOf(index));
+    const pages = await Promise.all(parts.map((query) => described<BriefEntity>(PEOPLE_LIST, query)));
+    return pages.flatMap(({ entries }) => entries.map(personOf));
+  };
+  batch ??= { ids: new Set(), people: Promise.resolve().then(read) };
+  for (const id of ids) batch.ids.add(id);
+  return batch.people;
+}
+
+function personOf([id, { name, logins = [], disabled = false }]: readonly [string, BriefEntity]): Person {
+  return { id, name: shownName(name, logins[0]), logins, entityName: name, isDisabled: disabled };
 }
 
 /** Lists all groups by name. The query stays without data if the token may not list them. */
@@ -64,7 +114,11 @@ export function useGroups({
   const load = async (signal: AbortSignal): Promise<readonly ListedGroup[]> => {
     const groups: ListedGroup[] = [];
     for (let isFull = true; isFull; ) {
-      const page = await described<BriefGroup>(GROUP_LIST, { after: groups.at(-1)?.id, limit: GROUPS_A_PAGE }, signal);
+      const { entries: page } = await described<BriefGroup>(
+        GROUP_LIST,
+        { after: groups.at(-1)?.id, limit: GROUPS_A_PAGE },
+        signal,
+      );
       for (const [id, { name, alias, num_member_entities: members }] of page)
         groups.push({ id, name: shownName(name, alias?.name), members, alias });
       isFull = page.length === GROUPS_A_PAGE;
@@ -77,6 +131,11 @@ export function useGroups({
 /** Prefers the name of a login to a name that the server has generated. */
 export function shownName(name: string, login: string | undefined): string {
   return GENERATED_NAME.test(name) ? (login ?? name) : name;
+}
+
+/** Returns the login names that differ from the person's name, as one text. */
+export function otherLogins({ name, logins }: Person): string {
+  return logins.filter((login) => login !== name).join(", ");
 }
 
 const indexes = new WeakMap<object, ReadonlyMap<string, unknown>>();
@@ -99,12 +158,13 @@ export function groupHref(id: string): string {
 
 async function described<Info>(
   path: string,
-  query: Readonly<Record<string, string | number | boolean | undefined>>,
-  signal: AbortSignal,
-): Promise<(readonly [string, Info])[]> {
-  const response = await orMissing(request<Envelope<Listing<Info>>>({ operation: "list", path, query, signal }));
-  const { keys = [], key_info: info = {} } = response?.data ?? {};
-  return keys.flatMap((id) => (info[id] === undefined ? [] : [[id, info[id]] as const]));
+  query: Query,
+  signal?: AbortSignal,
+): Promise<{ entries: (readonly [string, Info])[]; total: number | undefined }> {
+  const call = { operation: "list", path, query, ...(signal && { signal }) } as const;
+  const response = await orMissing(request<Envelope<Listing<Info> & { total?: number }>>(call));
+  const { keys = [], key_info: info = {}, total } = response?.data ?? {};
+  return { entries: keys.flatMap((id) => (info[id] === undefined ? [] : [[id, info[id]] as const])), total };
 }
 
 /** A collator would take longer than the request does. */

@@ -1,7 +1,14 @@
 /** Hooks that read from the API and change it. Results are cached in memory only, and only while a page shows them. */
-import { QueryClient, type UseMutationResult, type UseQueryResult, useMutation, useQuery } from "@tanstack/react-query";
+import {
+  keepPreviousData,
+  QueryClient,
+  type UseMutationResult,
+  type UseQueryResult,
+  useMutation,
+  useQuery,
+} from "@tanstack/react-query";
 import { useNamespace } from "./location.ts";
-import { type Call, type Envelope, orMissing, read, request, write } from "./request.ts";
+import { type Call, type Envelope, orMissing, read, request } from "./request.ts";
 
 export const queries: QueryClient = new QueryClient({
   defaultOptions: {
@@ -15,16 +22,24 @@ export interface LoadOptions {
   readonly enabled?: boolean;
   /** Repeats the read while the tab is visible. */
   readonly everyMs?: number;
+  /** Keeps the result of the last key until that of a new key arrives. Meanwhile `isPlaceholderData` is true. */
+  readonly keepsLast?: boolean;
 }
 
 /** Runs `load` when `key` or the namespace changes, and after each successful action. */
 export function useLoad<T>(
   key: readonly unknown[],
   load: (signal: AbortSignal) => Promise<T>,
-  { enabled = true, everyMs }: LoadOptions = {},
+  { enabled = true, everyMs, keepsLast = false }: LoadOptions = {},
 ): UseQueryResult<T> {
   const queryKey = [...key, useNamespace()];
-  return useQuery({ queryKey, queryFn: ({ signal }) => load(signal), enabled, refetchInterval: everyMs ?? false });
+  return useQuery({
+    queryKey,
+    queryFn: ({ signal }) => load(signal),
+    enabled,
+    refetchInterval: everyMs ?? false,
+    ...(keepsLast && { placeholderData: keepPreviousData }),
+  });
 }
 
 /** Reads the `data` of a path. */
@@ -60,17 +75,4 @@ export function useAction<Input = void, Output = unknown>(
       void queries.invalidateQueries();
     },
   });
-}
-
-/** Tells whether the token has any of the capabilities on one of the paths given to `useMay`. */
-export type May = ((path: string, ...capabilities: readonly string[]) => boolean) & { readonly isKnown: boolean };
-
-/** While the answer is pending nothing is allowed. A token that may not ask is offered everything, and the node decides. */
-export function useMay(paths: readonly string[]): May {
-  const { data, isError } = useLoad(["capabilities", paths], (signal) =>
-    write<Record<string, readonly string[]>>("sys/capabilities-self", { paths }, { signal }),
-  );
-  const may = (path: string, ...wanted: readonly string[]): boolean =>
-    data === undefined ? isError : (data[path]?.some((each) => each === "root" || wanted.includes(each)) ?? true);
-  return Object.assign(may, { isKnown: data !== undefined || isError });
 }

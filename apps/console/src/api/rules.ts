@@ -15,6 +15,8 @@ export interface Rules extends Pick<RuleSet, "may" | "maySome" | "mayBelow" | "n
   readonly acl: ResultantAcl;
 }
 
+export const RULES_PATH = "sys/internal/ui/resultant-acl";
+
 const NOTHING: ResultantAcl = { root: false, exact_paths: {}, glob_paths: {} };
 const EVERYTHING: ResultantAcl = { ...NOTHING, root: true };
 
@@ -46,7 +48,7 @@ export function refreshRules(ageMs = 0): void {
 
 async function readRules(namespace: string, signal: AbortSignal): Promise<ResultantAcl | null> {
   try {
-    return await read<ResultantAcl>("sys/internal/ui/resultant-acl", { namespace, signal });
+    return await read<ResultantAcl>(RULES_PATH, { namespace, signal });
   } catch (error) {
     if (hasStatus(error, 403)) return null;
     throw error;

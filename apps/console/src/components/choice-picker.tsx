@@ -29,6 +29,15 @@ interface ChoicePickerProps extends PickerProps {
   readonly isLoading?: boolean;
   /** Also offers the typed text, as the name of something that is created later. */
   readonly takesNew?: boolean;
+  /** For choices that the server searches: gets the typed text. */
+  readonly onSearch?: (text: string) => void;
+  /** The server has more matches than `choices`. */
+  readonly hasMore?: boolean;
+}
+
+/** An entry of the list. A typed text with commas stands for several values, as it does in a command. */
+interface Offer extends Choice {
+  readonly parts?: readonly string[];
 }
 
 const SHOWN = 8;
@@ -38,12 +47,15 @@ export function ChoicePicker(props: ChoicePickerProps): ReactNode {
   const [typed, setTyped] = useState("");
   const [isOpen, setOpen] = useState(false);
   const [active, setActive] = useState(0);
+  // The next results of the server may come without the choice that was just made.
+  const [last, setLast] = useState<Choice>();
   const input = useRef<HTMLInputElement>(null);
   const listId = useId();
   const found = isOpen && !isLoading ? offered(props, typed.trim()) : [];
   const shown = found.slice(0, SHOWN);
   const chosen = new Set(values);
-  const names = new Map(choices?.filter(({ value }) => chosen.has(value)).map(({ value, name }) => [value, name]));
+  const known = [...(last ? [last] : []), ...(choices ?? [])].filter(({ value }) => chosen.has(value));
+  const names = new Map(known.map(({ value, name }) => [value, name]));
 
   // Text that was typed but not chosen would otherwise be dropped when the form is saved.
   const isMissing = typed.trim() !== "" || (required && values.length === 0);
@@ -62,11 +74,13 @@ export function ChoicePicker(props: ChoicePickerProps): ReactNode {
 
   const search = (text: string, opens: boolean): void => {
     setTyped(text);
+    props.onSearch?.(text);
     setOpen(opens);
     setActive(0);
   };
-  const choose = ({ value }: Choice): void => {
-    onChange(single ? [value] : [...values, value]);
+  const choose = (offer: Offer): void => {
+    onChange(single ? [offer.value] : [...new Set([...values, ...(offer.parts ?? [offer.value])])]);
+    if (offer.parts === undefined) setLast(offer);
     search("", false);
   };
   const onKeyDown = (event: KeyboardEvent): void => {
@@ -138,7 +152,8 @@ export function ChoicePicker(props: ChoicePickerProps): ReactNode {
 }
 
 /** An exact match comes first, so that Enter never takes a longer name in its place. */
-function offered({ choices, values, except = [], takesNew }: ChoicePickerProps, text: string): readonly Choice[] {
+function offered(props: ChoicePickerProps, text: string): readonly Offer[] {
+  const { choices, values, except = [], takesNew } = props;
   const taken = new Set([...values, ...except]);
   const matches = matcher(text);
   const isExact = ({ name, value }: Choice): boolean => value === text || name.toLowerCase() === text.toLowerCase();
@@ -146,13 +161,25 @@ function offered({ choices, values, except = [], takesNew }: ChoicePickerProps, 
   const exact = all.filter(isExact);
   const others = all.filter((each) => !isExact(each));
   if (text !== "" && exact.length === 0 && (takesNew || choices === undefined))
-    others.splice(SHOWN - 1, 0, { value: text, name: text, detail: choices ? "does not exist yet" : "" });
+    others.splice(SHOWN - 1, 0, ...typedOffers(props, text));
   return [...exact, ...others].filter(({ value }) => !taken.has(value));
 }
 
-function remark({ choices, isLoading }: ChoicePickerProps, found: number): string {
+function typedOffers({ choices, single }: ChoicePickerProps, text: string): Offer[] {
+  const parts = single ? [text] : [...new Set(text.split(",").map((part) => part.trim()))].filter(Boolean);
+  const unknown = choices ? parts.filter((part) => choices.every(({ value }) => value !== part.toLowerCase())) : [];
+  const missing = unknown.length > 0 && `${unknown.length > 1 ? "do" : "does"} not exist yet`;
+  const details =
+    parts.length > 1 ? [`${parts.length} entries`, missing && `${unknown.join(" and ")} ${missing}`] : [missing];
+  return parts.length === 0
+    ? []
+    : [{ value: parts.join(), name: parts.join(", "), detail: details.filter(Boolean).join("; "), parts }];
+}
+
+function remark({ choices, isLoading, hasMore }: ChoicePickerProps, found: number): string {
   if (isLoading) return "Loading…";
   if (choices === undefined) return "Your token cannot list these. Type the value as the API takes it.";
+  if (hasMore) return "There are more. Type to narrow the list.";
   if (found > SHOWN) return `${found - SHOWN} more. Type to narrow the list.`;
   return found === 0 ? "Nothing matches." : "";
 }

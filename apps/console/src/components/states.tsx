@@ -4,6 +4,7 @@ import { CircleAlert, CircleCheck, Inbox, Info, LoaderCircle, type LucideIcon, T
 import type { ReactNode } from "react";
 import { useLoad } from "../api/queries.ts";
 import { ApiError, GatedError, hasStatus, write } from "../api/request.ts";
+import { useRules } from "../api/rules.ts";
 import { useSession } from "../session/store.ts";
 import { Button } from "./button.tsx";
 import { ErrorGuide } from "./guide-link.tsx";
@@ -90,8 +91,10 @@ export interface Explanation {
 }
 
 function Reason({ call }: { readonly call: ApiError["call"] }): ReactNode {
-  const { data, isPending } = useLoad(["explain", call], () => write<Explanation>("sys/policies/explain", call));
-  if (isPending) return null;
+  const path = "sys/policies/explain";
+  const enabled = useRules(useSession()?.namespace).may(path, "update");
+  const { data, isLoading } = useLoad(["explain", call], () => write<Explanation>(path, call), { enabled });
+  if (isLoading) return null;
   if (data?.allowed === false) return <pre>{data.explanation}</pre>;
   return (
     <p>

@@ -1,10 +1,11 @@
 /** The pages of named objects of one kind. */
+
 import { Box, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { goTo } from "../api/location.ts";
 import { encodePath } from "../api/paths.ts";
-import { useMay } from "../api/queries.ts";
 import { remove } from "../api/request.ts";
+import { useRules } from "../api/rules.ts";
 import { Command } from "../components/copy.tsx";
 import { ActionButton } from "../components/dialog.tsx";
 import { NamePicker } from "../components/name-picker.tsx";
@@ -18,7 +19,7 @@ interface CollectionProps {
 }
 
 export function CollectionList({ collection: { prefix, listPath, endpoint }, href }: CollectionProps): ReactNode {
-  const mayCreate = useMay([`${prefix}new`])(`${prefix}new`, "create", "update");
+  const mayCreate = useRules().may(`${prefix}new`, "create", "update");
   const hrefOf = (name: string): string => href + encodePath(name);
   return (
     <>
@@ -39,7 +40,7 @@ export function CollectionList({ collection: { prefix, listPath, endpoint }, hre
 export function CollectionItem(props: CollectionProps & { name: string; children?: ReactNode }): ReactNode {
   const { collection, href, name, children } = props;
   const path = collection.prefix + name;
-  const may = useMay([path]);
+  const { may } = useRules();
   const actions = (
     <>
       {children}

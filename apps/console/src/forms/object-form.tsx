@@ -1,9 +1,11 @@
 /** The form of one object of the API, such as a role or a mount's settings. */
+
 import { type ReactNode, useState } from "react";
 import { isSensitive } from "../api/command-line.ts";
 import type { Json, JsonObject } from "../api/json.ts";
-import { queries, useAction, useLoad, useMay } from "../api/queries.ts";
+import { queries, useAction, useLoad } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
+import { useRules } from "../api/rules.ts";
 import { Button } from "../components/button.tsx";
 import { Command } from "../components/copy.tsx";
 import { Form } from "../components/form.tsx";
@@ -57,7 +59,7 @@ function Editor({
 }: ObjectFormProps & { readonly stored: Stored }): ReactNode {
   const { fields, form, operations, rewrite } = endpoint;
   const stored = objectIn(loaded);
-  const may = useMay([path]);
+  const { may, isKnown } = useRules();
   const [edits = {}, setEdits] = useDraft<Edits>(path);
   const [wasSaved, setSaved] = useState(false);
   const isPatch = stored !== undefined && operations.patch !== undefined && may(path, "patch");
@@ -87,7 +89,7 @@ function Editor({
     },
   );
 
-  if (!may.isKnown) return <Loading />;
+  if (!isKnown) return <Loading />;
   const mayWrite = isPatch || (stored ? may(path, "update") && rewrite !== "never" : may(path, "create", "update"));
   // The `key` of an SSH role is a name that has no effect.
   const unread = Object.keys(fields).filter(

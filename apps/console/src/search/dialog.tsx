@@ -11,14 +11,17 @@ const MOST_OF_A_KIND = 6;
 
 export default function SearchDialog({ onClose }: { readonly onClose: () => void }): ReactNode {
   const id = useId();
-  const sources = useSources();
   const [typed, setTyped] = useState("");
+  const sources = useSources(typed);
   // Kept by address, so that a source that arrives later does not move the choice.
   const [chosen, setChosen] = useState("");
   const isBlank = typed.trim() === "";
   const groups = (isBlank ? sources.slice(-1) : sources)
-    .map(({ title, hits }) => ({ title, ...bestMatches(hits, typed, isBlank ? hits.length : MOST_OF_A_KIND) }))
-    .filter(({ count }) => count > 0);
+    .map(({ title, hits, more = 0 }) => {
+      const { best, count } = bestMatches(hits, typed, isBlank ? hits.length : MOST_OF_A_KIND);
+      return { title, best, count: count + more };
+    })
+    .filter(({ best }) => best.length > 0);
   const shown = groups.flatMap(({ best }) => best);
   const active = Math.max(
     0,

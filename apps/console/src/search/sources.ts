@@ -1,8 +1,8 @@
-/** What the search box looks through. Each source is read when the box opens, and answers as soon as it has arrived. */
+/** What the search box looks through. The server searches people. The other sources are read when the box opens. */
 import { Blocks, FileKey, FileText, Folder, type LucideIcon, User, Users } from "lucide-react";
 import { useMemo } from "react";
 import { encodePath, policyHref } from "../api/paths.ts";
-import { groupHref, personHref, useGroups, usePeople } from "../api/people.ts";
+import { groupHref, otherLogins, PEOPLE_LIST, personHref, useFoundPeople, useGroups } from "../api/people.ts";
 import { useList } from "../api/queries.ts";
 import { useRules } from "../api/rules.ts";
 import { useUsableSections } from "../shell/sections.ts";
@@ -24,14 +24,16 @@ export interface Source {
   readonly hits: readonly Hit[];
   readonly isLoading: boolean;
   readonly isComplete: boolean;
+  /** The number of matches that the server has left out of `hits`. */
+  readonly more?: number;
 }
 
-export function useSources(): readonly Source[] {
+export function useSources(typed: string): readonly Source[] {
   const { may } = useRules();
   const sections = useUsableSections() ?? [];
   const secrets = useSurvey("secrets", findSecrets);
   const roles = useSurvey("roles", findRoles);
-  const [people, groups] = [usePeople(), useGroups()];
+  const [people, groups] = [usePeopleSource(typed), useGroups()];
   const policies = useList("sys/policies/acl", { enabled: may("sys/policies/acl/", "list") });
   const pages = sections.map(({ name, title, icon }) => hit(icon, title, "", () => `/${name}`));
   return [
@@ -41,13 +43,7 @@ export function useSources(): readonly Source[] {
     useSource("Roles and users", roles, roles.data?.isComplete, ({ found }) =>
       found.map(({ mount, name, use, href }) => hit(Blocks, name, mount.path, () => href ?? use?.href ?? "")),
     ),
-    useSource("People", people, true, (all) =>
-      all
-        .filter(({ id }) => may(`identity/entity/id/${id}`, "read"))
-        .map(({ id, name, logins }) =>
-          hit(User, name, logins.filter((login) => login !== name).join(", "), () => personHref(id)),
-        ),
-    ),
+    people,
     useSource("Groups", groups, true, (all) =>
       all
         .filter(({ id }) => may(`identity/group/id/${id}`, "read"))
@@ -60,6 +56,24 @@ export function useSources(): readonly Source[] {
     ),
     { title: "Pages", hits: pages, isLoading: false, isComplete: true },
   ];
+}
+
+function usePeopleSource(typed: string): Source {
+  const { may, mayBelow } = useRules();
+  const query = useFoundPeople(typed, { enabled: typed.trim() !== "" && mayBelow(PEOPLE_LIST, "read") });
+  const { items = [], hasMore = false, total } = query.data ?? {};
+  const hits = items
+    .filter(({ id }) => may(PEOPLE_LIST + id, "read"))
+    .map((person) => hit(User, person.name, otherLogins(person), () => personHref(person.id)));
+  // The total includes people whom the token cannot open.
+  const isCounted = total !== undefined && hits.length === items.length && !query.isPlaceholderData;
+  return {
+    title: "People",
+    hits,
+    isLoading: query.isFetching,
+    isComplete: !query.isError && (isCounted || !hasMore),
+    more: isCounted ? total - items.length : 0,
+  };
 }
 
 function useSource<T>(

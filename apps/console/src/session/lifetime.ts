@@ -2,6 +2,7 @@
 import { currentNamespace } from "../api/location.ts";
 import { queries } from "../api/queries.ts";
 import { hasStatus, read, refusals, request } from "../api/request.ts";
+import { RULES_PATH } from "../api/rules.ts";
 import { type EndReason, type Session, sessions } from "./store.ts";
 
 export const IDLE_MS: number = 15 * 60_000;
@@ -31,8 +32,15 @@ export interface TokenFacts {
   readonly ttl: number;
 }
 
-/** Starts a session with a token. Throws `ApiError` if the node does not accept it, and `Error` if it would be used up. */
-export async function begin(token: string, { isOwned }: { readonly isOwned: boolean }): Promise<void> {
+/** What the response of a login says about its token. */
+export interface Login {
+  readonly entity_id: string;
+  readonly lease_duration: number;
+  readonly metadata?: { readonly username?: string } | null;
+}
+
+/** Starts a session with a token that was pasted, or that `login` has issued. Throws `ApiError` if the node does not accept it, and `Error` if it would be used up. */
+export async function begin(token: string, login?: Login): Promise<void> {
   const namespace = currentNamespace();
   // A token without the default policy cannot look itself up.
   const facts = await read<TokenFacts>("auth/token/lookup-self", { token }).catch(() => undefined);
@@ -42,14 +50,18 @@ export async function begin(token: string, { isOwned }: { readonly isOwned: bool
   }
   // A tenant's token needs no namespace in the form, because the start page leads to its own.
   if (facts === undefined || namespace !== "") await requireValid({ token, namespace });
-  const lifetime = facts?.expire_time ? lifetimeOf(facts.ttl, facts.renewable === true) : undefined;
+  const home = facts ?? (await read<Pick<TokenFacts, "namespace_path">>(RULES_PATH, { token }).catch(() => undefined));
+  const ttlSeconds =
+    facts === undefined ? login?.lease_duration || undefined : facts.expire_time ? facts.ttl : undefined;
+  const lifetime = ttlSeconds === undefined ? undefined : lifetimeOf(ttlSeconds, facts?.renewable === true);
+  const entityId = (facts ?? login)?.entity_id ?? "";
   sessions.set({
     token,
-    namespace: facts === undefined ? namespace : (facts.namespace_path ?? "").replace(/\/$/, ""),
-    name: facts?.display_name || "token",
-    identity: facts?.entity_id || facts?.accessor || token,
-    entityId: facts?.entity_id ?? "",
-    isOwned,
+    namespace: home === undefined ? namespace : (home.namespace_path ?? "").replace(/\/$/, ""),
+    name: facts?.display_name || login?.metadata?.username || "token",
+    identity: entityId || facts?.accessor || token,
+    entityId,
+    isOwned: login !== undefined,
     activeAtMs: Date.now(),
     ...(lifetime ?? { expiresAtMs: null, renewAtMs: null }),
   });

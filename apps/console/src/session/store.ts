@@ -6,7 +6,7 @@ import { useSyncExternalStore } from "react";
 
 export interface Session {
   readonly token: string;
-  /** The token's own namespace, or that of the login if the token cannot look itself up. */
+  /** The token's own namespace, or that of the login if the token can read neither itself nor its rules. */
   readonly namespace: string;
   readonly name: string;
   /** Tells whether a later login is the same user's. */

@@ -3,8 +3,9 @@ import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { useNamespace } from "../../api/location.ts";
 import { queryString } from "../../api/paths.ts";
-import { useList, useMay } from "../../api/queries.ts";
+import { useList } from "../../api/queries.ts";
 import { remove, write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
@@ -16,7 +17,7 @@ const PATH = "sys/namespaces/";
 
 export function Namespaces(): ReactNode {
   const here = useNamespace();
-  const may = useMay([`${PATH}new`]);
+  const { may } = useRules();
   const [name, setName] = useState("");
   const create = may(`${PATH}new`, "create", "update") && (
     <ActionButton

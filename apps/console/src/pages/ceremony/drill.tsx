@@ -1,7 +1,9 @@
 /** A custodian proves that a share still exists. The share stays in the browser, which signs a challenge. */
+
 import { type ReactNode, useState } from "react";
-import { useLoad, useMay } from "../../api/queries.ts";
+import { useLoad } from "../../api/queries.ts";
 import { type Envelope, read } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
@@ -27,7 +29,7 @@ export function Drill(): ReactNode {
   const name = useClusterName();
   const [proven, setProven] = useState<Custody>();
   const isLoggedIn = useSession() !== undefined;
-  const enabled = useMay(isLoggedIn ? [STATUS] : [])(STATUS, "read") && isLoggedIn;
+  const enabled = useRules("").may(STATUS, "read") && isLoggedIn;
   const status = useLoad([STATUS], (signal) => read<Custody>(STATUS, { namespace: "", signal }), {
     enabled,
     everyMs: 5000,

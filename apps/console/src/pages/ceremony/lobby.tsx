@@ -2,8 +2,9 @@ import { BadgeCheck, Crown, KeyRound, LockOpen } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import type { SealStatus } from "../../api/node.ts";
-import { useLoad, useMay } from "../../api/queries.ts";
+import { useLoad } from "../../api/queries.ts";
 import { read } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Badge, Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
@@ -64,7 +65,7 @@ export function Lobby({ status }: { readonly status: SealStatus }): ReactNode {
 }
 
 function Running(): ReactNode {
-  const enabled = useMay(["sys/ceremony"])("sys/ceremony", "read");
+  const enabled = useRules("").may("sys/ceremony", "read");
   const load = (signal: AbortSignal) => read<{ ceremonies: Ceremony[] }>("sys/ceremony", { namespace: "", signal });
   const { ceremonies = [] } = useLoad(["ceremonies"], load, { enabled, everyMs: 5000 }).data ?? {};
   if (ceremonies.length === 0) return null;

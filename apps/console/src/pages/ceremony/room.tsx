@@ -1,10 +1,11 @@
 /** One ceremony, live: what it approves, who has given a share, and its end. */
+
 import { SearchX } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { useSealStatus } from "../../api/node.ts";
-import { useMay } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Value } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
@@ -204,7 +205,7 @@ function Cancel({ kind }: Pick<Ceremony, "kind">): ReactNode {
   const rekeyPath = useRekeyPath();
   const path = kind === "rekey" ? `${rekeyPath}/init` : "sys/generate-root/attempt";
   const target = rekeyPath === "sys/rekey" || kind !== "rekey" ? [] : ["-target=recovery"];
-  if (!useMay([path])(path, "sudo")) return null;
+  if (!useRules("").may(path, "sudo")) return null;
   return (
     <ActionButton
       verb="End the ceremony"

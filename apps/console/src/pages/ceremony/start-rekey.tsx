@@ -3,8 +3,8 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import type { SealStatus } from "../../api/node.ts";
-import { useMay } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Loading } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
@@ -15,7 +15,7 @@ import { type Split, SplitForm } from "./split-form.tsx";
 export function StartRekey({ status }: { readonly status: SealStatus }): ReactNode {
   const path = `${useRekeyPath()}/init`;
   const isLoggedIn = useSession() !== undefined;
-  const may = useMay(isLoggedIn ? [path] : []);
+  const { may, isKnown } = useRules("");
   const run = async ({ shares, threshold, custodians, pgpKeys }: Split): Promise<void> => {
     const body = {
       secret_shares: shares,
@@ -27,7 +27,7 @@ export function StartRekey({ status }: { readonly status: SealStatus }): ReactNo
     const started = await request<{ ceremony_id: string }>({ operation: "update", path, body, namespace: "" });
     goTo(`/ceremony/${started.ceremony_id}`);
   };
-  if (!may.isKnown) return <Loading />;
+  if (isLoggedIn && !isKnown) return <Loading />;
   return (
     <Page
       title={TITLES.rekey}

@@ -1,8 +1,9 @@
 import type { ReactNode } from "react";
 import { goTo } from "../../api/location.ts";
 import type { SealStatus } from "../../api/node.ts";
-import { useAction, useMay } from "../../api/queries.ts";
+import { useAction } from "../../api/queries.ts";
 import { request } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { Card, Page } from "../../components/layout.tsx";
@@ -23,14 +24,14 @@ const COMMAND = ["ceremony", "start", "generate-root"];
 
 export function StartRootToken({ status }: { readonly status: SealStatus }): ReactNode {
   const session = useSession();
-  const may = useMay(session === undefined ? [] : [PATH]);
+  const { may, isKnown } = useRules("");
   const start = useAction(() => request<Started>({ operation: "update", path: PATH, body: {}, namespace: "" }), enter);
   const startWithShare = async (key: string): Promise<void> => {
     const started = await submit<Started>("sys/ceremony/generate-root", { key });
     keep({ givenTo: started.ceremony_id });
     enter(started);
   };
-  if (!may.isKnown) return <Loading />;
+  if (session !== undefined && !isKnown) return <Loading />;
   return (
     <Page title={TITLES["generate-root"]} crumbs={CRUMBS}>
       <div className="narrow">

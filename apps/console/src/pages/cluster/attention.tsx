@@ -1,7 +1,9 @@
 /** What an operator should look after: backups, what expires, and a hold. */
+
 import { CalendarCheck, DatabaseBackup } from "lucide-react";
 import type { ReactNode } from "react";
-import { useList, useMay, useRead } from "../../api/queries.ts";
+import { useList, useRead } from "../../api/queries.ts";
+import { useRules } from "../../api/rules.ts";
 import { Command, CopyButton } from "../../components/copy.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
@@ -30,7 +32,7 @@ interface ExpiringItem {
 }
 
 export function Backups(): ReactNode {
-  const isAllowed = useMay([`${AUTO}/config/`])(`${AUTO}/config/`, "sudo");
+  const isAllowed = useRules().may(`${AUTO}/config/`, "sudo");
   const schedules = useList(`${AUTO}/config`, { ...SLOWLY, enabled: isAllowed });
   if (!isAllowed) return null;
   const setUp = (
@@ -125,7 +127,7 @@ function ItemName({ item: { kind, name, detail } }: { readonly item: ExpiringIte
 }
 
 export function Hold(): ReactNode {
-  const { data } = useRead<{ held: boolean }>(HOLD, { ...SLOWLY, enabled: useMay([HOLD])(HOLD, "sudo") });
+  const { data } = useRead<{ held: boolean }>(HOLD, { ...SLOWLY, enabled: useRules().may(HOLD, "sudo") });
   if (data?.held !== true) return null;
   return (
     <Notice tone="warn">

@@ -1,8 +1,9 @@
 /** The actions on one node. Each states what it would do to the cluster as it is now. */
+
 import { Ellipsis } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { useMay } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
+import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { ActionDialog, Dialog } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
@@ -62,7 +63,7 @@ export function NodeActions({
   readonly node: ClusterNode;
   readonly nodes: readonly ClusterNode[];
 }): ReactNode {
-  const may = useMay(ACTIONS.map(({ name }) => RAFT + name));
+  const { may } = useRules();
   const [chosen, setChosen] = useState<NodeAction | "menu">();
   const offered = ACTIONS.filter(({ name, capability, fits }) => fits(node) && may(RAFT + name, capability));
   const close = (): void => setChosen(undefined);

@@ -37,8 +37,7 @@ export default function HomePage(): ReactNode {
             <Notice tone="warn">
               <p>
                 Your token may not read its own rules, so the console cannot find your folders, and offers actions that
-                may be refused. That needs the default policy, or <code>read</code> on{" "}
-                <code>sys/internal/ui/resultant-acl</code>.
+                may be refused. Look for a rule that denies <code>sys/internal/ui/resultant-acl</code>.
               </p>
             </Notice>
           )}

@@ -108,7 +108,7 @@ function nameOf({ client, last }: Reader): string {
 
 function Client(reader: Reader): ReactNode {
   const { last, names, tokens } = reader;
-  const { data: people } = usePeople();
+  const { data: people } = usePeople(last.person_id ? [last.person_id] : []);
   const name = nameOf(reader);
   const details = [
     some([...names].filter((each) => each !== name)),

@@ -82,7 +82,7 @@ async function logInWithToken(token: string, onWrapping: CredentialsProps["onWra
   if (!/^[!-~]+$/.test(token)) throw invalid;
   const wrapping = await wrappingOf(token);
   if (wrapping !== undefined) return onWrapping(wrapping);
-  await begin(token, { isOwned: false }).catch((error: unknown) => {
+  await begin(token).catch((error: unknown) => {
     throw hasStatus(error, 403) ? invalid : error;
   });
 }

@@ -1,6 +1,8 @@
 /** The requests of each way to log in. */
+
 import { BASE, currentNamespace } from "../../api/location.ts";
 import { hasStatus, request, write } from "../../api/request.ts";
+import type { Login } from "../../session/lifetime.ts";
 
 interface SecondFactor {
   readonly id: string;
@@ -15,7 +17,7 @@ export interface MfaRequirement {
 }
 
 /** A token, or the second factors that the login still needs. */
-export interface Auth {
+export interface Auth extends Login {
   readonly client_token: string;
   readonly mfa_requirement?: MfaRequirement | null;
 }

@@ -27,7 +27,7 @@ export function LoginPage(): ReactNode {
   const [wrapping, setWrapping] = useState<Wrapping>();
   const accept = async (auth: Auth): Promise<void> => {
     if (auth.mfa_requirement) setRequirement(auth.mfa_requirement);
-    else await begin(auth.client_token, { isOwned: true });
+    else await begin(auth.client_token, auth);
   };
 
   const { mutate: returnFromProvider, ...oidc } = useMutation({

@@ -17,7 +17,7 @@ export default function Wrapped({ wrapping, onClose }: { wrapping: Wrapping; onC
     mutationFn: () =>
       request<Json>({ operation: "update", path: "sys/wrapping/unwrap", body: { token }, exact: true, ...ANONYMOUS }),
   });
-  const login = useMutation({ mutationFn: (inner: string) => begin(inner, { isOwned: false }) });
+  const login = useMutation({ mutationFn: (inner: string) => begin(inner) });
   if (unwrapping.isSuccess) {
     const auth = isObject(unwrapping.data) ? unwrapping.data["auth"] : undefined;
     const inner = isObject(auth) ? auth["client_token"] : undefined;

@@ -68,9 +68,10 @@ export function GroupPage({ id }: { readonly id: string }): ReactNode {
 
 function Members({ group }: { readonly group: Group }): ReactNode {
   const { may } = useRules();
-  const { data: people } = usePeople();
   const { temporary_members: ends = {} } = group;
-  const members = [...Object.keys(ends), ...(group.member_entity_ids ?? [])]
+  const ids = [...Object.keys(ends), ...(group.member_entity_ids ?? [])];
+  const { data: people } = usePeople(ids);
+  const members = ids
     .map((id) => ({ id, name: id, logins: [], ...withId(people, id) }))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const add = group.type === "internal" && may(groupPath(group.id), "update") && (

@@ -1,50 +1,60 @@
 /** The lists of people and of groups. */
 import type { UseQueryResult } from "@tanstack/react-query";
 import { type LucideIcon, Plus, User, Users } from "lucide-react";
-import { type ReactNode, useState } from "react";
-import { fieldWords } from "../../api/command-line.ts";
+import { type ReactNode, useEffect, useState } from "react";
 import { goTo } from "../../api/location.ts";
-import { GROUP_LIST, groupHref, PEOPLE_LIST, personHref, useGroups, usePeople, withId } from "../../api/people.ts";
-import { write } from "../../api/request.ts";
+import {
+  type Found,
+  findPeople,
+  GROUP_LIST,
+  groupHref,
+  otherLogins,
+  PEOPLE_A_PAGE,
+  PEOPLE_LIST,
+  personHref,
+  useFoundPeople,
+  useGroups,
+  withId,
+} from "../../api/people.ts";
 import { useRules } from "../../api/rules.ts";
+import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Form, Segments, TextField, VERBATIM } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { matcher, NameList } from "../../components/name-list.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
-import { Empty, Loaded } from "../../components/states.tsx";
+import { Empty, Loaded, Loading } from "../../components/states.tsx";
 import { type Closable, Opener } from "./dialogs.tsx";
-import { entityPath, groupPath } from "./records.ts";
+import { create, createCommand, entityPath, groupPath, NAME_TAKEN } from "./records.ts";
 
 const GROUP_TYPES = { internal: "Chosen here", external: "From a directory" };
 
 export function PeopleList(): ReactNode {
-  const query = usePeople();
+  const [{ filter, limit }, setAsked] = useState({ filter: "", limit: PEOPLE_A_PAGE });
+  const query = useFoundPeople(filter, { limit });
+  const loadNames = async (name: string) =>
+    (await findPeople(name, PEOPLE_A_PAGE)).items.map((each) => each.entityName);
   return (
     <>
       <Directory
         label="People"
         icon={User}
         query={query}
+        found={query.data}
+        filter={filter}
+        onFilter={(text) => setAsked({ filter: text, limit: PEOPLE_A_PAGE })}
+        onMore={() => setAsked({ filter, limit: 2 * limit })}
         hrefOf={personHref}
         pathOf={entityPath}
         none="A person appears here after the first login."
-        textOf={({ name, entityName, logins }) => [name, entityName, ...logins]}
-        detailOf={({ name, logins, isDisabled }) => (
+        detailOf={(person) => (
           <>
-            <span className="muted small clipped grow">{logins.filter((login) => login !== name).join(", ")}</span>
-            {isDisabled && <Badge tone="warn">disabled</Badge>}
+            <span className="muted small clipped grow">{otherLogins(person)}</span>
+            {person.isDisabled && <Badge tone="warn">disabled</Badge>}
           </>
         )}
-        create={
-          <Create
-            kind="entity"
-            loadNames={async () =>
-              (await query.refetch({ throwOnError: true })).data?.map(({ entityName }) => entityName)
-            }
-          />
-        }
+        action={<Create kind="entity" loadNames={loadNames} />}
       />
       <Command words={["list", PEOPLE_LIST]} />
     </>
@@ -53,23 +63,30 @@ export function PeopleList(): ReactNode {
 
 export function GroupList(): ReactNode {
   const query = useGroups();
+  const [filter, setFilter] = useState("");
+  const matches = matcher(filter);
+  const items = query.data?.filter(
+    ({ id, name, alias }) => id === filter.trim() || matches(`${name} ${alias?.name ?? ""}`),
+  );
   return (
     <>
       <Directory
         label="Groups"
         icon={Users}
         query={query}
+        found={items && { items, hasMore: false, total: items.length }}
+        filter={filter}
+        onFilter={setFilter}
         hrefOf={groupHref}
         pathOf={groupPath}
         none="A group gives its policies to all its members."
-        textOf={({ name, alias }) => [name, alias?.name ?? ""]}
         detailOf={({ alias, members }) => (
           <>
             <span className="muted small clipped grow">{alias && `${alias.name} at ${alias.mount_path}`}</span>
             <span className="muted small nowrap">{members === 1 ? "1 member" : `${members} members`}</span>
           </>
         )}
-        create={
+        action={
           <Create
             kind="group"
             loadNames={async () => (await query.refetch({ throwOnError: true })).data?.map(({ name }) => name)}
@@ -84,27 +101,34 @@ export function GroupList(): ReactNode {
 interface DirectoryProps<T> {
   readonly label: string;
   readonly icon: LucideIcon;
-  readonly query: UseQueryResult<readonly T[]>;
+  readonly query: UseQueryResult<unknown>;
+  readonly found: Found<T> | undefined;
+  readonly filter: string;
+  readonly onFilter: (text: string) => void;
+  readonly onMore?: () => void;
   readonly hrefOf: (id: string) => string;
   readonly pathOf: (id: string) => string;
   readonly none: string;
-  readonly textOf: (item: T) => readonly string[];
   readonly detailOf: (item: T) => ReactNode;
-  readonly create: ReactNode;
+  readonly action: ReactNode;
 }
 
 function Directory<T extends { readonly id: string; readonly name: string }>(props: DirectoryProps<T>): ReactNode {
-  const { label, icon, query, hrefOf, pathOf, none, textOf, detailOf, create } = props;
+  const { label, icon, query, found, filter, onFilter, onMore, hrefOf, pathOf, none, detailOf, action } = props;
   const { may } = useRules();
-  const [filter, setFilter] = useState("");
-  const matches = matcher(filter);
-  const all = query.data ?? [];
-  const found =
-    filter === "" ? all : all.filter((item) => item.id === filter.trim() || matches(textOf(item).join(" ")));
-  const ids = found.map(({ id }) => id);
-  const mayOpen = (id: string): boolean => may(pathOf(id), "read");
+  const ids = found?.items.map(({ id }) => id) ?? [];
+  const isStale = query.isPlaceholderData;
+  const linkOf = (id: string | undefined) => (id !== undefined && may(pathOf(id), "read") ? hrefOf(id) : undefined);
+  // Enter opens the first result of the typed text, which may still be on its way.
+  const [isEntered, setEntered] = useState(false);
+  const first = linkOf(ids[0]);
+  useEffect(() => {
+    if (!isEntered || isStale) return;
+    setEntered(false);
+    if (first !== undefined) goTo(first);
+  }, [isEntered, isStale, first]);
   const contentOf = (id: string): ReactNode => {
-    const item = withId(all, id);
+    const item = withId(found?.items, id);
     return (
       <>
         <span className="clipped">{item?.name}</span>
@@ -112,52 +136,57 @@ function Directory<T extends { readonly id: string; readonly name: string }>(pro
       </>
     );
   };
+  const content = (): ReactNode => {
+    if (ids.length > 0)
+      return <NameList label={label} names={ids} hrefOf={linkOf} iconOf={() => icon} contentOf={contentOf} />;
+    if (filter.trim() !== "") return <Empty icon={icon} title="No name matches" />;
+    if (isStale) return <Loading />;
+    return (
+      <Empty icon={icon} title="There are none yet">
+        {none}
+      </Empty>
+    );
+  };
   return (
     <Card flush>
       <div className="row padded">
-        <Form className="grow" onSubmit={() => ids[0] && mayOpen(ids[0]) && goTo(hrefOf(ids[0]))}>
+        <Form className="grow" onSubmit={() => setEntered(true)}>
           <input
             {...VERBATIM}
             type="search"
             aria-label={`Search ${label.toLowerCase()}`}
             placeholder={`Search ${label.toLowerCase()}`}
             value={filter}
-            onChange={({ target }) => setFilter(target.value)}
+            onChange={({ target }) => onFilter(target.value)}
           />
         </Form>
         <span role="status" className="muted small">
-          {query.data && (filter === "" ? `${all.length} in all` : `${ids.length} of ${all.length}`)}
+          {found && countOf(found, filter.trim() === "" ? "in all" : "found")}
         </span>
-        {create}
+        {action}
       </div>
-      <Loaded query={query}>
-        {() => {
-          if (all.length === 0)
-            return (
-              <Empty icon={icon} title="There are none yet">
-                {none}
-              </Empty>
-            );
-          if (ids.length === 0) return <Empty icon={icon} title="No name matches" />;
-          return (
-            <NameList
-              label={label}
-              names={ids}
-              hrefOf={(id) => (mayOpen(id) ? hrefOf(id) : undefined)}
-              iconOf={() => icon}
-              contentOf={contentOf}
-            />
-          );
-        }}
-      </Loaded>
+      <Loaded query={query}>{content}</Loaded>
+      {found?.hasMore && (
+        <div className="padded">
+          <Button busy={isStale} onClick={onMore}>
+            Show more
+          </Button>
+        </div>
+      )}
     </Card>
   );
 }
 
+function countOf({ items, hasMore, total }: Found<unknown>, ofAll: string): string {
+  const count = items.length.toLocaleString("en");
+  if (!hasMore) return `${count} ${ofAll}`;
+  return total === undefined ? `the first ${count}` : `${count} of ${total.toLocaleString("en")}`;
+}
+
 interface CreateProps {
   readonly kind: "entity" | "group";
-  /** Lists the names that exist now. A write with one of them would change that object. */
-  readonly loadNames: () => Promise<readonly string[] | undefined>;
+  /** Lists existing names, among them this one if it is taken. */
+  readonly loadNames: (name: string) => Promise<readonly string[] | undefined>;
 }
 
 function Create(props: CreateProps): ReactNode {
@@ -176,11 +205,11 @@ function CreateDialog({ kind, loadNames, onClose }: CreateProps & Closable): Rea
   const [policies, setPolicies] = useState<readonly string[]>([]);
   const isGroup = kind === "group";
   const path = `identity/${kind}`;
-  const body = { name, ...(policies.length > 0 && { policies }), ...(isGroup && { type, cas: 0 }) };
+  const body = { name, ...(policies.length > 0 && { policies }), ...(isGroup && { type }) };
   const run = async (): Promise<void> => {
-    const taken = await loadNames();
-    if (taken?.some((each) => each.toLowerCase() === name.toLowerCase())) throw new Error("This name is taken.");
-    const created = await write<{ id: string } | undefined>(path, body);
+    const taken = await loadNames(name);
+    if (taken?.some((each) => each.toLowerCase() === name.toLowerCase())) throw new Error(NAME_TAKEN);
+    const created = await create<{ id: string } | undefined>(path, body);
     if (created === undefined)
       throw new Error("Another client has just created this name. Your policies were saved to it.");
     if (may(`${path}/id/${created.id}`, "read")) goTo((isGroup ? groupHref : personHref)(created.id));
@@ -189,7 +218,7 @@ function CreateDialog({ kind, loadNames, onClose }: CreateProps & Closable): Rea
     <ActionDialog
       verb="Create"
       title={isGroup ? "New group" : "New person"}
-      command={name ? ["write", path, ...fieldWords(body)] : []}
+      command={name ? createCommand(path, body) : []}
       run={run}
       onClose={onClose}
     >

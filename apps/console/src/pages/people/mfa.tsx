@@ -1,10 +1,9 @@
 /** Second factors, and the logins that need them. */
 import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
-import { fieldWords } from "../../api/command-line.ts";
 import { useMounts } from "../../api/node.ts";
 import { useList } from "../../api/queries.ts";
-import { orMissing, read, remove, write } from "../../api/request.ts";
+import { orMissing, read, remove } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { ChoicePicker } from "../../components/choice-picker.tsx";
 import { Command } from "../../components/copy.tsx";
@@ -16,7 +15,7 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { type Closable, Opener } from "./dialogs.tsx";
 import { METHOD_LIST, Methods, methodName, useMethods } from "./mfa-methods.tsx";
-import { change, changeCommand, merged } from "./records.ts";
+import { change, changeCommand, create, createCommand, merged, NAME_TAKEN } from "./records.ts";
 
 const ENFORCEMENT_LIST = "identity/mfa/login-enforcement/";
 
@@ -145,19 +144,16 @@ function EnforcementDialog({ stored, onClose }: Closable & { readonly stored?: E
       ...(wanted.inheritable !== shown.inheritable && { inheritable: wanted.inheritable }),
     };
   };
-  const create = async (): Promise<void> => {
-    if (may(path, "read") && (await orMissing(read(path)))) throw new Error("An enforcement with this name exists.");
-    await write(path, edit(shown));
+  const add = async (): Promise<void> => {
+    if (may(path, "read") && (await orMissing(read(path)))) throw new Error(NAME_TAKEN);
+    await create(path, edit(shown));
   };
-  const words = fieldWords(edit(shown));
   return (
     <ActionDialog
       verb="Save"
       title={stored ? `Edit ${stored.name}` : "Add an enforcement"}
-      command={
-        stored ? changeCommand(path, stored, edit) : wanted.name && words.length > 0 ? ["write", path, ...words] : []
-      }
-      run={stored ? () => change(path, edit) : create}
+      command={stored ? changeCommand(path, stored, edit) : wanted.name ? createCommand(path, edit(shown)) : []}
+      run={stored ? () => change(path, edit) : add}
       onClose={onClose}
     >
       {!stored && (

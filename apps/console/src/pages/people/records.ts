@@ -46,6 +46,8 @@ export interface Group extends Identity {
 /** Returns the fields to write, given the object as it is now. */
 export type Edit<T> = (now: T) => JsonObject;
 
+export const NAME_TAKEN = "This name is taken.";
+
 const ATTEMPTS = 5;
 /** A longer command would fill the dialog with the IDs of members. */
 const WORDS_MAX = 40;
@@ -75,8 +77,7 @@ export function merged(
 }
 
 /**
- * Reads an object again and writes the edit. A group is written with check-and-set, and read again if another write came
- * first. Other objects have no version, so there a write between the two requests is lost.
+ * Reads an object again and writes the edit with check-and-set. If another write came first, it begins again.
  */
 export async function change<T extends object>(path: string, edit: Edit<T>): Promise<void> {
   for (let attempt = 1; ; attempt++) {
@@ -84,13 +85,25 @@ export async function change<T extends object>(path: string, edit: Edit<T>): Pro
     try {
       return await write(path, { ...edit(now), ...casOf(now) });
     } catch (error) {
-      // An edit that waits for approval needs its `cas` most, since it runs much later.
-      if (error instanceof GatedError) throw error;
-      // A policy with `allowed_parameters` may allow the edit, and not `cas`.
-      if (hasStatus(error, 403) && "cas" in casOf(now)) return await write(path, edit(await read<T>(path)));
-      if (!(error instanceof ApiError) || error.code !== "check_and_set_mismatch" || attempt === ATTEMPTS) throw error;
+      if (mayRefuseCas(error) && "cas" in casOf(now)) return await write(path, edit(await read<T>(path)));
+      if (!isMismatch(error) || attempt === ATTEMPTS) throw error;
     }
   }
+}
+
+/** Writes a new object, and changes none that has its name. */
+export async function create<T = undefined>(path: string, body: JsonObject): Promise<T> {
+  try {
+    return await write<T>(path, { ...body, cas: 0 });
+  } catch (error) {
+    if (mayRefuseCas(error)) return await write<T>(path, body);
+    throw isMismatch(error) ? new Error(NAME_TAKEN) : error;
+  }
+}
+
+/** Returns the command that does what `create` does. */
+export function createCommand(path: string, body: JsonObject): string[] {
+  return ["write", path, ...fieldWords({ ...body, cas: 0 })];
 }
 
 /** Returns the command that makes the edit to the object as it is shown. */
@@ -101,5 +114,18 @@ export function changeCommand<T extends object>(path: string, shown: T, edit: Ed
 }
 
 function casOf(stored: object): JsonObject {
-  return "modify_index" in stored ? { cas: Number(stored.modify_index) } : {};
+  const { modify_index: index, settings_digest: cas = index } = stored as Partial<Record<string, number>>;
+  return cas === undefined ? {} : { cas };
+}
+
+/**
+ * A policy with `allowed_parameters` may allow a write, and not its `cas`. A write that waits for approval keeps its `cas`,
+ * since it runs much later.
+ */
+function mayRefuseCas(error: unknown): boolean {
+  return hasStatus(error, 403) && !(error instanceof GatedError);
+}
+
+function isMismatch(error: unknown): boolean {
+  return error instanceof ApiError && error.code === "check_and_set_mismatch";
 }

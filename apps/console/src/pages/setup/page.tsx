@@ -68,9 +68,10 @@ function Catalog({ setups }: { readonly setups: readonly Setup[] }): ReactNode {
 
 function RecipePage({ setup: { name, title, mounts } }: { readonly setup: Setup }): ReactNode {
   const wanted = useParameter("mount");
-  const own = useRead<{ policies: string[]; identity_policies?: string[] | null }>("auth/token/lookup-self", {
-    namespace: useSession()?.namespace ?? "",
-  });
+  const namespace = useSession()?.namespace ?? "";
+  const lookup = "auth/token/lookup-self";
+  const enabled = useRules(namespace).may(lookup, "read");
+  const own = useRead<{ policies: string[]; identity_policies?: string[] | null }>(lookup, { namespace, enabled });
   const { maySome } = useRules();
   const recipe = RECIPES[name];
   const situation = {
@@ -81,7 +82,7 @@ function RecipePage({ setup: { name, title, mounts } }: { readonly setup: Setup 
   };
   return (
     <Page title={title} lead={recipe.lead} crumbs={[{ text: "Set up", href: "/setup" }]}>
-      {own.isFetched ? <Guide recipe={recipe} situation={situation} /> : <Loading />}
+      {own.isFetched || !enabled ? <Guide recipe={recipe} situation={situation} /> : <Loading />}
     </Page>
   );
 }

@@ -35,7 +35,7 @@ export default function TokenPage(): ReactNode {
       {isKnown && (isBlind || !may(LOOKUP, "read")) && (
         <Card>
           <Facts facts={{ Token: <Value masked name="the token" text={session.token} /> }} />
-          <Notice>The token lacks the default policy, so the console cannot show its details.</Notice>
+          <Notice>To show its details, the token needs read on {LOOKUP}, which the default policy has.</Notice>
         </Card>
       )}
       {!isBlind && may(LOOKUP, "read") && <Details session={session} />}
