@@ -82,6 +82,8 @@ describe("the manual of a sealed node", () => {
 
     await page.keyboard.press("/");
     expect((await search(page, "cas_required")).join()).toContain("/reference/http/secrets/kv.html#");
+    expect((await search(page, "max stale ms")).join()).toContain("/reference/libraries/node.html#");
+    expect((await search(page, "-on-change"))[0]).toContain("/clients/");
     expect((await search(page, "how do I rotate without downtme"))[0]).toMatch(/clients\/rotation\.html$/);
     expect((await search(page, "MiniSearch Eleventy")).join()).not.toContain("/adr/");
     await page.getByLabel("Include internals").check();

@@ -21,9 +21,18 @@ highlighter.registerLanguage("hcl", ({ HASH_COMMENT_MODE, QUOTE_STRING_MODE }) =
   contains: [HASH_COMMENT_MODE, QUOTE_STRING_MODE, { scope: "attr", begin: /\b\w+(?= += )/ }],
 }));
 // A session has commands after `$ `, and their output. The button that copies a session takes only the commands.
-highlighter.registerLanguage("console", () => ({
+// A command goes on after a backslash, and through a here-document.
+highlighter.registerLanguage("console", ({ END_SAME_AS_BEGIN }) => ({
   contains: [
-    { scope: "prompt", begin: /^\$ /, starts: { scope: "command", end: /$/, contains: [{ begin: /\\\n/ }] } },
+    {
+      scope: "prompt",
+      begin: /^\$ /,
+      starts: {
+        scope: "command",
+        end: /$/,
+        contains: [{ begin: /\\\n|<<</ }, END_SAME_AS_BEGIN({ begin: /<<-? ?['"]?(\w+)/, end: /^(\w+)$/ })],
+      },
+    },
     { scope: "output", begin: /^.+/ },
   ],
 }));

@@ -16,7 +16,7 @@ const FILES = {
   "docs/start/z.md":
     "# Z\n\n[there](a.md#twice-1) [no anchor](a.md#thrice) [no page](b.md) ![b](https://example.com/b.png)",
   "docs/guides/engines/kv.md":
-    "# KV\n\nStore `{{ secrets }}`. More.\n\n<script>alert(1)</script>\n\n<!-- a note -->\n```console dev-server\n$ echo \\\n  a\nb\n```",
+    "# KV\n\nStore `{{ secrets }}`. More.\n\n<script>alert(1)</script>\n\n<!-- a note -->\n```console dev-server\n$ echo \\\n  a\nb\n$ cat <<'END' | wc\nx\n\nEND\nc\n```",
   "docs/guarantees.md": "# Guarantees\n\nWrites last.[^last]\n\n[^last]: survives a crash",
 };
 
@@ -58,6 +58,7 @@ describe("the site", () => {
     expect(page).toContain("&lt;script&gt;alert(1)");
     expect(page).not.toContain("a note");
     expect(page).toContain('<span class="hljs-command">echo \\\n  a</span>\n<span class="hljs-output">b</span>');
+    expect(page).toContain('| wc\nx\n\nEND</span>\n<span class="hljs-output">c</span>');
   });
 
   it("keeps internals out of the default search, and the names of tests out of both", () => {

@@ -1,7 +1,7 @@
 /** The dialog of the search: a field, the switch for internals, and results that the arrow keys walk through. */
 import { element, required } from "./elements.ts";
 import type { Entry } from "./entry.ts";
-import { type Hit, SearchIndex, stem, WORD } from "./search-index.ts";
+import { type Hit, SearchIndex, termsOf, WORD } from "./search-index.ts";
 
 const HITS_SHOWN = 30;
 const EXCERPT = { wordsBefore: 8, words: 26, characters: 300 };
@@ -66,7 +66,7 @@ export class SearchDialog {
 
   #option({ entry, terms }: Hit, at: number): HTMLElement {
     const { id, place, title, heading, text } = entry;
-    const matches = (word: string): boolean => [word, ...word.split("_")].some((part) => terms.includes(stem(part)));
+    const matches = (word: string): boolean => termsOf(word).some((term) => terms.includes(term));
     return element(
       "a",
       { id: `search:${at}`, href: new URL(id, this.#front).href, role: "option", tabIndex: -1 },

@@ -22,8 +22,8 @@ export class SearchIndex {
     fields: ["name", "title", "text"],
     // A section is named by its heading, and the top of a page by the title.
     extractField: (entry, field) => (field === "name" ? entry.heading || entry.title : entry[field as keyof Entry]),
-    tokenize: (text) => text.match(WORD) ?? [],
-    processTerm: (word) => [...new Set([word, ...word.split("_")])].map(stem).filter(Boolean),
+    tokenize: (text) => [...(text.match(WORD) ?? []), ...hyphenatedNames(text)],
+    processTerm: termsOf,
   });
 
   async add(entries: readonly Entry[], areInternals: boolean): Promise<void> {
@@ -46,7 +46,10 @@ export class SearchIndex {
       filter: ({ id }) => withInternals || !this.#internals.has(id),
     };
     const text = words.join(" ") || query;
-    const exact = this.#index.search(text, options);
+    // The words of a flag such as -on-change are in many sections that do not mention it.
+    const names = hyphenatedNames(query);
+    const named = names.length === 0 ? [] : this.#index.search([text, ...names].join(" "), options);
+    const exact = named.length > 0 ? named : this.#index.search(text, options);
     const results = exact.length > 0 ? exact : this.#index.search(text, { ...options, fuzzy: 0.2 });
     const counts = new Map<string, number>();
     return results.flatMap(({ id, terms }) => {
@@ -59,8 +62,18 @@ export class SearchIndex {
   }
 }
 
+function hyphenatedNames(text: string): string[] {
+  const parts = (text.match(/[\p{L}\p{N}_-]+/gu) ?? []).map((name) => name.split("-").filter(Boolean));
+  return parts.filter(({ length }) => length > 1).map((each) => each.join("-"));
+}
+
+/** Returns the terms that find a word: the whole of it, and each part of `cas_required` or `refreshInterval`. */
+export function termsOf(word: string): string[] {
+  return [...new Set([word, ...word.split("_"), ...word.split(/_|(?<=\p{Ll})(?=\p{Lu})/u)].map(stem))].filter(Boolean);
+}
+
 /** Makes one term of "policy" and "policies", or of "lease" and "Leases". */
-export function stem(word: string): string {
+function stem(word: string): string {
   const lower = word.toLowerCase();
   return lower.length < 4 ? lower : lower.replace(/ies$/, "y").replace(/(?<!s)s$/, "");
 }
