@@ -23,6 +23,8 @@ import { onTestFinished } from "vitest";
 type Body = Readonly<Record<string, unknown>>;
 
 const CLUSTER_ID = "old-cluster";
+/** The old server is behind a reverse proxy, which serves it below this path. */
+const PREFIX = "/vault/";
 const MOUNTS = ["auth/userpass/", "auth/approle/", "transit/"];
 
 export class BridgeWorld {
@@ -107,13 +109,14 @@ export class BridgeWorld {
     await once(server.listen(0, "127.0.0.1"), "listening");
     onTestFinished(() => server.close().closeAllConnections());
     this.#settings = {
-      address: `https://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      address: `https://127.0.0.1:${(server.address() as AddressInfo).port}${PREFIX}`,
       ca_cert: root["certificate"],
     };
   }
 
   async #answer(request: IncomingMessage): Promise<readonly [status: number, body?: unknown]> {
-    const [path = "", query] = (request.url ?? "").slice("/v1/".length).split("?");
+    if (request.url?.startsWith(`${PREFIX}v1/`) !== true) return [404];
+    const [path = "", query] = request.url.slice(`${PREFIX}v1/`.length).split("?");
     const sent = await text(request);
     this.asked.push(path);
     const fault = await this.intercept(path);
