@@ -101,6 +101,7 @@ describe("Masker", () => {
     const output = execFileSync("bash", ["-c", script, "bash", secret], { encoding: "utf8" });
     expect(masked(valuesOf(secret), output).toString()).toBe('*** declare -- V="***"\n');
     expect(masked(valuesOf(`a'b"c\\d`), String.raw`'a\'b"c\\d'`).toString()).toBe("'***'");
+    expect(masked(valuesOf("l'été\t1"), String.raw`b"l'\xc3\xa9t\xc3\xa9\t1"`).toString()).toBe('b"***"');
   });
 
   it("passes other bytes unchanged, and values that are too short", () => {

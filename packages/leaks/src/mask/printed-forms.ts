@@ -7,6 +7,7 @@ import { partsOf } from "../search/value-parts.ts";
 import { secretKindOf } from "../text/names.ts";
 
 const XML: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;", "'": "&apos;" };
+const CONTROLS: Readonly<Record<string, string>> = { "\t": "\\t", "\n": "\\n", "\r": "\\r" };
 /** The characters that JavaScript, Python's `quote`, and strict encoders escape in a URL. */
 const URL_ESCAPED = [/[^\w.~!*'()-]/g, /[^\w.~/-]/g, /[^\w.~-]/g];
 /** The characters that get a backslash: in a shell's double quotes, in Python's single quotes, and from bash's `printf %q`. */
@@ -42,6 +43,10 @@ function escapedForms(bytes: string): readonly string[] {
     ...spellingsOf(bytes),
     ...json,
     ...BACKSLASHED.map((pattern) => bytes.replace(pattern, "\\$&")),
+    // Python prints bytes in this way, with a backslash before ' only if the value also has a ".
+    bytes
+      .replace(bytes.includes('"') ? /['\\]/g : /\\/g, "\\$&")
+      .replace(/[^ -~]/g, (byte) => CONTROLS[byte] ?? `\\x${hexOf(byte)}`),
     ...inUrl.flatMap((text) => [text, text.replaceAll("%20", "+")]),
     ...["&apos;", "&#39;", "&#x27;"].map((quote) => inXml.replaceAll("&apos;", quote)),
     bytes.replace(/[&<>]/g, (byte) => XML[byte] ?? byte),
