@@ -65,7 +65,9 @@ function manifestsIn(file: string, text: string, gaps: string[]): unknown[] {
   // The API server reads YAML 1.1, in which `yes` is true, but it leaves times as text.
   const customTags = <Tag>(tags: Tag[]): Tag[] =>
     tags.filter((tag) => !String(memberAt(tag, "tag")).endsWith(":timestamp"));
-  const documents = parseAllDocuments(text, { logLevel: "silent", version: "1.1", uniqueKeys: false, customTags });
+  // A lone carriage return is a line break in YAML, but not for this parser.
+  const lines = text.replace(/\r\n?/g, "\n");
+  const documents = parseAllDocuments(lines, { logLevel: "silent", version: "1.1", uniqueKeys: false, customTags });
   return documents.flatMap((document, i): unknown[] => {
     try {
       if (document.errors.length === 0) return itemsOf(document.toJS());
