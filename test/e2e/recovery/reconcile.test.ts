@@ -109,6 +109,18 @@ it("finds after a restore that what was revoked works again", async () => {
   tokens["tenant"] = tenant["client_token"] ?? "";
   const { token: wrapped = "" } = await write("sys/wrapping/wrap", { pin: "1" }, { wrapTtl: "1h" });
   const lease = String((await read("database/creds/reader"))["lease_id"]);
+  await write("team/sys/mounts/kv", { type: "kv", options: { version: "2" } });
+  await write("team/kv/data/bank", { data: { password: "known-to-mia" } });
+  await write("team/sys/policies/acl/staff", { policy: 'path "kv/*" { capabilities = ["read"] }' });
+  await write("team/sys/auth/userpass", { type: "userpass" });
+  for (const name of ["mia", "back"]) {
+    await write(`team/auth/userpass/users/${name}`, { password: "pw", token_policies: "staff" });
+    tokens[name] = (await write(`team/auth/userpass/login/${name}`, { password: "pw" }))["client_token"] ?? "";
+  }
+  await cluster.request(0, { method: "GET", path: "team/kv/data/bank", token: tokens["mia"] ?? "" });
+  const { entity_id: back } = await write("team/auth/userpass/login/back", { password: "pw" });
+  await write("team/sys/offboard/userpass-back");
+  await write(`team/identity/entity/id/${back}`, { disabled: false });
   await write("kv/last", { pin: "1" });
   await command(`operator raft snapshot save ${join(home, "backup.snap")}`);
   backupTime = new Date().toISOString();
@@ -122,6 +134,8 @@ it("finds after a restore that what was revoked works again", async () => {
   await write("auth/approle/role/web/secret-id/destroy", { secret_id: secretIds["destroyed"] });
   expect([await login("once"), await login("kept")]).toEqual([200, 200]);
   await write("sys/wrapping/unwrap", { token: wrapped });
+  await write("team/sys/offboard/userpass-mia");
+  await write(`team/sys/offboard/${(await write("team/auth/token/create", { policies: ["default"] }))["accessor"]}`);
   await write("sys/leases/revoke", { lease_id: lease });
   serials.push(await issue());
   for (const serial_number of serials) await write("pki/revoke", { serial_number });
@@ -150,6 +164,7 @@ const KINDS = [
   "certificate",
   "certificate",
   "lease",
+  "offboarding",
   "parent_token",
   "secret_id",
   "secret_id",
@@ -158,7 +173,11 @@ const KINDS = [
 
 it("plans from the records after the backup alone, and from those of release 0.3.0", async () => {
   const later = records("later", (line) => (line.slice(9, 33) > backupTime ? line : ""));
-  expect(await reconcile("-plan", later)).toMatchObject({ code: 0, kinds: KINDS });
+  expect(await reconcile("-plan", later)).toMatchObject({
+    code: 0,
+    kinds: KINDS,
+    tasks: expect.arrayContaining([expect.objectContaining({ remedy: expect.stringContaining("do not name 1 of") })]),
+  });
   const older = records("older", (line) =>
     line.replace(/,"status":"\w+"(?:,"kv_version":\d+)?(?:,"ended":\{[^}]*\})?(?=,"seq")/, ""),
   );
@@ -198,6 +217,8 @@ it("repeats the revocations, and spends what was unwrapped", async () => {
   for (const [name, token] of Object.entries(tokens)) if (await isValid(token)) valid.push(name);
   expect(valid).toEqual(["kept", "child"]);
   expect([await login("destroyed"), await login("once"), await login("kept")]).toEqual([400, 400, 200]);
+  const statusOf = async (name: string) => (await send(`team/auth/userpass/login/${name}`, { password: "pw" })).status;
+  expect([await statusOf("mia"), await statusOf("back")]).toEqual([403, 200]);
   expect((await send("sys/wrapping/unwrap", { token: before.wrapped })).status).toBe(400);
   await expect.poll(() => command("operator raft hold status")).toContain(before.lease);
   expect((await reconcile(...files)).kinds.filter((kind: string) => kind !== "lease")).toEqual([]);
@@ -214,9 +235,14 @@ it("lets no CRL number fall, and uses no version of a transit key again", async 
 it("lists what is still to be done, withdrawn access first", async () => {
   // The last write before the backup may be listed too.
   expect(
-    (await tasks()).filter((task) => task !== "write kv/last").map((task) => task.replace(/^(no records).*/, "$1")),
+    (await tasks())
+      .filter((task) => task !== "write kv/last")
+      .map((task) => task.replace(/^(no records|.*offboard\/).*/, "$1")),
   ).toEqual([
+    // That token is newer than the backup.
+    "withdrawn team/sys/offboard/",
     "withdrawn sys/policies/acl/old",
+    "password team/kv/data/bank",
     "password database/rotate-role/by-hand",
     "password database/rotate-role/due",
     "key transit/keys/cards",
@@ -224,10 +250,11 @@ it("lists what is still to be done, withdrawn access first", async () => {
     "no records",
     "credential pki/issue/web",
     "credential database/creds/reader",
+    "write team/auth/token/create",
     "write transit/keys/cards/rotate",
     "write kv/app",
   ]);
-  await command("operator raft hold done sys/policies/acl/old transit/");
+  await command("operator raft hold done sys/policies/acl/old team/ transit/");
   expect((await tasks()).join()).not.toMatch(/withdrawn|transit/);
   expect(await command("operator raft hold status")).toMatch(/Still to do:\n {2}password: database/);
   await command("operator raft hold release");

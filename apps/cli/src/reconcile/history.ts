@@ -8,6 +8,8 @@ import { type Revocation, revocationOf, spentToken } from "./revocations.ts";
 const OVERLAP_MS = 60_000;
 /** The errors after which a request may have taken effect. */
 const UNCERTAIN = /outcome_unknown|deadline/;
+/** These end all that exists at their time. Repeating one from before the backup could end what was issued since. */
+const SWEEPING: readonly unknown[] = ["request", "batch", "offboarding"] satisfies Revocation["kind"][];
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;
 
 export interface History {
@@ -17,6 +19,8 @@ export interface History {
   /** The highest version that each transit key has had, by the key's path. */
   readonly keyVersions: ReadonlyMap<string, { readonly version: number; readonly time: string }>;
   readonly silences: readonly Silence[];
+  /** The paths that were read at any time, with their namespaces. Empty unless an offboarded client knew secrets. */
+  readonly readPaths: ReadonlySet<string>;
 }
 
 /** Throws the errors of reading the files. */
@@ -31,8 +35,13 @@ export async function readHistory(
   const { revocations, ...rest } = collector.finish();
   const wanted = new Set(revocations.filter(({ byValue }) => byValue).map(({ name }) => name));
   const names = new Map<string, { readonly accessor: string; readonly uses?: unknown }>();
-  if (wanted.size > 0) {
+  const needsReads = revocations.some(({ known = [] }) => known.length > 0);
+  const readPaths = new Set<string>();
+  if (wanted.size > 0 || needsReads) {
     await readStreams(files, { streams, since: "" }, (record) => {
+      const { request, error } = record as RequestRecord;
+      if (needsReads && request?.operation === "read" && error === undefined)
+        readPaths.add(`${request.namespace?.path ?? ""}${request.path}`);
       for (const [value, accessor, uses] of credentialsIn(record as RequestRecord)) {
         if (wanted.has(String(value)) && typeof accessor === "string") names.set(String(value), { accessor, uses });
       }
@@ -44,7 +53,7 @@ export async function readHistory(
     if (isLogin && known?.uses !== 1) return [];
     return known === undefined ? { ...revocation, kind: "unnamed" } : { ...revocation, name: known.accessor };
   });
-  return { ...rest, revocations: resolved, silences };
+  return { ...rest, revocations: resolved, silences, readPaths };
 }
 
 class Collector {
@@ -76,7 +85,7 @@ class Collector {
     }
   }
 
-  finish(): Omit<History, "silences"> {
+  finish(): Omit<History, "silences" | "readPaths"> {
     for (const record of this.#unanswered.values()) if (record.error === undefined) this.#add(record);
     const revocations = [...this.#revocations.values()].filter(({ name }) => !this.#later.has(name));
     return { revocations, writes: [...this.#writes.values()], keyVersions: this.#keyVersions };
@@ -86,8 +95,7 @@ class Collector {
     const { time, response } = record;
     const revocation = revocationOf(record);
     const isLost = time > this.#backupTime;
-    // A prefix that was revoked before the backup may have got new leases since.
-    if (isLost || (revocation?.kind !== "request" && revocation?.kind !== "batch")) this.#note(revocation);
+    if (isLost || !SWEEPING.includes(revocation?.kind)) this.#note(revocation);
     if (time > this.#surelyLaterTime && !/renew|lookup/.test(record.request?.path ?? "")) {
       for (const name of [response?.auth?.accessor, response?.wrap_info?.accessor, response?.secret?.lease_id])
         this.#later.add(name);
@@ -100,7 +108,11 @@ class Collector {
   #note(revocation: Revocation | undefined): void {
     if (revocation === undefined) return;
     const key = JSON.stringify([revocation.kind, revocation.place, revocation.name, revocation.isLogin]);
-    if (revocation.time < (this.#revocations.get(key)?.time ?? "~")) this.#revocations.set(key, revocation);
+    const before = this.#revocations.get(key);
+    const first = before !== undefined && before.time <= revocation.time ? before : revocation;
+    // An offboarding that was run twice no longer reports what its first run has rotated.
+    const known = revocation.known && [...new Set([...(before?.known ?? []), ...revocation.known])];
+    this.#revocations.set(key, known ? { ...first, known } : first);
   }
 
   #noteKeyVersion(record: RequestRecord): void {

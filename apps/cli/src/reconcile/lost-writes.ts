@@ -68,8 +68,6 @@ export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
 }
 
 function judged({ path, type, inMount }: Place, deletes: boolean): readonly [kind: string, remedy: string] {
-  if (path.startsWith("sys/offboard/"))
-    return ["withdrawn", "The client has its access back: run strongroom offboard again"];
   if (path.startsWith("sys/namespaces/api-lock/lock")) return ["withdrawn", "The namespace was locked: lock it again"];
   if (path === "sys/bridge/close")
     return ["withdrawn", "The old server decides on logins again: close the bridge again"];

@@ -44,7 +44,7 @@ export async function reconcile(
     throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
   });
   const run = { api, isPlan, restoreTime, failures: new Failures(undefined, UNAVAILABLE) };
-  const repeater = new Repeater(api, { isPlan });
+  const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths });
   const bar = progress("Repeating revocations", history.revocations.length);
   await repeater.repeat(history.revocations, (count) => bar.add(count));
   bar.end();
@@ -63,9 +63,14 @@ export async function reconcile(
     remedy: `${message}. ${isLoss ? "Find them" : "If it served requests later, find those records"}, and reconcile again`,
   }));
   const rank = ({ kind }: Task): number => TASK_KINDS.indexOf(kind);
-  const tasks = [...repeater.tasks, ...failed, ...keys, ...silences, ...(await stillLost(run, history.writes))].sort(
-    (a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time),
-  );
+  const tasks = [
+    ...repeater.tasks,
+    ...repeater.followUps,
+    ...failed,
+    ...keys,
+    ...silences,
+    ...(await stillLost(run, history.writes)),
+  ].sort((a, b) => rank(a) - rank(b) || a.time.localeCompare(b.time));
   const unlisted = Math.max(0, tasks.length - TASKS_SENT_MAX);
   if (!isPlan) await put(api, `${HOLD}/tasks`, { tasks: tasks.slice(0, TASKS_SENT_MAX), unlisted });
   const isComplete = repeater.tasks.length + failed.length === 0 && !history.silences.some(({ isLoss }) => isLoss);

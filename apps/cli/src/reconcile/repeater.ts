@@ -1,6 +1,7 @@
 /** Repeats revocations at the restored cluster, through its API. Each step can be repeated. */
 import { type Api, scan } from "@strongroom/client/commands";
 import { Failures, UNAVAILABLE } from "@strongroom/transfer";
+import { knownSecretTasks } from "./known-secrets.ts";
 import { isHmac, type Task } from "./recorded-request.ts";
 import type { Revocation } from "./revocations.ts";
 
@@ -13,15 +14,20 @@ const HASHES_AT_ONCE = 1000;
 export class Repeater {
   /** The revocations that had been undone. A plan lists them without repeating them. */
   readonly repeated: Revocation[] = [];
+  /** The revocations that could not be repeated. */
   readonly tasks: Task[] = [];
+  /** What the offboardings leave to the operator. */
+  readonly followUps: Task[] = [];
   readonly #api: Api;
   readonly #isPlan: boolean;
+  readonly #readPaths: ReadonlySet<string>;
   /** The names in a folder by their HMACs, for each folder that was listed. */
   readonly #names = new Map<string, ReadonlyMap<string, string>>();
 
-  constructor(api: Api, { isPlan }: { readonly isPlan: boolean }) {
+  constructor(api: Api, { isPlan, readPaths }: { readonly isPlan: boolean; readonly readPaths: ReadonlySet<string> }) {
     this.#api = api;
     this.#isPlan = isPlan;
+    this.#readPaths = readPaths;
   }
 
   /** Throws `RemoteError` if the server is unavailable. */
@@ -61,6 +67,7 @@ export class Repeater {
   async #other(revocation: Revocation): Promise<boolean> {
     const { kind, place, name } = revocation;
     if (kind === "certificate") return this.#certificate(revocation);
+    if (kind === "offboarding") return this.#offboarding(revocation);
     if (kind === "request") return this.#write(place + name, {});
     if (kind === "secret_id") {
       const accessor = await this.#inClear(name, `${place}/secret-id`);
@@ -80,6 +87,23 @@ export class Repeater {
     }
     this.#fail(revocation, "The records do not show what it ended: add earlier ones, or ask its client");
     return false;
+  }
+
+  /** It rotates nothing, because the hold leaves other systems alone. */
+  async #offboarding(revocation: Revocation): Promise<boolean> {
+    const { path, time } = revocation;
+    const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
+    this.followUps.push(...(await knownSecretTasks(revocation, this.#readPaths, (names) => this.#byHmac(names))));
+    const plan = await this.#read(path);
+    if (plan === undefined) {
+      remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
+      return false;
+    }
+    const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
+    const { problems } = this.#isPlan ? plan : await this.#put(path, {});
+    const reasons = problems as readonly string[];
+    if (reasons.length > 0) remind(`Run strongroom offboard until it is clean: ${reasons.join("; ")}`);
+    return held.some(({ state }) => state !== "disabled" && state !== "stopped");
   }
 
   async #certificate(revocation: Revocation): Promise<boolean> {
@@ -109,15 +133,19 @@ export class Repeater {
       const spellings = folder.endsWith("/certs")
         ? listed.flatMap((one) => [one, one.replaceAll(":", "-"), one.toUpperCase()])
         : listed;
-      const names = new Map<string, string>();
-      for (let at = 0; at < spellings.length; at += HASHES_AT_ONCE) {
-        const inputs = spellings.slice(at, at + HASHES_AT_ONCE);
-        const hashes = (await this.#put(`${HOLD}/hashes`, { inputs }))["hashes"] as readonly string[];
-        for (const [i, hash] of hashes.entries()) names.set(hash, inputs[i] ?? "");
-      }
-      this.#names.set(folder, names);
+      this.#names.set(folder, await this.#byHmac(spellings));
     }
     return this.#names.get(folder)?.get(name);
+  }
+
+  async #byHmac(all: readonly string[]): Promise<ReadonlyMap<string, string>> {
+    const names = new Map<string, string>();
+    for (let at = 0; at < all.length; at += HASHES_AT_ONCE) {
+      const inputs = all.slice(at, at + HASHES_AT_ONCE);
+      const hashes = (await this.#put(`${HOLD}/hashes`, { inputs }))["hashes"] as readonly string[];
+      for (const [i, hash] of hashes.entries()) names.set(hash, inputs[i] ?? "");
+    }
+    return names;
   }
 
   #fail({ path, time }: Revocation, remedy: string): void {

@@ -3,10 +3,19 @@ import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
 
 export interface Revocation {
   /** `request` is repeated as it was, without a body. `unnamed` is a revocation whose record does not show its subject. */
-  readonly kind: "token" | "parent_token" | "secret_id" | "lease" | "certificate" | "batch" | "request" | "unnamed";
+  readonly kind:
+    | "token"
+    | "parent_token"
+    | "secret_id"
+    | "lease"
+    | "certificate"
+    | "batch"
+    | "offboarding"
+    | "request"
+    | "unnamed";
   /** The path of the role for a secret ID, the mount for a certificate, and otherwise the namespace. */
   readonly place: string;
-  /** An accessor, a lease ID, a serial number or an entity ID, in clear or as an HMAC. The path for a `request`. */
+  /** An accessor, a lease ID, a serial number or an entity ID, in clear or as an HMAC. The path for a `request` or an `offboarding`. */
   readonly name: string;
   /** `name` is the HMAC of the credential itself, and only the record of its creation or use has its accessor. */
   readonly byValue?: true;
@@ -14,6 +23,8 @@ export interface Revocation {
   readonly isLogin?: true;
   /** The ID of a certificate's issuer. */
   readonly issuer?: string | undefined;
+  /** The HMACs of the paths of the secrets that an offboarded client knew. */
+  readonly known?: readonly string[];
   readonly time: string;
   /** The path of the request, with its namespace. */
   readonly path: string;
@@ -43,6 +54,10 @@ function byPath(record: RequestRecord): Found | undefined {
     /^sys\/(?:leases\/)?revoke-(?:prefix|force)\/./.test(path) ||
     (type === "pki" && /^issuer\/[^/]+\/revoke$/.test(inMount));
   if (isRepeatable) return { kind: "request", place: namespace, name: path };
+  if (path.startsWith("sys/offboard/")) {
+    const secrets = (record.response?.data?.["secrets"] ?? []) as readonly { readonly path: string }[];
+    return { kind: "offboarding", place: namespace, name: path, known: secrets.map((secret) => secret.path) };
+  }
   return path === "auth/token/revoke-batch"
     ? { kind: "batch", place: namespace, name: given(record, "entity_id") }
     : undefined;

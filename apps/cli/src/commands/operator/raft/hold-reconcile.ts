@@ -17,6 +17,7 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
   lease: "leases",
   certificate: "certificates",
   batch: "batch tokens of entities",
+  offboarding: "offboarded clients",
   request: "prefixes of leases, and issuers",
   unnamed: "others",
 };
@@ -25,7 +26,7 @@ export const operatorRaftHoldReconcile: Command = defineCommand({
   usage: "[options] [PATH...]",
   description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, or a directory of such files. Give those of all nodes. The cluster must be on hold, and the token needs sudo in the root namespace.
 
-It repeats the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
+It repeats offboardings and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
 
 The command can be repeated. The exit code is 2 if a revocation could not be repeated, or if records are missing.
 
