@@ -1,8 +1,12 @@
 /** Tells the policy `default` as a server ships it from one that an operator has edited. */
 import { BUILT_IN_POLICIES, DEFAULT_POLICY, PolicyParseError, parsePolicy } from "@strongroom/policy";
 
+/** The path of `policy explain`, and of the reasons that the console gives for a refusal. */
+export const EXPLAIN_PATH = "sys/policies/explain";
+const EXPLAIN_RULE = `path "${EXPLAIN_PATH}" {\n  capabilities = ["update"]\n}\n`;
+
 /** Rules that only some of Vault, OpenBao and Strongroom ship. */
-const OPTIONAL = ["sys/renew", "sys/policies/explain", "sys/control-group/request"]
+const OPTIONAL = ["sys/renew", EXPLAIN_PATH, "sys/control-group/request"]
   .map((path) => `path "${path}" { capabilities = ["update"] }`)
   .join("\n");
 
@@ -17,6 +21,14 @@ export function isEditedDefault(text: string): boolean {
     if (error instanceof PolicyParseError) return true;
     throw error;
   }
+}
+
+/**
+ * Adds the rule for explanations to a policy `default` that is as another server ships it. Its copy replaces the built-in
+ * one, and would otherwise take them from every token.
+ */
+export function withExplanations(text: string): string {
+  return text.includes(EXPLAIN_PATH) || isEditedDefault(text) ? text : `${text.trimEnd()}\n\n${EXPLAIN_RULE}`;
 }
 
 function rulesOf(text: string): Set<string> {

@@ -370,6 +370,18 @@ describe("a restriction that cannot move", () => {
 });
 
 describe("the comparison of access", () => {
+  it("finds no gain in the explanations that a user keeps with OpenBao's own policy default", async () => {
+    await team("stock");
+    await login(bao, "stock/auth/people/login/ada");
+    for (let round = 0; round < 2; round++) {
+      expect(await importedNamespace("stock")).toMatchObject({ code: 0, access: { by_source: 1, gains: [] } });
+    }
+    await here("stock/auth/people/users/ada", { password: SECRET });
+    const token = (await login(ours, "stock/auth/people/login/ada"))?.client_token ?? "";
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: token, VAULT_NAMESPACE: "stock" };
+    expect((await run(["policy", "explain", "kv/a"], { environment })).out).toMatch(/^Allowed/);
+  });
+
   it("fails for a gain, and for a user that the source has deleted", async () => {
     await team("t6");
     await there("t6/auth/people/users/bo", { password: SECRET });

@@ -1,4 +1,5 @@
 /** Compares what each entity, role and user may do at both ends, on the paths that their policies name. */
+import { EXPLAIN_PATH } from "../default-policy.ts";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { type Access, AccessModel, policiesOf, policyPath } from "./access-model.ts";
@@ -64,7 +65,9 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
       : undefined;
     if (answers) bySource++;
     for (const [path, original] of paths) {
-      const [before, after] = [answers?.get(original) ?? there.on(original), here.on(path)];
+      // The source does not know the rule that its policy `default` gets on the way.
+      const answer = original === namespace + EXPLAIN_PATH ? undefined : answers?.get(original);
+      const [before, after] = [answer ?? there.on(original), here.on(path)];
       if (before.includes("root")) continue;
       const about = {
         subject: labelOf(subject),

@@ -1,6 +1,6 @@
 /** The kinds of objects in the mounts that every server has: `sys/`, `identity/` and `auth/token/`. */
 import { DEFAULT_POLICY } from "@strongroom/policy";
-import { isEditedDefault } from "../default-policy.ts";
+import { isEditedDefault, withExplanations } from "../default-policy.ts";
 import { casFor, policySettings } from "../policy-settings.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
 import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
@@ -99,7 +99,12 @@ export const POLICY: Kind = {
   path: "policies/acl/",
   stage: "identity",
   // Settings that the source has removed are compared too.
-  body: (data) => ({ policy: data["policy"], expiration: "", cas_required: false, ...policySettings(data) }),
+  body: (data) => ({
+    policy: data["name"] === DEFAULT_POLICY ? withExplanations(String(data["policy"])) : data["policy"],
+    expiration: "",
+    cas_required: false,
+    ...policySettings(data),
+  }),
   isDefault: ({ policy, ...settings }, name) =>
     name === DEFAULT_POLICY && !isEditedDefault(String(policy)) && otherSettings(settings, []).length === 0,
   condition: casFor,
