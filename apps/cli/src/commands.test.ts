@@ -152,6 +152,11 @@ describe("operator unseal", () => {
     expect(out + err).not.toContain("AP8=");
   });
 
+  it("shows no progress after the last share", async () => {
+    harness.routes = { "PUT /v1/sys/unseal": [200, { ...SEALED, sealed: false, progress: 3, nonce: "" }] };
+    expect((await harness.run(["operator", "unseal", "AP8="])).out).toMatch(/Threshold +3\n$/);
+  });
+
   it("reads the share from standard input, or accepts it as an argument with a warning on a terminal", async () => {
     await harness.run(["operator", "unseal", "-"], { input: "AP8=\n" });
     expect(last()?.body).toBe('{"key":"AP8=","members":true}');

@@ -262,6 +262,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     request_done: "The held request has already run.",
     request_refused: "An approver has refused the request.",
     request_withdrawn: "The requester has withdrawn the request.",
+    root_namespace_only: "The endpoint belongs to the whole cluster, and the request names a namespace.",
     too_many_requests: "Too many requests wait for approval.",
     unknown_request: "The namespace has no such request for approval. It may have expired.",
   },

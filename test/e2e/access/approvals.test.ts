@@ -90,6 +90,11 @@ describe("a gate", () => {
     await expect(bao("ann", `unwrap ${token}`)).rejects.toThrow("not valid");
   });
 
+  it("belongs to a namespace, in which commands for the whole cluster say to leave it", async () => {
+    expect((await ours("ann", "operator raft list-peers")).err).toContain("unset VAULT_NAMESPACE");
+    expect(await commandAt(cluster, follower, "operator raft list-peers")).toMatch(/node-0.*node-1.*node-2/s);
+  });
+
   it("makes a command say who must approve, and wait", async () => {
     const refused = await ours("ann", "kv get secret/db");
     expect(refused).toMatchObject({
@@ -99,7 +104,9 @@ describe("a gate", () => {
     const waiting = ours("ann", "kv get -field=password -approval-reason=Störung -approval-wait secret/db");
     const id = await nextRequest();
     expect((await ours("bob", "approvals watch -count=1")).out).toContain("read secret/data/db");
-    expect((await ours("bob", `approvals approve ${id}`)).out).toMatch(/State +approved.*Reason +Störung/s);
+    expect((await ours("bob", `approvals approve ${id}`)).out).toMatch(
+      /State +approved.*Reason +Störung.*Approved by +entity_\w+ \(bob\)/s,
+    );
     expect(await waiting).toMatchObject({ code: 0, out: expect.stringContaining("first") });
   });
 

@@ -270,6 +270,12 @@ describe("offboarding a role or a token", () => {
     expect(await due()).toEqual(["secret/data/db"]);
   });
 
+  it("is shown by its login if OpenBao has generated the name of its entity", async () => {
+    await start();
+    await world.write(`identity/entity/id/${(await login("mia")).entityId}`, { name: "entity_367c013b.0Tk4Zr" });
+    expect(column((await plan("userpass-mia")).logins, "name")).toEqual(["userpass-mia"]);
+  });
+
   it("refuses a name that many tokens share, a typo, and a single batch token", async () => {
     await start();
     const [first, batch] = [

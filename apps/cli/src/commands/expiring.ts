@@ -32,7 +32,9 @@ export const expiring: Command = defineCommand({
       [time?.replace(/\.\d{1,9}Z$/, "Z") ?? "never", kind, name, detail].map((cell) => display(cell)),
     );
     const text = (): string =>
-      rows.length === 0 ? `Nothing needs attention within ${within}.` : table(["Time", "Kind", "Name", "Detail"], rows);
+      rows.length === 0
+        ? `Nothing needs attention within ${within}.\n`
+        : table(["Time", "Kind", "Name", "Detail"], rows);
     return print(context, format, { body, table: text });
   },
 });

@@ -1,4 +1,5 @@
 /** What the user can do about a failed request. */
+import { shellQuoted } from "@strongroom/runtime";
 
 /** Names the settings of a connection as a command takes them. */
 export interface Advice {
@@ -19,16 +20,43 @@ export const DEFAULT_ADVICE: Advice = {
   token: "Is the right token in VAULT_TOKEN or ~/.vault-token? Try: strongroom token lookup",
 };
 
+interface Refused {
+  readonly method: string;
+  readonly path: string;
+  readonly namespace: string | undefined;
+  readonly status: number;
+  readonly code: string;
+  readonly subcode?: string | undefined;
+}
+
+const EXPLAIN = "sys/policies/explain";
+const LOGIN = /(?:^|\/)auth\/.{1,500}\/login(?:\/|$)/;
+const OPERATIONS: Readonly<Record<string, string>> = { GET: "read", LIST: "list", PATCH: "patch", DELETE: "delete" };
+
 /** Returns the next step after an error response, if there is a usual one. */
-export function hintFor(
-  status: number,
-  { code, subcode }: { readonly code: string; readonly subcode?: string | undefined },
-  advice: Advice,
-): string | undefined {
+export function hintFor(refused: Refused, advice: Advice): string | undefined {
+  const { status, code, subcode } = refused;
   if (subcode === "approval_required")
     return advice.gate ?? "Ask for it with -approval-reason=TEXT. Add -approval-wait to wait for it.";
+  if (subcode === "root_namespace_only") return "Leave out -namespace, and unset VAULT_NAMESPACE.";
   if (status === 501) return "Initialize the cluster with: strongroom operator init";
-  if (status === 403) return advice.token;
+  if (status === 403) return denialHint(refused, advice);
   if (code === "namespace_sealed") return "Unseal it from its parent namespace with: strongroom namespace unseal NAME";
-  return code === "sealed" ? "Unseal it with: strongroom operator unseal" : undefined;
+  // A node that is not initialized answers like a sealed one.
+  return code === "sealed"
+    ? "Unseal it with: strongroom operator unseal. A new cluster first needs: strongroom operator init"
+    : undefined;
+}
+
+function denialHint({ method, path, namespace, subcode }: Refused, advice: Advice): string {
+  if (LOGIN.test(path)) return "Check the login's credential and role. Its account may also be disabled or locked out.";
+  // The other advice is about the token of another server, which `policy explain` would not use.
+  if (advice.token !== DEFAULT_ADVICE.token) return advice.token;
+  if (subcode === "invalid_token")
+    return `${advice.token}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
+  if (subcode !== "denied") return advice.token;
+  if (path === EXPLAIN)
+    return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;
+  const command = `strongroom policy explain ${namespace ? `-namespace=${shellQuoted(namespace)} ` : ""}${shellQuoted(path)}`;
+  return `See why with: ${command} ${OPERATIONS[method] ?? "update\nIf the path is new, ask about create."}`;
 }

@@ -13,6 +13,7 @@ export interface ApprovalSettings {
 interface Person {
   readonly entity_id: string;
   readonly entity_name: string;
+  readonly alias_names?: readonly string[];
 }
 
 /** A request for approval, as the server describes it. */
@@ -37,6 +38,11 @@ const PAUSE_MS_MAX = 5_000;
 /** The request that sends an ID to one of the endpoints for approvals. */
 export function about(path: string, id: string, more: object = {}): Parameters<Api["call"]>[0] {
   return { method: "POST", path, body: JSON.stringify({ accessor: id, ...more }) };
+}
+
+/** Adds the names of a person's logins to a name that a login has generated, which alone tells nothing. */
+export function nameOf({ entity_id: id, entity_name: name, alias_names: aliases = [] }: Person): string {
+  return name.startsWith("entity_") && aliases.length > 0 ? `${name} (${aliases.join(", ")})` : name || id;
 }
 
 export function heldRequestOf({ json }: ApiResponse): HeldRequest {
@@ -78,5 +84,8 @@ export async function waitForDecision(api: Api, first: HeldRequest, say: (line: 
   }
   if (held.state !== "refused" && held.state !== "withdrawn") return;
   const reason = held.ended?.reason ? `: ${JSON.stringify(held.ended.reason)}` : ".";
-  throw new RemoteError(`The request was ${held.state} by ${JSON.stringify(held.ended?.entity_name)}${reason}`, 403);
+  throw new RemoteError(
+    `The request was ${held.state} by ${JSON.stringify(held.ended && nameOf(held.ended))}${reason}`,
+    403,
+  );
 }

@@ -124,9 +124,10 @@ export class ServerApi implements Api {
         : errors.map((error) => `\n* ${error.trimEnd()}`).join("");
     const id = response.json?.["request_id"];
     const named = typeof id === "string" && id !== "" ? `\n\nRequest: ${id}` : "";
-    const { advice = DEFAULT_ADVICE } = this.#connection;
+    const { namespace, advice = DEFAULT_ADVICE } = this.#connection;
     const isBatch = request.path.endsWith("sys/batch-write");
-    const hint = hintFor(status, refusal, isBatch ? { ...advice, gate: BATCH_AT_GATE } : advice);
+    const refused = { ...refusal, method: request.method, path: request.path, namespace, status };
+    const hint = hintFor(refused, isBatch ? { ...advice, gate: BATCH_AT_GATE } : advice);
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
     return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }

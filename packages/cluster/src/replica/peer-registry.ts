@@ -144,7 +144,7 @@ export class PeerRegistry {
     this.#sinceMs ??= nowMs;
     const sinceMs = this.#sinceMs;
     const voters = new Set([...status.conf.voters, ...status.conf.votersOutgoing]);
-    return members(status.conf).map((nodeId): ClusterMember => {
+    const all = members(status.conf).map((nodeId): ClusterMember => {
       const record = this.#records.get(nodeId);
       const progress = status.progress.get(nodeId);
       const reported = nodeId === this.#self ? self : this.#statuses.get(nodeId);
@@ -164,6 +164,8 @@ export class PeerRegistry {
         diskLow: reported?.diskLow === true,
       };
     });
+    // IDs are random, so their order means nothing to an operator.
+    return all.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
   }
 
   #addressOf(id: NodeId): string | undefined {

@@ -75,7 +75,7 @@ export function enterRoute(services: CoreServices, tx: Transaction, routed: Rout
   requireUnlocked(place.path === "sys/namespaces/api-lock/unlock" ? namespace.parent : namespace);
   const declared = routed.system?.declared;
   if (declared !== undefined && declared.namespaced !== true) {
-    throw refused("operation only available in root namespace");
+    throw refused("operation only available in root namespace", "root_namespace_only");
   }
   return undefined;
 }

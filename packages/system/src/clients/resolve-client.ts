@@ -43,7 +43,8 @@ export async function resolveClient(review: Review, within: Namespace, given: st
 }
 
 export function unknownClient(name: string): LogicalError {
-  return invalid(`no entity, login, role or live token has the name ${JSON.stringify(name)}`);
+  const advice = "For a client of a child namespace, put its path in front, as in team/userpass-mia";
+  return invalid(`no entity, login, role or live token has the name ${JSON.stringify(name)}. ${advice}`);
 }
 
 export function isEntityId(name: string): boolean {

@@ -1,6 +1,6 @@
 /** Requests for approval as text. Other clients chose their words, so control characters are escaped. */
 import { formatDuration } from "@strongroom/runtime";
-import type { HeldRequest } from "../../http/held-request.ts";
+import { type HeldRequest, nameOf } from "../../http/held-request.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
@@ -15,11 +15,11 @@ export function detailsOf(held: HeldRequest): string {
   const { ended } = held;
   const cells = rowOf(held);
   const more = [
-    ["Approved by", held.authorizations.map((one) => one.entity_name || one.entity_id).join(", ")],
+    ["Approved by", held.authorizations.map(nameOf).join(", ")],
     ["Needs", held.needs],
     ended === null
       ? ["Expires", held.expire_time]
-      : ["Ended by", [ended.entity_name, ended.reason].filter(Boolean).join(": ")],
+      : ["Ended by", [nameOf(ended), ended.reason].filter(Boolean).join(": ")],
   ];
   const rows = [...COLUMNS.map((name, i) => [name, cells[i] ?? ""]), ...more.map((row) => row.map(withoutControls))];
   return table(
@@ -28,9 +28,8 @@ export function detailsOf(held: HeldRequest): string {
   );
 }
 
-/** The name that a login generates for an entity tells approvers nothing. */
-function requesterOf({ request_entity: { id, name, alias_names: aliases } }: HeldRequest): string {
-  return name.startsWith("entity_") && aliases.length > 0 ? `${name} (${aliases.join(", ")})` : name || id;
+function requesterOf({ request_entity: { id, name, alias_names } }: HeldRequest): string {
+  return nameOf({ entity_id: id, entity_name: name, alias_names });
 }
 
 function subjectOf({

@@ -39,7 +39,8 @@ export const operatorUnseal: Command = defineCommand({
       ["Total Shares", String(answer["n"])],
       ["Threshold", String(answer["t"])],
     ];
-    if (Number(answer["progress"]) > 0)
+    // The last share ends the attempt, and with it the nonce.
+    if (Number(answer["progress"]) > 0 && answer["nonce"] !== "")
       rows.push(
         ["Unseal Progress", `${String(answer["progress"])}/${String(answer["t"])}`],
         ["Unseal Nonce", String(answer["nonce"])],

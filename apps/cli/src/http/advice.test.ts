@@ -1,0 +1,29 @@
+import { describe, expect, it } from "vitest";
+import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
+
+const DENIED = {
+  method: "GET",
+  path: "secret/data/it's",
+  namespace: undefined,
+  status: 403,
+  code: "permission_denied",
+  subcode: "denied",
+};
+
+describe("hintFor", () => {
+  it.each([
+    [{}, `policy explain 'secret/data/it'\\''s' read`],
+    [{ method: "PUT", path: "a", namespace: "shop" }, "policy explain -namespace='shop' 'a' update"],
+    [{ path: "sys/policies/explain" }, "need update on sys/policies/explain"],
+    [{ subcode: "invalid_token" }, "A token of a namespace needs -namespace"],
+    [{ subcode: "invalid_token", path: "shop/auth/userpass/login/mia" }, "disabled or locked out"],
+    [{ status: 400, code: "invalid_request", subcode: "root_namespace_only" }, "unset VAULT_NAMESPACE"],
+    [{ status: 503, code: "sealed", subcode: undefined }, "operator init"],
+  ])("answers %j with %j", (refused, hint) => {
+    expect(hintFor({ ...DENIED, ...refused }, DEFAULT_ADVICE)).toContain(hint);
+  });
+
+  it("suggests no command of this server for a refusal by another", () => {
+    expect(hintFor(DENIED, { ...DEFAULT_ADVICE, token: "Check the other token." })).toBe("Check the other token.");
+  });
+});
