@@ -379,6 +379,16 @@ describe("the files", () => {
     expect(text("docker-compose.yml")).toContain(`image: strongroom:${VERSION}\n`);
   });
 
+  it.each([
+    "packaging/debian/strongroom.hcl",
+    "packaging/compose/node-0.json",
+    "packaging/helm/strongroom/values.yaml",
+    "docs/start/install.md",
+    "docs/guides/operate/production.md",
+  ])("the configuration in %s serves the console and the manual", (file) => {
+    expect(text(file)).toMatch(/^ *"?ui"? *[:=] true/m);
+  });
+
   it("none is longer than the limit", () => {
     const long = sources.filter((file) => text(file).split("\n").length > LINES_MAX + 1);
     expect(long).toEqual([]);

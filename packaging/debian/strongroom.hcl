@@ -2,6 +2,9 @@
 api_addr     = "https://127.0.0.1:8200"
 cluster_addr = "127.0.0.1:8201"
 
+# Serves the web console at /ui/, and the manual at /ui/docs/.
+ui = true
+
 storage "raft" {
   path    = "/var/lib/strongroom"
   node_id = "node-0"

@@ -21,8 +21,7 @@ const NODE_INTEGRITY: Readonly<Record<Architecture, string>> = {
 /** Creates the archive in `release`. Returns the folder with its files. */
 export function archive(root: string, release: string, files: string, architecture: Architecture): string {
   const name = `strongroom-${VERSION}-linux-${architecture}`;
-  const staging = join(release, "staging");
-  const directory = join(staging, name);
+  const directory = join(release, "staging", name);
   rmSync(directory, { recursive: true, force: true });
   cpSync(files, directory, { recursive: true });
   const bindings = join(directory, "lib/src/chunks/prebuilds");
@@ -30,11 +29,17 @@ export function archive(root: string, release: string, files: string, architectu
     if (other !== `linux-${architecture}`) rmSync(join(bindings, other), { recursive: true });
   }
   addNode(root, join(directory, "lib"), architecture);
+  writeTarball(root, release, name);
+  return directory;
+}
+
+/** Packs the folder `staging/NAME` of `release` into `NAME.tar.gz` there. */
+export function writeTarball(root: string, release: string, name: string): void {
+  const staging = join(release, "staging");
   const reproducible = ["--sort=name", `--mtime=@${commitTime(root)}`, "--owner=0", "--group=0", "--numeric-owner"];
   const access = "--mode=u+rwX,go+rX,go-w";
   const target = join(release, `${name}.tar.gz`);
   execFileSync("tar", [...reproducible, access, "-I", "gzip -n", "-C", staging, "-cf", target, name]);
-  return directory;
 }
 
 /** Seconds since 1970, for all files of a release: the same sources give the same bytes. */

@@ -7,9 +7,21 @@ import { writeChecksums } from "./checksums.ts";
 import { commandPackage } from "./command-package.ts";
 import { debianPackage } from "./debian.ts";
 import { LIBRARIES, libraryPackage } from "./library-package.ts";
+import { SOURCE_LIBRARIES, sourcePackage } from "./source-package.ts";
 
 /** `code` is the bundle without the manual, for tests. Every other part that needs the bundle gets all of it. */
-const PARTS = ["code", "bundle", "client", "audit", "npm", "x64", "arm64"] as const;
+const PARTS = ["code", "bundle", "client", "audit", "go", "python", "npm", "x64", "arm64"] as const;
+
+const USAGE = `Usage: npm run package [-- PART...]
+
+Builds these parts in the folder dist, by default all:
+
+  x64, arm64           the archive and the Debian package
+  npm                  the npm package of the command
+  client, go, python   the client libraries for Node, Go and Python
+  audit                the library for auditors
+  bundle               only the folder lib; "code" leaves out the manual
+`;
 
 const root = resolve(import.meta.dirname, "../..");
 const release = resolve(root, "dist");
@@ -21,7 +33,9 @@ if (unknown === undefined) {
   mkdirSync(release, { recursive: true });
   const libraries = LIBRARIES.filter(({ workspace }) => parts.has(workspace));
   for (const library of libraries) await libraryPackage(root, release, library);
-  const withManual = parts.size > libraries.length + Number(parts.has("code"));
+  const languages = SOURCE_LIBRARIES.filter((language) => parts.has(language));
+  for (const language of languages) sourcePackage(root, release, language);
+  const withManual = parts.size > libraries.length + languages.length + Number(parts.has("code"));
   if (withManual || parts.has("code")) await bundle(root, { withManual });
   if (parts.has("npm") || ARCHITECTURES.some((each) => parts.has(each))) {
     const files = commandPackage(root, release);
@@ -31,7 +45,9 @@ if (unknown === undefined) {
     }
   }
   writeChecksums(release);
+} else if (/^--?h(?:elp)?$/.test(unknown)) {
+  process.stdout.write(USAGE);
 } else {
-  process.stderr.write(`There is no part "${unknown}". Usage: npm run package [-- ${PARTS.join("|")}...]\n`);
+  process.stderr.write(`There is no part "${unknown}".\n\n${USAGE}`);
   process.exitCode = 1;
 }

@@ -1,4 +1,4 @@
-/** Installs the libraries in empty folders with the commands of their pages, and runs the first programs there. */
+/** Packages the libraries, installs them in empty folders with the commands of their pages, and runs the first programs there. */
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { present } from "@strongroom/runtime";
@@ -23,7 +23,8 @@ export async function runFirstProgram(
   const [goRoot = "", GOFLAGS = ""] = (await go(["env", "GOROOT", "GOFLAGS"])).split("\n");
   symlinkSync(join(goRoot, "bin/go"), join(bin, "go"));
   const PATH = [bin, process.env["PATH"]].join(delimiter);
-  const env = { ...variables, CLONE: ROOT, PATH, GOFLAGS, CGO_ENABLED: "1", CC: "gcc" };
+  await run(process.execPath, ["--conditions=source", "packaging/src/main.ts", language], { cwd: ROOT });
+  const env = { ...variables, DIST: join(ROOT, "dist"), PATH, GOFLAGS, CGO_ENABLED: "1", CC: "gcc" };
   const commands = block("sh").trimEnd().split("\n");
   await run("sh", ["-ec", commands.slice(0, -1).join("\n")], { cwd, env });
   return { printed: await run("sh", ["-ec", commands.slice(-1).join()], { cwd, env }), documented: block("text") };
