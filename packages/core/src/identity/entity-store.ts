@@ -5,34 +5,22 @@
 
 import type { BarrierView } from "@strongroom/barrier";
 import { type LogicalError, refused } from "@strongroom/logical";
-import { mapKey, type Transaction } from "@strongroom/storage";
-import { StateCache } from "../common/state-cache.ts";
+import type { Transaction } from "@strongroom/storage";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
-import {
-  decodeJson,
-  type IdentityRows,
-  readJson,
-  readJsonOnce,
-  readText,
-  writeJson,
-  writeText,
-} from "./identity-rows.ts";
+import { EntityWalks } from "./entity-walks.ts";
+import { type IdentityRows, readJson, readJsonOnce, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
 /** Has the time at which a job clears up after a membership with an end: that end, or 0 once it is withdrawn or lifted. */
 export const MEMBER_ENDS = "member-end/";
 const COUNT_PAGE = 512;
-const ENTITIES_PAGE = 64;
-/** Enough for about 25,000 entities with one alias each. */
-const WALKED_BYTES = 12 * 1024 * 1024;
 const names = new NameIndex("entity-name");
 
 export class EntityStore {
   readonly aliasNames: AliasNames;
+  readonly walks: EntityWalks = new EntityWalks();
   readonly #rows: IdentityRows;
-  /** The entities of earlier walks. Each walk reads all rows and compares their tags, so no write invalidates these. */
-  readonly #walked = new StateCache<{ readonly tag: string; readonly entity: Entity }>(WALKED_BYTES);
 
   constructor(rows: IdentityRows) {
     this.#rows = rows;
@@ -72,16 +60,11 @@ export class EntityStore {
   }
 
   /**
-   * Yields all entities of the namespace that the transaction has now, a few at a time and in storage order. It has a cache of
-   * its own, so that it does not displace the entities of running requests. The results must not be changed.
+   * Yields all entities of the namespace that the transaction has now, a few at a time and in storage order.
+   * The results must not be changed.
    */
   pages(tx: Transaction): AsyncGenerator<readonly Entity[]> {
-    return this.#pagesOf(this.#rows.view(tx));
-  }
-
-  /** Forgets the entities of earlier walks, so that none stays in memory after its key is wiped. */
-  forgetWalks(): void {
-    this.#walked.clear(0);
+    return this.walks.pages(tx, this.#rows.view(tx));
   }
 
   /** Unlike a list, not limited in number. */
@@ -136,25 +119,6 @@ export class EntityStore {
   /** The key of the entity's row, and the row as the transaction has it. */
   storageKey(tx: Transaction, id: string): Uint8Array {
     return this.#rows.view(tx).storageKey(entityPath(id));
-  }
-
-  async *#pagesOf(view: BarrierView): AsyncGenerator<readonly Entity[]> {
-    for (let after: Uint8Array | undefined; ; ) {
-      const page = await view.walkUnopened("entity/", { after, limit: COUNT_PAGE });
-      if (page.length === 0) return;
-      for (let at = 0; at < page.length; at += ENTITIES_PAGE) {
-        yield page.slice(at, at + ENTITIES_PAGE).map(({ storageKey, tag, value }) => {
-          const key = mapKey(storageKey);
-          const known = this.#walked.get(key, 0);
-          if (known?.tag === tag) return known.entity;
-          const bytes = value();
-          const entity = decodeJson<Entity>(bytes);
-          this.#walked.fill(key, 0, { tag, entity }, bytes.length);
-          return entity;
-        });
-      }
-      after = page.at(-1)?.storageKey;
-    }
   }
 
   /** Only the names and owners of aliases are indexed. */

@@ -75,7 +75,7 @@ export class Identities {
   onInvalidation(event: Invalidation): void {
     this.rows.onInvalidation(event);
     this.#epochs.onInvalidation(event);
-    if (event.type === "all") this.entities.forgetWalks();
+    this.entities.walks.onInvalidation(event);
     if (event.type === "all" || event.keys.some((key) => equalBytes(key, GROUPS_KEY))) {
       this.#cache.clear(event.index);
       return;

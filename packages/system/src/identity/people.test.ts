@@ -3,7 +3,7 @@ import { defaultBudgetLimits } from "@strongroom/core/budget-limits";
 import { LIST_FILTERS } from "@strongroom/core/node";
 import { describe, expect, it } from "vitest";
 import { IdentityWorld } from "../testing/identity-world.ts";
-import { authOf, setClusterVersion } from "../testing/index.ts";
+import { authOf, bodyOf, setClusterVersion } from "../testing/index.ts";
 
 type Listing = { keys: string[]; key_info: Record<string, { name: string; logins: string[] }>; total?: number };
 
@@ -40,6 +40,32 @@ describe("the brief list of entities", () => {
     expect([namesOf(page), page.total]).toEqual([["Alma", "userpass-alice"], 5]);
     await created(world, "a zoe", "zoey", "zoe");
     expect(await names({ search: "zoe" })).toEqual(["zoe", "Zoe Alt", "zoey", "a zoe"]);
+  });
+
+  it("follows each change on both workers, in each namespace", async () => {
+    const world = await IdentityWorld.open();
+    await setClusterVersion(world.nodes[0], LIST_FILTERS);
+    await world.call("update", "sys/namespaces/team");
+    await world.call("update", "team/identity/entity", { name: "tim" });
+    const query = new Map([["brief", ["true"]]]);
+    const expectNames = async (names: string[], prefix = "") => {
+      for (const node of [...world.nodes, ...world.nodes]) {
+        const listing = bodyOf(await node.call("list", `${prefix}identity/entity/id/`, { query }));
+        expect(namesOf(listing as Listing)).toEqual(names);
+      }
+    };
+    const [ann] = await created(world, "ann");
+    await expectNames(["ann"]);
+    await expectNames(["tim"], "team/");
+    await expectNames(["ann"]);
+    await created(world, "bea");
+    await expectNames(["ann", "bea"]);
+    await world.call("update", `identity/entity/id/${ann}`, { name: "cleo" });
+    await expectNames(["bea", "cleo"]);
+    await world.login("alice");
+    await expectNames(["bea", "cleo", "userpass-alice"]);
+    await world.call("delete", "identity/entity/name/bea");
+    await expectNames(["cleo", "userpass-alice"]);
   });
 
   it("tells nothing about the entities that a filter hides", async () => {
