@@ -7,16 +7,19 @@ import { queries } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { useStream } from "../../api/stream.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
+import { lazy } from "../../components/lazy.tsx";
 import { Empty, Loaded, Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
-import { Compare } from "./compare.tsx";
 import { Folder } from "./folder.tsx";
-import { Import } from "./import.tsx";
-import { NewSecret } from "./new-secret.tsx";
 import { OpenPath } from "./open-path.tsx";
-import { Secret } from "./secret.tsx";
 import { type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import "./secrets.css";
+
+// A folder opens faster without the code of the other pages.
+const Compare = lazy(async () => ({ default: (await import("./compare.tsx")).Compare }), <Loading />);
+const Import = lazy(async () => ({ default: (await import("./import.tsx")).Import }), <Loading />);
+const NewSecret = lazy(async () => ({ default: (await import("./new-secret.tsx")).NewSecret }), <Loading />);
+const Secret = lazy(async () => ({ default: (await import("./secret.tsx")).Secret }), <Loading />);
 
 export default function SecretsPage({ path }: SectionProps): ReactNode {
   const mounts = useMounts();
