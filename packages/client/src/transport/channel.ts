@@ -18,7 +18,7 @@ import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runti
 import type { Settings } from "../settings.ts";
 import { formatAddress, type TargetAddress } from "./address.ts";
 import { Batcher } from "./batcher.ts";
-import { channelSecurity, type Trust } from "./credentials.ts";
+import { type ChannelSecurity, channelSecurity, type Trust } from "./credentials.ts";
 import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
 import { onAbort } from "./signals.ts";
@@ -88,11 +88,11 @@ interface Connection {
 
 export class Channel {
   readonly address: string;
-  readonly #trust: Trust;
-  readonly #serverName: string;
+  readonly #securityFor: (keyPair: KeyPair | undefined) => ChannelSecurity;
   readonly #identity: Settings["identity"];
   readonly #parts: ChannelParts;
   #connection: Connection | undefined;
+  #security: ChannelSecurity;
   #keyPair: KeyPair | undefined;
   #keyPairDueMs = Number.NEGATIVE_INFINITY;
   #cancelDrop: Cancel | undefined;
@@ -106,9 +106,11 @@ export class Channel {
     parts: ChannelParts,
   ) {
     this.address = formatAddress(address);
-    this.#trust = trust;
-    this.#serverName = serverName ?? address.host;
+    this.#securityFor = (keyPair) => channelSecurity(trust, serverName ?? address.host, keyPair);
     this.#identity = identity;
+    this.#keyPair = identity?.();
+    // Loading the system's authorities must not use up the time of the first call.
+    this.#security = this.#securityFor(this.#keyPair);
     this.#parts = parts;
   }
 
@@ -221,7 +223,7 @@ export class Channel {
     this.#cancelDrop = undefined;
     if (this.#identity !== undefined) this.#followIdentity(this.#identity);
     if (this.#connection === undefined) {
-      const { credentials, options } = channelSecurity(this.#trust, this.#serverName, this.#keyPair);
+      const { credentials, options } = this.#security;
       const client = new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
       this.#connection = { client, batcher: new Batcher({ ...this.#parts, client }) };
     }
@@ -232,10 +234,12 @@ export class Channel {
   #followIdentity(identity: () => KeyPair): void {
     const nowMs = this.#parts.clock.monotonicMs();
     if (nowMs < this.#keyPairDueMs) return;
-    const keyPair = identity();
-    if (keyPair !== this.#keyPair) this.#disconnect();
-    this.#keyPair = keyPair;
     this.#keyPairDueMs = nowMs + IDENTITY_MS;
+    const keyPair = identity();
+    if (keyPair === this.#keyPair) return;
+    this.#keyPair = keyPair;
+    this.#security = this.#securityFor(keyPair);
+    this.#disconnect();
   }
 
   /** grpc-js would dial an unreachable node every second for half an hour, although the calls have moved to another. */
