@@ -38,6 +38,7 @@ export type {
   PathDefinition,
 } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
+export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory, Pacer } from "./budgets.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";

@@ -151,7 +151,7 @@ function match(branch: Branch, path: string, at: number, values: string[]): Leaf
 
 /**
  * Validates a path. Throws `LogicalError` invalid_path for a path that no request can have. The listeners refuse these
- * too, but engines must not depend on that, and paths in a body reach only this check.
+ * too, but engines must not depend on that.
  */
 export function checkPath(path: string): void {
   let start = 0;

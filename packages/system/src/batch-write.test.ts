@@ -115,6 +115,17 @@ describe("sys/batch-write", () => {
     await watch.close();
   });
 
+  it("raises a mount's events in the order of the writes, and a watch can continue between them", async () => {
+    const watch = await world.open("sys/watch/secret");
+    await watch.next();
+    await batch(writesOf({ c: 0, a: 0, b: 0 }));
+    const [first, ...rest] = await watch.take(3);
+    expect([first, ...rest]).toMatchObject([{ path: "c" }, { path: "a" }, { path: "b" }]);
+    const continued = await world.open(`sys/watch/secret?after=${String(first?.["revision"])}`);
+    expect(await continued.take(2)).toEqual(rest);
+    await Promise.all([watch.close(), continued.close()]);
+  });
+
   it("takes effect once for an idempotency key", async () => {
     const time = Math.floor(world.time.wallMs()).toString(16).padStart(12, "0");
     const idempotencyKey = `${time.slice(0, 8)}-${time.slice(8)}-7000-8000-000000000001`;
@@ -171,6 +182,22 @@ describe("sys/batch-write", () => {
     ]);
     await expect(batch(Object.fromEntries(copies))).rejects.toMatchObject({ code: "too_large" });
     expect(partRecords()).toHaveLength(18);
+  });
+
+  it("makes no secret whose path a request cannot have, also not as a copy", async () => {
+    await world.write("sys/mounts/a/b/c", { type: "kv-v2" });
+    await world.put("a");
+    for (const name of ["a\u200bb", "a\u202eb", "a\u0085b", "a\u2028b"]) {
+      await expect(batch(writesOf({ [name]: 0 }))).rejects.toThrow("invisible character (write 1)");
+      await expect(world.write("secret/copy/a", { destination: `secret/${name}` })).rejects.toThrow("invisible");
+    }
+    await expect(batch({ [`a/b/c/data/${"x/".repeat(61)}x`]: { data: {} } })).rejects.toThrow("64 segments");
+    await batch(writesOf({ "ü b": 0, [`${"x/".repeat(61)}x`]: 0 }));
+  });
+
+  it("refuses a list of writes, in which one could hide another", async () => {
+    const writes = [writesOf({ a: 7 }), writesOf({ a: 0 })];
+    await expect(world.write("sys/batch-write", { writes })).rejects.toThrow("must be an object");
   });
 
   it("refuses malformed writes, too many, wrapping, and tokens that are invalid or have limited uses", async () => {

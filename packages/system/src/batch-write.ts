@@ -3,7 +3,7 @@
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreResult } from "@strongroom/core/request";
 import {
-  checkPath,
+  checkBodyPath,
   invalid,
   type JsonNode,
   type JsonObject,
@@ -15,8 +15,6 @@ import { present } from "@strongroom/runtime";
 
 /** A write changes up to eight rows, and a command 4,096. */
 const MAX_WRITES = 500;
-/** As in the path of a request. */
-const MAX_PATH_LENGTH = 4096;
 
 export function batchWritePath(): SystemPath {
   return defineSystemPath({
@@ -29,7 +27,8 @@ export function batchWritePath(): SystemPath {
     omitsAuditedData: true,
     fields: {
       writes: {
-        type: "object",
+        // The type "object" would merge a list of objects, and lose a write whose path occurs again.
+        type: "json",
         size: "body",
         description: `Maps up to ${MAX_WRITES} paths of KV mounts, such as secret/data/app, to the bodies of their writes.`,
       },
@@ -53,13 +52,14 @@ export function batchWritePath(): SystemPath {
 }
 
 function writesOf(given: JsonNode | undefined): ReadonlyMap<string, JsonObject> {
-  const members = given?.members() ?? [];
+  if (given?.isObject() !== true)
+    throw invalid("writes must be an object that maps paths to the bodies of their writes");
+  const members = given.members();
   if (members.length === 0 || members.length > MAX_WRITES) throw invalid(`writes must have 1 to ${MAX_WRITES} entries`);
   return new Map(
     members.map(({ key: path, value: body }, index) => {
       try {
-        if (path.length > MAX_PATH_LENGTH) throw new LogicalError("invalid_path", "the path is too long");
-        checkPath(path);
+        checkBodyPath(path);
       } catch (error) {
         if (!(error instanceof LogicalError)) throw error;
         throw new LogicalError(error.code, `${error.message} (write ${index + 1})`);

@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { LiveStream } from "@strongroom/core";
 import { present } from "@strongroom/runtime";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, vi } from "vitest";
 import { PLAIN_KDF } from "./testing/identity-world.ts";
 import { TenantWorld } from "./testing/tenant-world.ts";
 import { type TestNodeOptions, wrapOf } from "./testing/test-node.ts";
@@ -137,6 +137,26 @@ describe("a batch of reads", () => {
     expect(error).toMatchObject(overloaded("limits.response_memory"));
     expect(results.at(-1)).toMatchObject({ data: { results: [{ data: expect.anything() }] } });
     await world.write("b/sys/batch-read", { paths: ["secret/x"] }, b);
+  });
+});
+
+describe("a batch of writes", () => {
+  const writes = Object.fromEntries(Array.from({ length: 200 }, (_, index) => [`secret/s${index}`, { value: "v" }]));
+
+  it("counts the audit records of its writes", async () => {
+    const { world, a, b } = await tenants({ limits: { audit: 4 * MIB } });
+    const { results, error } = await exhaust(() => world.write("a/sys/batch-write", { writes }, a));
+    expect(results.length).toBeLessThan(20);
+    expect(error).toMatchObject(overloaded("limits.audit_rate"));
+    await world.call("read", "b/secret/x", b);
+  });
+
+  it("charges the time of each write by itself, so that its turn can end between them", async () => {
+    const { world, a, budgets } = await tenants();
+    const { id } = await world.call("read", "sys/namespaces/a");
+    const spend = vi.spyOn(budgets.turns, "spend");
+    await world.write("a/sys/batch-write", { writes }, a);
+    expect(spend.mock.calls.filter(([{ tenant }]) => tenant === id).length).toBeGreaterThan(200);
   });
 });
 

@@ -78,6 +78,9 @@ describe("calls", { timeout: 180_000 }, () => {
     });
     expect(await kv.get("app/both/c")).toBeUndefined();
     await expect(kv.putMany([...writes, ...writes])).rejects.toThrow("twice");
+    for (const bad of [{ path: "a/../b" }, { path: "" }, { path: "c", data: Buffer.from("{") }]) {
+      await expect(kv.putMany([...writes, { data: {}, ...bad }])).rejects.toThrow("(write 3)");
+    }
   });
 
   it("read many secrets at once, of which a denied one fails alone", async () => {

@@ -30,6 +30,7 @@ import {
   VersionSchema,
 } from "@strongroom/proto";
 import { assert, concatBytes, utf8 } from "@strongroom/runtime";
+import { BadTargetError } from "../http/request-target.ts";
 import { statusOfCode } from "../status.ts";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
 import { GrpcRefusal } from "./errors.ts";
@@ -96,10 +97,7 @@ export class KvHandlers {
     if (new Set(writes.map(({ path }) => path)).size < writes.length) {
       throw new LogicalError("invalid_request", "a path occurs twice in writes");
     }
-    const members = writes.flatMap((write, index) => [
-      utf8(`${index === 0 ? "" : ","}${JSON.stringify(secretPath(mount, "data", write.path))}:`),
-      putBody(write),
-    ]);
+    const members = writes.flatMap((write, index) => memberOf(mount, write, index));
     const body = concatBytes([utf8('{"writes":{'), ...members, utf8("}}")]);
     const batch = await this.#call(call, request, {
       operation: "update",
@@ -157,6 +155,17 @@ export class KvHandlers {
   #call(call: Call, { mount }: { readonly mount: string }, request: RequestParts): Promise<CoreResult> {
     const mountPath = mountPathOf(mount);
     return this.#core.call(call, { ...request, engine: { mountPath, type: "kv", version: "2" } });
+  }
+}
+
+/** Builds one member of a batch's `writes`. Its errors name the write, as those of the core do. */
+function memberOf(mount: string, write: PutManyRequest["writes"][number], index: number): Uint8Array[] {
+  try {
+    return [utf8(`${index === 0 ? "" : ","}${JSON.stringify(secretPath(mount, "data", write.path))}:`), putBody(write)];
+  } catch (error) {
+    const naming = (message: string): string => `${message} (write ${index + 1})`;
+    if (error instanceof BadTargetError) throw new BadTargetError(naming(error.message));
+    throw error instanceof LogicalError ? new LogicalError(error.code, naming(error.message)) : error;
   }
 }
 

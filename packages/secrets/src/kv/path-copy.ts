@@ -1,6 +1,6 @@
 /** `copy/<path>` and `move/<path>`: copies or moves a secret, or all secrets of a folder, without showing their values. */
 import {
-  checkPath,
+  checkBodyPath,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -82,7 +82,7 @@ function destinationOf(
 ): Pick<Transfer, "names" | "folders" | "destination"> {
   const destination = trimAround(given.get("destination") ?? "", "/");
   if (destination === "") throw new LogicalError("invalid_request", "missing destination");
-  checkPath(destination);
+  checkBodyPath(destination);
   const policies = present(others, "a request copies secrets");
   const { mount } = versionedMountAt(policies, destination);
   const newPath = `${destination}/`.slice(mount.path.length);

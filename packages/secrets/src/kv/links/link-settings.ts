@@ -1,7 +1,7 @@
 /** The settings of a link: as declared, checked and shown. */
 
 import {
-  checkPath,
+  checkBodyPath,
   type Fields,
   type FormHints,
   formatDuration,
@@ -254,6 +254,6 @@ function folderOf(text: string | undefined): string | undefined {
   if (text === undefined || text === "") return undefined;
   const name = trimAround(text, "/");
   if (name === "") return "";
-  checkPath(checkKey(name));
+  checkBodyPath(checkKey(name));
   return `${name}/`;
 }

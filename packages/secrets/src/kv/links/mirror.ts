@@ -1,6 +1,6 @@
 /** Copies the secrets of a cloud vault into a folder. */
 
-import { checkPath } from "@strongroom/logical";
+import { checkBodyPath } from "@strongroom/logical";
 import { asError, equalBytes } from "@strongroom/runtime";
 import { changeVersions } from "../change-versions.ts";
 import { newKeyMetadata } from "../key-metadata.ts";
@@ -43,7 +43,7 @@ export class Mirror implements Direction {
 
   async sync(pair: Pair, listing: Listing | undefined): Promise<Outcome> {
     const run = this.#run;
-    asProblem(() => checkPath(checkKey(pair.key)));
+    asProblem(() => checkBodyPath(checkKey(pair.key)));
     const isDone = await run.withSecret("readAs", pair, (seen) => {
       this.#admit(seen, pair);
       return isInStep(run, seen, listing);
