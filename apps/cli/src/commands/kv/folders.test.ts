@@ -112,6 +112,21 @@ describe("kv copy and kv move", () => {
     }
   });
 
+  it("waits for a rate limit that a refused batch has used up", { timeout: 60_000 }, async () => {
+    const limited = [429, { errors: ["rate limit quota exceeded"] }] as const;
+    let refusals = 3;
+    harness.routes = {
+      ...ROUTES,
+      "GET /v1/secret/metadata/large/": [200, { data: { keys: ["a", "b"] } }],
+      "PUT /v1/sys/batch-write": limited,
+      get "PUT /v1/secret/copy/large/a"() {
+        return refusals-- > 0 ? limited : done(1);
+      },
+      "PUT /v1/secret/copy/large/b": done(1),
+    };
+    expect((await run("copy", "-one-by-one", "secret/large/", "new/")).out).toContain("2 secrets were copied");
+  });
+
   it("continues secret by secret where a folder is too large", async () => {
     harness.routes = {
       ...ROUTES,

@@ -1,7 +1,7 @@
 /** The commands `kv copy` and `kv move`. */
 
 import { scan } from "@strongroom/client/commands";
-import { BATCH_WRITES, BatchWriter } from "@strongroom/transfer";
+import { BATCH_WRITES, BatchWriter, type PacedApi } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -57,7 +57,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       }
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
       const atServer = inSteps
-        ? each(api, kind, from, target, skipExisting)
+        ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, skipExisting)
         : transfer(api, kind, from, { ...options, destination: target });
       const body = await atServer.catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
@@ -92,6 +92,11 @@ async function inNamespaceOf(api: ServerApi, source: KvPath, destination: string
   );
 }
 
+interface Apis {
+  readonly api: ServerApi;
+  readonly paced: PacedApi;
+}
+
 interface Counts {
   readonly secrets: number;
   readonly versions: number;
@@ -118,9 +123,18 @@ async function transfer(
   return response.json ?? {};
 }
 
+/** Transfers one secret. It waits for a rate limit, which the refused batch before it may have used up. */
+async function transferOne({ api, paced }: Apis, kind: "copy" | "move", from: KvPath, body: object): Promise<ApiBody> {
+  const request = { method: "PUT", path: endpoint(from, kind), body: JSON.stringify(body) } as const;
+  const response = await paced.send(request);
+  if (response.status === 404) throw nothingAt(from);
+  if (response.status >= 300) throw api.failure(request, response);
+  return response.json ?? {};
+}
+
 /** A secret that was moved is no longer listed, so a repeated command continues where the last one ended. */
 async function each(
-  api: ServerApi,
+  { api, paced }: Apis,
   kind: "copy" | "move",
   from: KvPath,
   target: string,
@@ -138,7 +152,7 @@ async function each(
     }));
     const results = await batches.write(new Map(steps.map(({ source, body }) => [endpoint(source, kind), body])));
     for (const [index, { name, source, body }] of steps.entries()) {
-      const one = results?.[index] ?? (await transfer(api, kind, source, body));
+      const one = results?.[index] ?? (await transferOne({ api, paced }, kind, source, body));
       for (const [key, count] of Object.entries(one.data ?? {})) total[key as keyof Counts] += Number(count);
       warnings.push(...(one.warnings ?? []).map((warning) => `${name}: ${warning}`));
     }
