@@ -165,6 +165,16 @@ describe("a cutoff", () => {
     expect([...outside.live]).toEqual(expect.arrayContaining([other, later]));
   });
 
+  it("revokes the leases of a disabled auth method's tokens", async () => {
+    await world.call("update", "sys/mounts/db", { type: "lease-test" });
+    await world.call("update", "db/roles/app", {});
+    const ended = await world.call("read", "db/creds/app", undefined, { token: (await world.login("alice")).token });
+    await world.call("read", "db/creds/app");
+    await world.call("delete", "sys/auth/userpass");
+    await background();
+    expect(outside.asked).toEqual([ended?.["credential"]]);
+  });
+
   it("waits for cluster version 9, and then ends the tokens of earlier releases", async () => {
     await open(8);
     const { token, entityId } = await world.login("alice");

@@ -6,6 +6,8 @@
 import { enterNamespace } from "@strongroom/core/common";
 import { type CoreServices, type SystemContext, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import type { LeasePrefix } from "@strongroom/core/lease";
+import { isAuthMount } from "@strongroom/core/mounts";
+import { hasCutoffs, pathSubject } from "@strongroom/core/token";
 import { StrongroomError } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { awaitRevocation } from "../leases/await-revocation.ts";
@@ -14,17 +16,21 @@ import { withoutMount } from "./mount-change.ts";
 
 /** The request fails after its commit while credentials from the path `at` remain, also from a mount that was disabled earlier. */
 export async function disableMount(
-  services: Pick<CoreServices, "dependencies" | "leases" | "mounts">,
+  services: Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">,
   context: SystemContext,
   at: string,
 ): Promise<void> {
-  const { transaction, namespace, request } = context;
-  const { mounts, dependencies } = services;
+  const { transaction, namespace, request, nowMs } = context;
+  const { mounts, dependencies, tokens } = services;
   const { state } = mounts.table(transaction, "write");
   const uuid = state.mounts.find(({ path }) => path === at)?.uuid;
   const disable = (tx: Transaction): void => {
     const entry = mounts.table(tx, "write").state.mounts.find((each) => each.uuid === uuid);
-    if (entry !== undefined) mounts.change(tx, (current) => withoutMount(current, entry.path));
+    if (entry === undefined) return;
+    // Batch tokens end with their auth method, but only a cutoff finds their leases.
+    if (isAuthMount(entry) && hasCutoffs(tx))
+      tokens.cutoffs.set(tx, [pathSubject({ mount: entry, prefix: "" })], nowMs);
+    mounts.change(tx, (current) => withoutMount(current, entry.path));
   };
   const revoke = async (tx: Transaction) => {
     const leased = await withCredentials(services, tx, at);

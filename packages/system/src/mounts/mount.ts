@@ -22,7 +22,7 @@ import { mountBody } from "./mount-body.ts";
 import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
 import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces">;
+type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
