@@ -351,6 +351,19 @@ describe("a link to Azure", () => {
     });
   });
 
+  it("recovers a deleted secret only if it has created it", async () => {
+    vault.put("foreign", "theirs");
+    await world.put("app/own", { value: "first" });
+    await push();
+    for (const name of ["own", "foreign"]) {
+      (vault as AzureServer).softDelete(name);
+      await world.put(`app/${name}`, { value: "second" });
+    }
+    await world.pass();
+    expect(JSON.stringify(await world.pass())).toContain("recover or purge it");
+    expect([vault.value("own"), vault.value("foreign")]).toEqual(["second", undefined]);
+  });
+
   it("does not follow a listing to another server", async () => {
     const other = new AzureServer();
     await other.listen();

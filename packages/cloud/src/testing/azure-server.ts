@@ -2,13 +2,22 @@
 import assert from "node:assert";
 import type { TestRequest, TestResponse } from "./api-server.ts";
 import { azureFailure } from "./azure-tenant.ts";
-import { TOKEN, VaultServer } from "./vault-server.ts";
+import { type StoredVersion, TOKEN, VaultServer } from "./vault-server.ts";
 
 const CLIENT_SECRET = "test-client-secret";
 const ROUTE = /^\/secrets(?:\/([\da-z-]{1,127})(?:\/(\w*))?)?$/i;
+const DELETED_ROUTE = /^\/deletedsecrets\/([\da-z-]{1,127})(\/recover)?$/i;
 const CREATED_SECONDS = 1_700_000_000;
 
 export class AzureServer extends VaultServer {
+  readonly #deleted = new Map<string, StoredVersion[]>();
+
+  /** Deletes a secret as the portal does. Its name stays taken until it is recovered. */
+  softDelete(name: string): void {
+    this.#deleted.set(name, this.secrets.get(name) ?? []);
+    this.secrets.delete(name);
+  }
+
   fields(): Record<string, string> {
     const login = { tenant_id: "shop", client_id: "link", client_secret: CLIENT_SECRET };
     return { service: "azure", endpoint: this.url, authority_host: this.url, ...login };
@@ -20,10 +29,14 @@ export class AzureServer extends VaultServer {
       const challenge = `Bearer authorization="${this.url}/shop", resource="https://vault.azure.net"`;
       return { ...azureFailure(401, "Unauthorized"), headers: { "WWW-Authenticate": challenge } };
     }
+    const [, deleted, recovers] = DELETED_ROUTE.exec(url.pathname) ?? [];
+    if (deleted !== undefined) return this.#deletedSecret(deleted, method === "POST" && recovers !== undefined);
     const [route, given, id] = ROUTE.exec(url.pathname) ?? [];
     assert(route !== undefined && url.searchParams.has("api-version"));
     if (given === undefined) return this.#list(url);
     const name = [...this.secrets.keys()].find((each) => each.toLowerCase() === given.toLowerCase()) ?? given;
+    if (method === "PUT" && this.#deleted.has(name))
+      return azureFailure(409, "Conflict", { code: "ObjectIsDeletedButRecoverable" });
     if (method === "PUT") this.put(name, JSON.parse(body).value, JSON.parse(body).tags);
     const versions = this.secrets.get(name) ?? [];
     const number = id && id !== "versions" ? Number(id) : versions.length;
@@ -37,6 +50,16 @@ export class AzureServer extends VaultServer {
     }
     if (!version.enabled) return azureFailure(403, "Forbidden", { code: "SecretDisabled" });
     return { status: 200, json: { ...this.#item(name, number), value: version.bytes.toString() } };
+  }
+
+  #deletedSecret(name: string, recovers: boolean): TestResponse {
+    const versions = this.#deleted.get(name);
+    if (versions === undefined) return azureFailure(404, "SecretNotFound");
+    if (recovers) {
+      this.secrets.set(name, versions);
+      this.#deleted.delete(name);
+    }
+    return { status: 200, json: { id: `${this.url}/secrets/${name}/${versions.length}`, tags: versions.at(-1)?.tags } };
   }
 
   #list({ searchParams }: URL): TestResponse {

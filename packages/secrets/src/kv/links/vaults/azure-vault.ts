@@ -27,6 +27,7 @@ import { allPages, bearer, type Call, eachPage, VaultApi, vaultHttp } from "./va
 const API_VERSION = "7.4";
 const ABSENT = "SecretNotFound";
 const DISABLED = "SecretDisabled";
+const DELETED = "ObjectIsDeletedButRecoverable";
 /** Azure's times are whole seconds, so a recent one may stand for several versions. The margin covers clock skew. */
 const SETTLED_SECONDS = 120;
 /** A secret has up to 15 tags, with names of 512 and values of 256 characters. */
@@ -90,7 +91,9 @@ export class AzureVault implements CloudVault {
   async write(name: string, { bytes, owner, existing }: SecretChange, session: Session): Promise<string> {
     if (!isUtf8(bytes)) throw new VaultError("secret", "Azure Key Vault holds no binary values");
     const secret = { ...(existing?.kept ?? { tags: { [OWNER_TAG]: owner } }), value: Buffer.from(bytes).toString() };
-    return this.#idOf(await this.#api.require(this.#call("PUT", pathOf(name), secret), session));
+    const answer = await this.#api.send(this.#call("PUT", pathOf(name), secret), session);
+    if (answer.code === DELETED) throw new VaultError("secret", await this.#recover(name, owner, session));
+    return this.#idOf(this.#api.bodyOf(answer));
   }
 
   /** A deleted secret would block its name until it is purged, so its version is disabled. */
@@ -99,6 +102,19 @@ export class AzureVault implements CloudVault {
       this.#call("PATCH", pathOf(name) + pathOf(version), { attributes: { enabled: false } }),
       session,
     );
+  }
+
+  /** Recovers a deleted secret that the link has created. Azure needs some seconds for it, so this returns why the write waits. */
+  async #recover(name: string, owner: string, session: Session): Promise<string> {
+    const call = (method: Call["method"], verb: string): Call => ({
+      method,
+      url: new URL(`deletedsecrets${pathOf(name)}${verb}?api-version=${API_VERSION}`, this.#secrets),
+    });
+    const { json } = await this.#api.send(call("GET", ""), session);
+    const isOwn = describedBy(json).owner === owner;
+    if (isOwn && (await this.#api.send(call("POST", "/recover"), session)).status === 200)
+      return "the secret was deleted in the vault and is being recovered: the next sync writes it";
+    return `the vault has a deleted secret of this name: recover or purge it${isOwn ? ", or allow the link to recover secrets" : ""}`;
   }
 
   async #newestDisabled(name: string, session: Session): Promise<Described> {
