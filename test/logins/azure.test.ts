@@ -101,6 +101,18 @@ describe("an azure role", () => {
     await expect(logIn({ ...shop, vmss_name: "pool" })).rejects.toThrow("not in the scale set");
   });
 
+  it("finds a workload identity in the role's groups if the pod names the group of its node", async () => {
+    const { logIn, shop, azure, machine, write, renew } = await open({ bound_resource_groups: "empty,apps" });
+    const { principalId, clientId } = machine;
+    azure.addResource("apps", `${IDENTITIES}/pod`, { properties: { principalId, clientId } });
+    const from = (resource_group_name: string) => logIn({ ...shop, resource_group_name }, { xms_mirid: undefined });
+    const { token, metadata } = await from("nodes");
+    expect(metadata).toHaveProperty("resource_group_name", "apps");
+    await renew({ token });
+    await write("role/web", { bound_resource_groups: "empty" });
+    for (const group of ["nodes", "apps"]) await expect(from(group)).rejects.toThrow("does not have the identity");
+  });
+
   it("admits another kind of resource, and a workload identity on the last page of its group", async () => {
     const { logIn, shop, azure, machine, login } = await open({
       bound_resource_groups: "shop",

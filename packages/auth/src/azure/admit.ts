@@ -3,7 +3,7 @@ import { type Json, objectOf, textOf } from "@strongroom/cloud/providers";
 import { refused } from "@strongroom/logical";
 import { type Admitted, type Attempt, checkBound } from "../common/workload-login.ts";
 import type { Subject } from "./identify.ts";
-import { IDENTITY, isSame, MACHINE, parseResourceId, type ResourceId, SCALE_SET } from "./resource-id.ts";
+import { IDENTITY, isName, isSame, MACHINE, parseResourceId, type ResourceId, SCALE_SET } from "./resource-id.ts";
 import { type AzureConfig, type AzureRole, bindsResource, restricts } from "./rows.ts";
 import type { Tenant } from "./tenant.ts";
 
@@ -41,18 +41,15 @@ async function currentGroups(tenant: Tenant, attempt: AzureAttempt, subject: Sub
   throw refused("the token of the login has expired, and the mount cannot read the directory: log in again");
 }
 
-async function boundHost(tenant: Tenant, { role, signal }: AzureAttempt, subject: Subject): Promise<Host> {
-  const { resource, named, objectId, appId } = subject;
+async function boundHost(tenant: Tenant, attempt: AzureAttempt, subject: Subject): Promise<Host> {
+  const { role, signal } = attempt;
+  const { resource, named } = subject;
   const { subscription, group } = resource ?? named;
   if (subscription === "" || group === "")
     throw refused("subscription_id and resource_group_name are required, because the token names no resource");
   checkBound(role.bound_subscription_ids, [subscription], "subscription");
-  checkBound(role.bound_resource_groups, [group], "resource group");
-  const isWorkload = ({ properties }: Json): boolean =>
-    objectOf(properties)["clientId"] === appId && objectOf(properties)["principalId"] === objectId;
-  const found = resource
-    ? await tenant.resource(resource, signal)
-    : (await tenant.identities(named, isWorkload, signal))[0];
+  if (resource) checkBound(role.bound_resource_groups, [group], "resource group");
+  const found = resource ? await tenant.resource(resource, signal) : await workloadIdentity(tenant, attempt, subject);
   const id = resource ?? parseResourceId(textOf(found?.["id"]));
   if (found === undefined || id === undefined || !hasPrincipal(id, found, subject))
     throw refused("the resource does not exist, or does not have the identity of the token");
@@ -61,6 +58,23 @@ async function boundHost(tenant: Tenant, { role, signal }: AzureAttempt, subject
   checkBound(role.bound_scale_sets, [scaleSet], "scale set");
   checkBound(role.bound_locations.map(locationKey), [locationKey(textOf(found["location"]))], "location");
   return { id, scaleSet };
+}
+
+/** Looks in the role's groups, if it has any: a pod often knows only the group of its node, which is not its identity's. */
+async function workloadIdentity(
+  tenant: Tenant,
+  { role, signal }: AzureAttempt,
+  { named, objectId, appId }: Subject,
+): Promise<Json | undefined> {
+  const isWorkload = ({ properties }: Json): boolean =>
+    objectOf(properties)["clientId"] === appId && objectOf(properties)["principalId"] === objectId;
+  const bound = role.bound_resource_groups;
+  const groups = bound.length === 0 || bound.some((group) => isSame(group, named.group)) ? [named.group] : bound;
+  for (const group of groups.filter(isName)) {
+    const [found] = await tenant.identities({ ...named, group }, isWorkload, signal);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
 function hasPrincipal(id: ResourceId, { identity, properties }: Json, subject: Subject): boolean {
