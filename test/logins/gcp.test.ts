@@ -193,3 +193,15 @@ describe("auth.gcp of the client library", () => {
     );
   });
 });
+
+describe("the older name of a bound", () => {
+  it.each([
+    [{ service_accounts: "other@shop.iam.gserviceaccount.com" }, "service account"],
+    [{ bound_zone: "asia-east1-a" }, "zone"],
+    [{ bound_region: "asia-east1" }, "region"],
+    [{ bound_region: "europe-west1", bound_instance_group: "pool" }, "instance group"],
+  ])("restricts a role: %j", async (bound, reason) => {
+    const { asInstance } = await open({ ...GCE, ...bound });
+    await expect(asInstance()).rejects.toThrow(reason);
+  });
+});

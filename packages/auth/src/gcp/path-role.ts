@@ -35,7 +35,20 @@ const FIELDS = {
   },
   ...SETTINGS,
   project_id: { type: "comma-string-slice", description: "Older name of bound_projects." },
+  service_accounts: { type: "comma-string-slice", description: "Older name of bound_service_accounts." },
+  bound_zone: { type: "comma-string-slice", description: "Older name of bound_zones." },
+  bound_region: { type: "comma-string-slice", description: "Older name of bound_regions." },
+  bound_instance_group: { type: "comma-string-slice", description: "Older name of bound_instance_groups." },
   ...TOKEN_FIELDS,
+} as const;
+
+/** A bound that was ignored under its older name would admit every instance. */
+const OLDER_NAMES = {
+  bound_projects: "project_id",
+  bound_service_accounts: "service_accounts",
+  bound_zones: "bound_zone",
+  bound_regions: "bound_region",
+  bound_instance_groups: "bound_instance_group",
 } as const;
 
 const write: OperationDefinition<typeof FIELDS> = {
@@ -46,9 +59,15 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (!isChoice(FIELDS.type, type)) throw refusedField("type must be iam or gce");
     if (before !== undefined && type !== before.type) throw refusedField("the type of a role cannot be changed");
     const settings = updatedSettings(SETTINGS, before, fields);
+    const bound = (name: keyof typeof OLDER_NAMES) =>
+      fields.get(fields.nameUsed(name, OLDER_NAMES[name])) ?? settings[name];
     return store(storage, roleName(fields), {
       ...settings,
-      bound_projects: fields.get(fields.nameUsed("bound_projects", "project_id")) ?? settings.bound_projects,
+      bound_projects: bound("bound_projects"),
+      bound_service_accounts: bound("bound_service_accounts"),
+      bound_zones: bound("bound_zones"),
+      bound_regions: bound("bound_regions"),
+      bound_instance_groups: bound("bound_instance_groups"),
       max_jwt_exp: settings.max_jwt_exp || IAM_FIELDS.max_jwt_exp.default,
       type,
       role_id: before?.role_id ?? toUuid(entropy.bytes(16)),

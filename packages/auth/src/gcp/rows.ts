@@ -33,6 +33,7 @@ export type GcpConfig = GoogleAccess & SettingsOf<typeof IDENTITY_FIELDS>;
 export const BOUND_FIELDS = {
   bound_service_accounts: {
     type: "comma-string-slice",
+    aliases: ["service_accounts"],
     description: "Email addresses or unique IDs of service accounts, or * for all.",
   },
   bound_projects: {
@@ -53,10 +54,19 @@ export const IAM_FIELDS = {
 } as const;
 
 export const GCE_FIELDS = {
-  bound_zones: { type: "comma-string-slice", description: "For gce: the zones that the instance may be in." },
-  bound_regions: { type: "comma-string-slice", description: "For gce: the regions that the instance may be in." },
+  bound_zones: {
+    type: "comma-string-slice",
+    aliases: ["bound_zone"],
+    description: "For gce: the zones that the instance may be in.",
+  },
+  bound_regions: {
+    type: "comma-string-slice",
+    aliases: ["bound_region"],
+    description: "For gce: the regions that the instance may be in.",
+  },
   bound_instance_groups: {
     type: "comma-string-slice",
+    aliases: ["bound_instance_group"],
     description: "For gce: instance groups in those zones or regions, of which one must have the instance.",
   },
   bound_labels: {
