@@ -24,7 +24,7 @@ const ONLY_INSPECTED: readonly RegExp[] = [
   // Looked up among the entities, whose names are refused here.
   /-accessor accessor: toLowerCase$/,
   // Tested for being blank.
-  /template: trim$/,
+  /(template|_statements): trim$/,
   // Keys and cursors have encodings of their own, and no rule lists their values.
   / pgp_key: |^totp.* key: |^sys\/audit-tail after: /,
   // The name is hashed to find an account that has the same one.
