@@ -5,7 +5,7 @@
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { type Invalidation, mapKey, type Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Invalidation, mapKey, type Transaction } from "@strongroom/storage";
 import {
   CLUSTER_EPOCH,
   changesEpoch,
@@ -27,6 +27,8 @@ const CACHE_KEY = "tree";
 
 /** Odd, so that multiplication modulo 2^32 gives each serial number an id of its own, and none the root's zero. */
 const ID_FACTOR = 0x9e3779b1;
+/** Turns an id back into its serial number. */
+const ID_FACTOR_INVERSE = 0x0e8b2f51;
 
 /** The properties of a namespace that routing does not need. */
 export interface NamespaceDetails {
@@ -36,7 +38,14 @@ export interface NamespaceDetails {
 
 type Part = readonly NamespaceEntry[];
 
-const HEAD_ROW = new JsonRow<{ readonly created: number }>("the namespace tree", { version: 1 });
+interface Head {
+  /** The number of namespaces ever created. */
+  readonly created: number;
+  /** The number of those from before cluster version 9. Missing: all. */
+  readonly createdBefore9?: number | undefined;
+}
+
+const HEAD_ROW = new JsonRow<Head>("the namespace tree", { version: 1 });
 const PART_ROW = new JsonRow<{ readonly namespaces: Part }>("a part of the namespace tree", { version: 1 });
 const DETAILS_ROW = new JsonRow<NamespaceDetails>("a namespace's row", { version: 1 });
 
@@ -83,16 +92,23 @@ export class NamespaceStore {
 
   /** Creates a child of the transaction's namespace. The caller has checked that the name is free. */
   create(tx: Transaction, name: string): Namespace {
-    const view = this.#view(tx);
-    const head = view.get(TREE_PATH);
-    const created = (head === undefined ? 0 : HEAD_ROW.decode(head).created) + 1;
-    view.put(TREE_PATH, HEAD_ROW.encode({ created }));
+    const head = this.#head(tx);
+    const created = head.created + 1;
+    const createdBefore9 = head.createdBefore9 ?? (clusterVersionOf(tx) >= 9 ? head.created : undefined);
+    this.#view(tx).put(TREE_PATH, HEAD_ROW.encode({ created, createdBefore9 }));
     const id = (Math.imul(created, ID_FACTOR) >>> 0).toString(16).padStart(8, "0");
     const parent = namespaceOf(tx);
     const namespace = { id, path: `${parent.path}${name}/`, parent, lockHash: "", closing: false };
     this.put(tx, namespace);
     raiseEpochs(tx, [mountTableEpoch(parent.id)]);
     return namespace;
+  }
+
+  /** True for a namespace that was created with cluster version 9 or later. */
+  isSinceVersion9(tx: Transaction, { id, parent }: Namespace): boolean {
+    if (parent === undefined) return false;
+    const { created, createdBefore9 = created } = this.#head(tx);
+    return Math.imul(Number.parseInt(id, 16), ID_FACTOR_INVERSE) >>> 0 > createdBefore9;
   }
 
   put(tx: Transaction, ...namespaces: readonly NamespaceEntry[]): void {
@@ -131,6 +147,11 @@ export class NamespaceStore {
     this.#cache.clear(event.index);
     if (event.type === "all") this.#parts.clear(event.index);
     else for (const key of event.keys) this.#parts.invalidate(key, event.index);
+  }
+
+  #head(tx: Transaction): Head {
+    const row = this.#view(tx).get(TREE_PATH);
+    return row === undefined ? { created: 0 } : HEAD_ROW.decode(row);
   }
 
   #replace(tx: Transaction, part: number, ids: ReadonlySet<string>, entries: Part): void {

@@ -8,10 +8,12 @@ import { expiringRows } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { namespaceOf } from "../common/namespace.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { readVersionHistory } from "../node/version-history.ts";
 import type { Authenticator } from "./authenticator.ts";
 import { type Cutoffs, hasCutoffs, longestTokenTtlMs } from "./cutoffs.ts";
@@ -33,6 +35,7 @@ interface BatchLoginsParts {
   readonly cutoffs: Cutoffs;
   readonly authenticator: Authenticator;
   readonly mounts: Mounts;
+  readonly namespaces: NamespaceStore;
   readonly barrier: Barrier;
 }
 
@@ -86,6 +89,7 @@ export class BatchLogins implements BackgroundTask {
   /** The time until which the namespace may have batch tokens from before the records began; 0 if it cannot. */
   unrecordedUntilMs(tx: Transaction, nowMs: number): number {
     if (hasCutoffs(tx) && !this.#wasUpgraded(tx)) return 0;
+    if (this.#parts.namespaces.isSinceVersion9(tx, namespaceOf(tx))) return 0;
     const sinceMs = this.#sinceMs(tx) ?? Math.floor(nowMs);
     const untilMs = sinceMs + longestTokenTtlMs(this.#parts.mounts.table(tx, "read"));
     return untilMs > nowMs ? untilMs : 0;

@@ -40,7 +40,7 @@ export function tokenServices(parts: {
   const { rows } = identities;
   const cutoffs = new Cutoffs({ ...parts, rows });
   const authenticator = new Authenticator({ tokens: store, batch, cutoffs, mounts, identities });
-  const batchLogins = new BatchLogins({ rows, cutoffs, authenticator, mounts, barrier });
+  const batchLogins = new BatchLogins({ ...parts, rows, cutoffs, authenticator });
   return {
     store,
     batch,
