@@ -139,6 +139,29 @@ describe("offboarding a person", () => {
     expect(report).toMatchObject({ clean: false, problems: [expect.stringMatching(/^batch tokens .* may be valid/)] });
   });
 
+  it("knows what her link of an earlier release has sent, also after it is deleted", async () => {
+    await start(8);
+    await world.put("app/a", { key: "pushed" });
+    await world.link({ ...vault.fields(), direction: "push" }, await login("mia"));
+    await login("bob");
+    await setClusterVersion(world.node, 9);
+    await world.call("delete", "secret/links/cloud");
+    expect((await plan("bob")).secrets).toEqual([]);
+    expect(await offboard("mia")).toMatchObject({ standing: [] });
+    expect(await due()).toEqual(["secret/data/app/a"]);
+  });
+
+  it("is warned of unrecorded batch tokens only in the namespaces from before the upgrade", async () => {
+    await start(8);
+    await world.write("sys/namespaces/old");
+    await setClusterVersion(world.node, 9);
+    await world.write("sys/namespaces/new");
+    const warningsIn = async (namespace: string): Promise<string> =>
+      JSON.stringify(await world.node.call("update", "sys/policies/who-can", { namespace, body: { path: "a/b" } }));
+    expect(await warningsIn("old")).toContain("batch tokens from before the upgrade");
+    expect(await warningsIn("new")).not.toContain("batch tokens from before the upgrade");
+  });
+
   it("lets none of her orphans create a token while it runs", async () => {
     await start();
     const orphan = await tokenFrom("auth/token/create-orphan", {}, await login("mia"));

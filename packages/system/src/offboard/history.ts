@@ -7,6 +7,10 @@ import { searchMembers, tenantOf } from "../audit/search-members.ts";
 import type { Client } from "../clients/client.ts";
 import { type ClientRead, readsOf } from "../clients/client-reads.ts";
 
+/** The path of a link: its mount and its name. */
+const LINK_PATH = /^(.+\/)links\/([^/]+)$/;
+const LINK_WRITES_MAX = 1000;
+
 type Services = Pick<CoreServices, "dependencies" | "namespaces">;
 
 export class History {
@@ -37,17 +41,37 @@ export class History {
     this.#add(reads, gaps);
   }
 
-  /** Adds the reads of the links from before cluster version 9, whose records name no owner. */
+  /** Adds the reads of the client's links from before cluster version 9, whose records name no owner. */
   async addReadsOf(standing: readonly Standing[]): Promise<void> {
-    for (const each of standing)
-      if (each.kind === "link" && each.owner?.sinceMs === undefined) await this.#addLink(each);
+    for (const { kind, owner, name, namespace, uses } of standing) {
+      if (kind !== "link" || owner?.sinceMs !== undefined) continue;
+      const folders = uses.map((use) => namespace.path.slice(this.#within.path.length) + use.path);
+      await this.#addLink(name, folders, this.#since);
+    }
+    await this.#addFormerLinks();
   }
 
-  async #addLink({ name, namespace, uses }: Standing): Promise<void> {
-    const names = { ...NO_NAMES, displayNames: [`link-${name}`], namespaceId: namespace.id };
-    const link: Client = { kind: "unknown", name, namespace, names };
-    const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since: this.#since });
-    const folders = uses.map((use) => namespace.path.slice(this.#within.path.length) + use.path);
+  /** A link that was deleted or has another owner now is found by the record of the client's write. */
+  async #addFormerLinks(): Promise<void> {
+    const { name: client, names } = this.client;
+    const asked = { client, names, path: "*/links/*", operations: ["create", "update"], limit: LINK_WRITES_MAX };
+    const writes = await this.#search(asked);
+    if (writes.length >= LINK_WRITES_MAX) this.gaps.add("the client has written more links than one search can list");
+    const done = new Set<string>();
+    for (const { path, time, error } of writes) {
+      const [, mount, name] = LINK_PATH.exec(path) ?? [];
+      if (mount === undefined || name === undefined || error !== "" || done.has(path)) continue;
+      done.add(path);
+      const [folder, since] = [`${mount}data/`, time > this.#since ? time : this.#since];
+      const [first] = await this.#search({ client: `link-${name}`, path: folder, since, limit: 1 });
+      if (first?.parent === "") await this.#addLink(name, [folder], since);
+    }
+  }
+
+  async #addLink(name: string, folders: readonly string[], since: string): Promise<void> {
+    const names = { ...NO_NAMES, displayNames: [`link-${name}`] };
+    const link: Client = { kind: "unknown", name, namespace: this.#within, names };
+    const { reads, gaps } = await readsOf(this.#services, this.#within, link, { since });
     this.#add(
       reads.filter(({ path }) => folders.some((folder) => path.startsWith(folder))),
       gaps,
@@ -55,17 +79,21 @@ export class History {
   }
 
   /** Returns the first request of the client that each member has, at `path` or anywhere. */
-  async firstRequests(path = ""): Promise<readonly FoundRequest[]> {
+  firstRequests(path = ""): Promise<readonly FoundRequest[]> {
     const { name, names } = this.client;
+    return this.#search({ client: name, names, path, limit: 1 });
+  }
+
+  /** Returns the requests that all members have, oldest first. */
+  async #search(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
     const tenant = tenantOf(this.#services, this.#within);
-    const query: SearchQuery = { ...EVERY_REQUEST, client: name, names, tenant, path, limit: 1 };
-    const pages = await searchMembers(this.#services, query);
+    const pages = await searchMembers(this.#services, { ...EVERY_REQUEST, tenant, ...conditions });
     // The search for reads reports expired records, as far as they matter.
     this.#add(
       [],
       pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired")),
     );
-    return pages.flatMap(({ requests }) => requests);
+    return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
   }
 
   #add(reads: readonly ClientRead[], gaps: readonly SearchGap[]): void {
