@@ -139,6 +139,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "ceremony-views.ts",
     "client-address.ts",
     "forwarded-for.ts",
+    "handshake-queue.ts",
     "listener.ts",
     "live-delivery.ts",
     "namespace.ts",

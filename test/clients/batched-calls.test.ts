@@ -60,7 +60,12 @@ async function listen() {
   const server = await startGrpcServer(
     { host: "127.0.0.1", port: 0 },
     {
-      core: { handle, refused: core.refused.bind(core), checkToken: core.checkToken.bind(core) },
+      core: {
+        handle,
+        refused: core.refused.bind(core),
+        checkToken: core.checkToken.bind(core),
+        giveWay: core.giveWay.bind(core),
+      },
       logger: { ...silentLogger, error: (text) => errors.push(text) },
       timers: nodeTimers,
       clock,

@@ -126,6 +126,7 @@ describe.each(["plain", "tls"] as const)("a gRPC listener behind a load balancer
     const clients: unknown[] = [];
     const core = {
       checkToken: async () => ({ tenant: "root", client: "" }),
+      giveWay: () => undefined,
       refused: async (_request: unknown, error: unknown) => error,
       handle: async ({ remoteAddress, remotePort }: CoreRequest): Promise<CoreResult> => {
         clients.push({ address: remoteAddress, port: remotePort });

@@ -43,6 +43,7 @@ const STARTS: Readonly<Record<string, (tls: HttpTlsOptions) => Promise<Listener>
   gRPC: async (tls) => {
     const node = {
       checkToken: async () => ({ tenant: "root", client: "" }),
+      giveWay: () => undefined,
       refused: async () => undefined,
       handle: async () => ({ kind: "empty" }),
     };

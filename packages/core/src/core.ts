@@ -162,6 +162,11 @@ export class Core {
     }
   }
 
+  /** Returns a promise if a listener must wait before it starts more requests of the account, so that other tenants go first. */
+  giveWay(account: Account): Promise<void> | undefined {
+    return this.#services.budgets.turns.giveWay(account);
+  }
+
   /** Uses up a ticket for the request's path and returns its token. Throws `PermissionDeniedError`; refusals are audited. */
   async redeemTicket(request: CoreRequest, ticket: string): Promise<Uint8Array> {
     const { store } = this.#dependencies;

@@ -13,19 +13,35 @@ import {
   type RunResponse,
   RunResponseSchema,
 } from "@strongroom/proto";
-import type { Timers } from "@strongroom/runtime";
+import type { Clock, Timers } from "@strongroom/runtime";
 import { CANCELLED, GrpcRefusal } from "./errors.ts";
 
 export type BatchGrpcCall = ServerDuplexStream<RunRequest, RunResponse>;
 type Response = MessageInitShape<typeof RunResponseSchema>;
 export type BatchResult = NonNullable<Response["results"]>[number];
 
+export interface BatchedContext {
+  readonly signal: AbortSignal;
+  readonly holds: ResponseHold[];
+  /** The time since the call arrived. */
+  readonly waitedMs: number;
+}
+
+interface Waiting {
+  readonly call: BatchedCall;
+  readonly arrivedMs: number;
+  isCancelled: boolean;
+}
+
 export interface BatchStreamParts {
-  readonly timers: Timers;
-  /** Charges the start of some calls. Returns a promise if they must wait for a later turn of the event loop. */
-  readonly pace: (calls: number) => Promise<void> | undefined;
+  readonly clock: Pick<Clock, "monotonicMs">;
+  readonly timers: Pick<Timers, "immediate">;
+  /** Runs `start`, which starts some calls. Returns a promise if that waits for a later turn of the event loop. */
+  readonly pace: (calls: number, start: () => void) => Promise<void> | undefined;
+  /** True while the streams of the listener together have many calls in progress. */
+  readonly isCrowded: () => boolean;
   /** Runs one call, and adds the holds on the memory of its result to `holds`. Never rejects. */
-  readonly run: (call: BatchedCall, signal: AbortSignal, holds: ResponseHold[]) => Promise<BatchResult>;
+  readonly run: (call: BatchedCall, context: BatchedContext) => Promise<BatchResult>;
   /** Ends the stream with the error. */
   readonly refuse: (error: GrpcRefusal) => void;
 }
@@ -33,11 +49,16 @@ export interface BatchStreamParts {
 /** Further results go into another message, well below the 4 MiB that gRPC clients accept by default. */
 const MESSAGE_BYTES = 256 * 1024;
 
-const GROUP_CALLS = 32;
+const GROUP_CALLS = 8;
+/** In a crowded listener, the further calls of a stream wait as bytes. A running call keeps far more memory. */
+const RUNNING_IN_A_CROWD = 32;
 
 export class BatchStream {
   readonly #stream: BatchGrpcCall;
   readonly #parts: BatchStreamParts;
+  /** The calls that have not started, in order of arrival. */
+  readonly #waiting = new Map<number, Waiting>();
+  #isStarting = false;
   readonly #running = new Map<number, AbortController>();
   #results: BatchResult[] = [];
   /** The results that are not written yet. */
@@ -76,26 +97,45 @@ export class BatchStream {
       this.#fail(`a stream may have ${BATCH_CALLS_MAX} calls without a result`);
       return;
     }
-    let turn: Promise<void> | undefined;
-    for (const [index, call] of calls.entries()) {
-      if (index % GROUP_CALLS === 0) turn = this.#parts.pace(Math.min(GROUP_CALLS, calls.length - index));
-      if (this.#running.has(call.id)) {
+    const arrivedMs = this.#parts.clock.monotonicMs();
+    for (const call of calls) {
+      if (this.#running.has(call.id) || this.#waiting.has(call.id)) {
         this.#fail(`the id ${call.id} belongs to a running call`);
         return;
       }
-      void this.#run(call, turn);
+      this.#waiting.set(call.id, { call, arrivedMs, isCancelled: false });
+      this.#unanswered++;
     }
-    for (const id of cancel) this.#running.get(id)?.abort(CANCELLED);
+    for (const id of cancel) {
+      const waiting = this.#waiting.get(id);
+      if (waiting === undefined) this.#running.get(id)?.abort(CANCELLED);
+      else waiting.isCancelled = true;
+    }
+    void this.#startWaiting();
   }
 
-  async #run(call: BatchedCall, turn: Promise<void> | undefined): Promise<void> {
+  async #startWaiting(): Promise<void> {
+    if (this.#isStarting) return;
+    this.#isStarting = true;
+    while (this.#waiting.size > 0 && (this.#running.size < RUNNING_IN_A_CROWD || !this.#parts.isCrowded())) {
+      const group: Waiting[] = [];
+      for (const waiting of this.#waiting.values()) if (group.push(waiting) === GROUP_CALLS) break;
+      const turn = this.#parts.pace(group.length, () => {
+        if (this.#state !== "ended") for (const waiting of group) void this.#run(waiting);
+      });
+      if (turn !== undefined) await turn;
+    }
+    this.#isStarting = false;
+  }
+
+  async #run({ call, arrivedMs, isCancelled }: Waiting): Promise<void> {
     const abort = new AbortController();
+    if (isCancelled) abort.abort(CANCELLED);
+    this.#waiting.delete(call.id);
     this.#running.set(call.id, abort);
-    this.#unanswered++;
-    if (turn !== undefined) await turn;
-    if (this.#isGone) return;
     const holds: ResponseHold[] = [];
-    const result = await this.#parts.run(call, abort.signal, holds);
+    const waitedMs = this.#parts.clock.monotonicMs() - arrivedMs;
+    const result = await this.#parts.run(call, { signal: abort.signal, holds, waitedMs });
     this.#running.delete(call.id);
     if (this.#isGone) return releaseAll(holds);
     this.#unsent.set(result, holds);
@@ -118,6 +158,7 @@ export class BatchStream {
       bytes += length;
     }
     this.#send({ results });
+    void this.#startWaiting();
     if (this.#state === "ending") this.#endWhenIdle();
   }
 
@@ -138,7 +179,7 @@ export class BatchStream {
 
   #endWhenIdle(): void {
     if (this.#state === "ended") return;
-    this.#state = this.#running.size > 0 || this.#results.length > 0 ? "ending" : "ended";
+    this.#state = this.#waiting.size + this.#running.size + this.#results.length > 0 ? "ending" : "ended";
     if (this.#state === "ended") this.#stream.end();
   }
 
@@ -149,6 +190,7 @@ export class BatchStream {
 
   #abandon(): void {
     this.#state = "ended";
+    this.#waiting.clear();
     for (const abort of this.#running.values()) abort.abort(CANCELLED);
   }
 }

@@ -9,7 +9,7 @@ import {
   status,
   type UntypedHandleCall,
 } from "@grpc/grpc-js";
-import { type ResponseHold, releaseAll, Turns } from "@strongroom/core";
+import { type Core, type ResponseHold, releaseAll } from "@strongroom/core";
 import {
   BATCH_REQUEST_BYTES,
   type BatchedCall,
@@ -38,7 +38,15 @@ import { type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import { GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import type { CountResponse } from "../response-metrics.ts";
-import { type BatchGrpcCall, type BatchResult, BatchStream } from "./batch-stream.ts";
+import {
+  type BatchedContext,
+  type BatchGrpcCall,
+  type BatchResult,
+  BatchStream,
+  type BatchStreamParts,
+} from "./batch-stream.ts";
+import { tokenOf } from "./call-metadata.ts";
+import { CallPacer, START_MS } from "./call-pacer.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
 import { CANCELLED, GrpcRefusal } from "./errors.ts";
 import { CODE_METADATA, type RefusalStatus, refusalStatus, requestIdMetadata, SUBCODE_METADATA } from "./refusal.ts";
@@ -63,6 +71,7 @@ type UnaryCall = ServerUnaryCall<unknown, unknown>;
 type StreamCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;
 
 export interface DispatcherParts {
+  readonly core: Pick<Core, "checkToken" | "giveWay">;
   readonly bodies: BodyMemory;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -73,10 +82,8 @@ export interface DispatcherParts {
 /** Leaves room in the longest message for the other fields of a result. */
 const BATCHED_RESPONSE_BYTES = GRPC_RESPONSE_BYTES - 64 * 1024;
 
-/** The charge for what a call of a batch costs before it draws on the budgets of its token. */
-const CALL_START_MS = 0.03;
-/** With more calls in progress, the memory that they keep makes each collection slow, so further ones start slowly. */
-const CROWD = { calls: 512, startMs: 0.3 } as const;
+/** With more calls of batches in progress, the memory that they keep makes each collection slow. */
+const CROWD_CALLS = 512;
 
 export class Dispatcher {
   /** The registered services. */
@@ -85,8 +92,7 @@ export class Dispatcher {
   readonly #core: CoreCaller;
   readonly #parts: DispatcherParts;
   readonly #count: CountResponse;
-  /** Paces the calls of batches by address and connection, because their tokens are not checked yet. */
-  readonly #turns: Turns;
+  readonly #pacer: CallPacer;
   /** For each open stream, the function that ends it. */
   readonly #streams = new Set<() => void>();
   /** The methods that a batch can call, by their full names. */
@@ -99,7 +105,7 @@ export class Dispatcher {
     this.#core = core;
     this.#parts = parts;
     this.#count = count;
-    this.#turns = new Turns(parts.clock, parts.timers, parts.metrics ?? new MetricsRegistry());
+    this.#pacer = new CallPacer(parts.clock, parts.timers, parts.metrics ?? new MetricsRegistry());
   }
 
   /** Registers a service under its own name, or under `name`. */
@@ -141,19 +147,23 @@ export class Dispatcher {
   }
 
   #handler({ methodKind, output }: DescMethod, run: Run<never>): UntypedHandleCall {
-    return methodKind === "unary"
-      ? (grpcCall: UnaryCall, reply: sendUnaryData<unknown>) => void this.#unary(grpcCall, reply, output, run)
-      : (grpcCall: StreamCall) => void this.#stream(grpcCall, output, run);
+    if (methodKind === "unary") {
+      return (grpcCall: UnaryCall, reply: sendUnaryData<unknown>) => {
+        const call = Object.assign(this.#callOf(grpcCall, new AbortController()), { holds: [] });
+        void this.#pacer.start(call, START_MS.unary, () => void this.#unary(grpcCall, call, reply, output, run));
+      };
+    }
+    return (grpcCall: StreamCall) => void this.#stream(grpcCall, output, run);
   }
 
   async #unary(
     grpcCall: UnaryCall,
+    call: Call & { readonly holds: ResponseHold[] },
     reply: sendUnaryData<unknown>,
     output: DescMessage,
     run: Run<Promise<Response>>,
   ): Promise<void> {
-    const holds: ResponseHold[] = [];
-    const call = Object.assign(this.#callOf(grpcCall, new AbortController()), { holds });
+    const { holds } = call;
     try {
       this.#core.identifyClient(call);
       reply(null, create(output, await run(grpcCall.request, call)), requestIdMetadata(call.id));
@@ -181,6 +191,8 @@ export class Dispatcher {
     let written: PromiseWithResolvers<unknown> | undefined;
     signal.addEventListener("abort", () => written?.resolve(undefined));
     try {
+      await this.#pacer.start(call, START_MS.stream, () => undefined);
+      if (signal.aborted) return;
       this.#core.identifyClient(call);
       const request = "request" in grpcCall ? grpcCall.request : grpcCall.iterator({ destroyOnReturn: false });
       for await (const response of run(request, call)) {
@@ -210,23 +222,40 @@ export class Dispatcher {
       return;
     }
     const streamDeadline = Number(grpcCall.getDeadline());
-    const run = (batched: BatchedCall, signal: AbortSignal, holds: ResponseHold[]): Promise<BatchResult> => {
-      const deadlineMs = this.#core.deadlineFrom(streamDeadline, batched.timeoutMs || undefined);
+    const run = (batched: BatchedCall, { signal, holds, waitedMs }: BatchedContext): Promise<BatchResult> => {
+      const timeoutMs = batched.timeoutMs === 0 ? undefined : batched.timeoutMs - waitedMs;
+      const deadlineMs = this.#core.deadlineFrom(streamDeadline, timeoutMs);
       return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal, holds });
     };
-    const account = { tenant: stream.remoteAddress, client: String(stream.remotePort) };
-    const pace = (calls: number): Promise<void> | undefined => {
-      const charge = (): void =>
-        this.#turns.spend(account, calls * (this.#batchedCalls < CROWD.calls ? CALL_START_MS : CROWD.startMs));
-      if (this.#turns.isBusy(account)) return this.#turns.wait(account, charge);
-      charge();
-      return undefined;
-    };
-    const batch = new BatchStream(grpcCall, { timers: this.#parts.timers, pace, run, refuse });
+    const batch = new BatchStream(grpcCall, {
+      clock: this.#parts.clock,
+      timers: this.#parts.timers,
+      pace: this.#paceOf(stream),
+      isCrowded: () => this.#batchedCalls >= CROWD_CALLS,
+      run,
+      refuse,
+    });
     const end = (): void => batch.close();
     this.#streams.add(end);
     grpcCall.once("close", () => this.#streams.delete(end));
     batch.start();
+  }
+
+  /** Once the token of a batch is known, its calls also wait for the turn of its tenant. */
+  #paceOf(stream: Call): BatchStreamParts["pace"] {
+    const { core } = this.#parts;
+    const { metadata, remoteAddress, deadlineMs, signal } = stream;
+    let giveWay = (): Promise<void> | undefined => undefined;
+    const identify = async (): Promise<void> => {
+      const account = await core.checkToken({ token: tokenOf(metadata), remoteAddress, deadlineMs, signal });
+      giveWay = () => core.giveWay(account);
+    };
+    // Each call reports a bad token by itself.
+    identify().catch(() => undefined);
+    return (calls, start) => {
+      const paced = (): Promise<void> | undefined => this.#pacer.start(stream, calls * START_MS.batched, start);
+      return giveWay()?.then(paced) ?? paced();
+    };
   }
 
   async #batched({ id, method: name, request }: BatchedCall, call: Call): Promise<BatchResult> {

@@ -43,6 +43,7 @@ async function start(
     {
       core: {
         checkToken: async () => ({ tenant: "root", client: "" }),
+        giveWay: () => undefined,
         refused: async (_request, error) => error,
         handle: async (request) => {
           requests.push({ ...request, text: request.body === undefined ? undefined : fromUtf8(request.body) });

@@ -9,6 +9,7 @@ import type { Core } from "@strongroom/core";
 import type { Logger, Metrics, Timers } from "@strongroom/runtime";
 import type { BodyMemory } from "../body-memory.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
+import { HandshakeQueue } from "../handshake-queue.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
 import { PeerCertificates } from "../peer-certificates.ts";
@@ -40,7 +41,7 @@ export interface GrpcServerOptions {
 }
 
 export interface GrpcServerParts extends CoreCallerParts {
-  readonly core: CoreCallerParts["core"] & Pick<Core, "checkToken">;
+  readonly core: CoreCallerParts["core"] & Pick<Core, "checkToken" | "giveWay">;
   readonly bodies: BodyMemory;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -98,6 +99,7 @@ export async function startGrpcServer(options: GrpcServerOptions, parts: GrpcSer
   const injector = grpc.createConnectionInjector(ServerCredentials.createInsecure());
   const server = createListener(options, (socket) => injector.injectConnection(socket));
   peers.attach(server);
+  if (options.tls !== undefined) new HandshakeQueue(parts.clock, parts.timers).attach(server);
   const proxyProtocol = options.proxyProtocol && new ProxyProtocol(options.proxyProtocol, parts.timers);
   proxyProtocol?.attach(server, options.tls === undefined ? "plain" : "tls");
   const listener = await Listener.open(server, options, parts.timers);

@@ -32,6 +32,7 @@ import { ClientGoneError, ListenerRefusalError } from "./errors.ts";
 import { formToJson, isForm } from "./form-body.ts";
 import { BadHeaderError, headerValues, parseHeaders, type RequestHeaders } from "./headers.ts";
 import { type Incoming, incomingOf } from "./incoming.ts";
+import { endInPieces } from "./large-body.ts";
 import { SMALL_BODY_BYTES, SMALL_RESPONSE_BYTES } from "./limits.ts";
 import { liveResponse } from "./live-response.ts";
 import { oidcLoginPage } from "./oidc-login-page.ts";
@@ -394,7 +395,8 @@ export class HttpHandler {
       void deliver(reply.stream, liveResponse(response), { timers: this.#timers, logger: this.#logger });
     else if (reply.stream !== undefined) this.#stream(response, reply.stream);
     else if (close && !response.req.complete) this.#answerEarly(response, reply.body);
-    else if (reply.body === undefined || reply.body.length > MAX_JOINED_BYTES) response.end(reply.body);
+    else if (reply.body === undefined) response.end();
+    else if (reply.body.length > MAX_JOINED_BYTES) endInPieces(response, reply.body, this.#timers);
     // Node sends a string together with the headers; a buffer would be a second write.
     else response.end(reply.body.toString("latin1"), "latin1");
   }

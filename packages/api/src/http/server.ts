@@ -10,6 +10,7 @@ import { MethodShim } from "@strongroom/network/method-shim";
 import { present } from "@strongroom/runtime";
 import { clientAddress } from "../client-address.ts";
 import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
+import { HandshakeQueue } from "../handshake-queue.ts";
 import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
 import { PeerCertificates } from "../peer-certificates.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
@@ -106,6 +107,7 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
     socket.once("close", () => open.delete(shim));
   });
   peers.attach(server);
+  if (options.tls !== undefined) new HandshakeQueue(parts.clock, parts.timers).attach(server);
   const proxyProtocol = options.proxyProtocol && new ProxyProtocol(options.proxyProtocol, parts.timers);
   proxyProtocol?.attach(server, options.tls === undefined ? "plain" : "tls");
   server.on("connection", (socket: Socket) => {

@@ -137,6 +137,7 @@ describe("the turns", () => {
 
   it("make a tenant rest after a long step while another one is served", async () => {
     expect(await stepsInTenTurns(40, { hasCompany: true })).toBe(1);
+    expect(await stepsInTenTurns(5, { hasCompany: true })).toBe(1);
   });
 
   it("serve the backlog of a light tenant before the further long steps of a busy one", async () => {
@@ -159,7 +160,19 @@ describe("the turns", () => {
 
   it("lose no time if the tenant is alone, or its steps are short", async () => {
     expect(await stepsInTenTurns(40, { hasCompany: false })).toBe(10);
-    expect(await stepsInTenTurns(5, { hasCompany: true })).toBe(10);
+    expect(await stepsInTenTurns(3, { hasCompany: true })).toBe(10);
+  });
+
+  it("give a busy tenant one slice a turn while another one is served, and four otherwise", async () => {
+    for (const hasCompany of [true, false]) {
+      const { budgets, time, turn } = ledger();
+      for (let count = 0; count < 10; count++) void budgets.turns.wait(accountIn(TENANT, "one"), () => time.advance(1));
+      if (hasCompany) budgets.turns.spend(accountIn(ROOT_NAMESPACE, "other"), 0.1);
+      await turn();
+      expect(time.monotonicMs()).toBe(hasCompany ? 1 : 4);
+      expect(budgets.turns.giveWay(accountIn(TENANT, "one")) !== undefined).toBe(hasCompany);
+      expect(budgets.turns.giveWay(accountIn(ROOT_NAMESPACE, "other"))).toBeUndefined();
+    }
   });
 });
 

@@ -6,14 +6,12 @@ import { asError, type Clock, type Counter, type Metrics, type Timers } from "@s
 import { budgetWaits } from "./budget-metrics.ts";
 import type { Account } from "./pool.ts";
 
-/** A request needs about ten turns, so a busy tenant delays the requests of others by ten times this. */
+/** A request needs about ten turns. So beside a light tenant, busy ones get only a slice, and rest after a longer turn. */
 const TURN_MS = 4;
 /** The time after which the next tenant and the next client are served. */
 export const SLICE_MS = 1;
 /** The charge for resuming work, which bounds how much is resumed in one turn. */
 const RESUME_MS = 0.02;
-/** A longer turn had a step that cannot pause, such as the encoding of a large response. */
-const LONG_TURN_MS = 3 * TURN_MS;
 const REST_MS_MAX = 150;
 /** The time for which a tenant counts as present after its last work. */
 const PRESENT_MS = 1000;
@@ -85,12 +83,21 @@ export class Turns {
     return undefined;
   }
 
+  /** Works like `take` for a slice of work that others time, but only while a light tenant is present. */
+  giveWay(account: Account): Promise<void> | undefined {
+    return this.#hasCompany(this.#clock.monotonicMs()) ? this.take(account, SLICE_MS) : undefined;
+  }
+
   /** Charges work that was done. A new turn is begun early, so that a tenant with a light load never waits for one. */
   spend({ tenant }: Account, ms: number): void {
     const spentMs = (this.#spentMs.get(tenant) ?? 0) + ms;
     this.#spentMs.set(tenant, spentMs);
     this.#totalMs += ms;
     if (spentMs >= TURN_MS / 2) this.#schedule();
+  }
+
+  #hasCompany(nowMs: number): boolean {
+    return nowMs - this.#lightAtMs < PRESENT_MS;
   }
 
   #schedule(): void {
@@ -106,11 +113,13 @@ export class Turns {
     const lastTurnMs = startMs - (this.#servedAtMs ?? startMs);
     const lightMs = this.#fade() * LIGHT_SHARE;
     if (this.#hasLightTenant(lightMs)) this.#lightAtMs = startMs;
-    if (lastTurnMs > LONG_TURN_MS && startMs - this.#lightAtMs < PRESENT_MS) this.#rest(lastTurnMs, lightMs);
+    const hasCompany = this.#hasCompany(startMs);
+    if (lastTurnMs > TURN_MS && hasCompany) this.#rest(lastTurnMs, lightMs);
     this.#spentMs.clear();
     this.#totalMs = 0;
     this.#servedAtMs = undefined;
-    for (let next = this.#next(); next !== undefined && this.#totalMs < TURN_MS; next = this.#next()) {
+    const turnMs = hasCompany ? SLICE_MS : TURN_MS;
+    for (let next = this.#next(); next !== undefined && this.#totalMs < turnMs; next = this.#next()) {
       const [tenant, clients] = next;
       const [beforeMs, ownMs] = [this.#totalMs, this.#spentMs.get(tenant) ?? 0];
       this.#servedAtMs = startMs;
