@@ -1,6 +1,7 @@
 import { EventEmitter } from "node:events";
 import type { RunResponse } from "@strongroom/proto";
 import { describe, expect, it } from "vitest";
+import { BodyMemory } from "../body-memory.ts";
 import { ManualTurns } from "../testing/manual-turns.ts";
 import { type BatchedContext, type BatchGrpcCall, BatchStream } from "./batch-stream.ts";
 
@@ -13,7 +14,9 @@ function open({ isCrowded }: { readonly isCrowded: boolean }) {
     end: () => sent.push("end"),
   });
   const started: (BatchedContext & { readonly finish: () => void })[] = [];
+  const bodies = new BodyMemory({ counts: new SharedArrayBuffer(4), slot: 0, limitBytes: 1000 });
   new BatchStream(call as unknown as BatchGrpcCall, {
+    bodies,
     clock: time,
     timers: time,
     pace: (_calls, start) => {
@@ -24,14 +27,17 @@ function open({ isCrowded }: { readonly isCrowded: boolean }) {
     run: ({ id }, context) => new Promise((resolve) => started.push({ ...context, finish: () => resolve({ id }) })),
     refuse: (error) => expect.unreachable(error.message),
   }).start();
-  call.emit("data", { calls: Array.from({ length: 100 }, (_, id) => ({ id })), cancel: [] });
+  call.emit("data", {
+    calls: Array.from({ length: 100 }, (_, id) => ({ id, request: new Uint8Array(10) })),
+    cancel: [],
+  });
   const finishAll = async (): Promise<void> => {
     for (let round = 0; round < 5; round++) {
       for (const { finish } of started) finish();
       await time.turn(2);
     }
   };
-  return { time, call, sent, started, finishAll };
+  return { time, bodies, call, sent, started, finishAll };
 }
 
 describe("a batch stream", () => {
@@ -51,9 +57,11 @@ describe("a batch stream", () => {
     expect([started[0]?.waitedMs, started[99]?.waitedMs]).toEqual([0, 70]);
   });
 
-  it("starts no waiting call after its client has gone", async () => {
-    const { call, started, finishAll } = open({ isCrowded: true });
+  it("counts the bodies of its waiting calls, and drops them when its client has gone", async () => {
+    const { bodies, call, started, finishAll } = open({ isCrowded: true });
+    expect(bodies.usedBytes).toBe(680);
     call.emit("cancelled");
+    expect(bodies.usedBytes).toBe(0);
     await finishAll();
     expect(started).toHaveLength(32);
   });

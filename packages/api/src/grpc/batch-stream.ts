@@ -14,6 +14,7 @@ import {
   RunResponseSchema,
 } from "@strongroom/proto";
 import type { Clock, Timers } from "@strongroom/runtime";
+import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { CANCELLED, GrpcRefusal } from "./errors.ts";
 
 export type BatchGrpcCall = ServerDuplexStream<RunRequest, RunResponse>;
@@ -30,10 +31,12 @@ export interface BatchedContext {
 interface Waiting {
   readonly call: BatchedCall;
   readonly arrivedMs: number;
+  readonly body: BodyHold;
   isCancelled: boolean;
 }
 
 export interface BatchStreamParts {
+  readonly bodies: BodyMemory;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly timers: Pick<Timers, "immediate">;
   /** Runs `start`, which starts some calls. Returns a promise if that waits for a later turn of the event loop. */
@@ -103,8 +106,11 @@ export class BatchStream {
         this.#fail(`the id ${call.id} belongs to a running call`);
         return;
       }
-      this.#waiting.set(call.id, { call, arrivedMs, isCancelled: false });
+      const waiting = { call, arrivedMs, body: this.#parts.bodies.hold(), isCancelled: false };
       this.#unanswered++;
+      // A call that does not fit is refused when it runs.
+      if (waiting.body.take(call.request.length)) this.#waiting.set(call.id, waiting);
+      else void this.#run(waiting);
     }
     for (const id of cancel) {
       const waiting = this.#waiting.get(id);
@@ -128,7 +134,8 @@ export class BatchStream {
     this.#isStarting = false;
   }
 
-  async #run({ call, arrivedMs, isCancelled }: Waiting): Promise<void> {
+  async #run({ call, arrivedMs, body, isCancelled }: Waiting): Promise<void> {
+    body.release();
     const abort = new AbortController();
     if (isCancelled) abort.abort(CANCELLED);
     this.#waiting.delete(call.id);
@@ -190,6 +197,7 @@ export class BatchStream {
 
   #abandon(): void {
     this.#state = "ended";
+    for (const { body } of this.#waiting.values()) body.release();
     this.#waiting.clear();
     for (const abort of this.#running.values()) abort.abort(CANCELLED);
   }

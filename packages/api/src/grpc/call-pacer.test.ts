@@ -25,6 +25,12 @@ describe("CallPacer", () => {
     expect(started).toHaveLength(2);
   });
 
+  it("keeps no more than 4,096 calls waiting", () => {
+    const { started, send } = listener();
+    send("a", 1, { calls: 5000, leastMs: START_MS.unary });
+    expect(started).toHaveLength(5000 - 4096);
+  });
+
   it("starts a burst of streams over many turns, and the calls of other addresses and connections early", async () => {
     const { time, started, send } = listener();
     send("a", 1, { calls: 250, leastMs: START_MS.stream });

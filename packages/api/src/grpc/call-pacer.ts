@@ -9,6 +9,8 @@ import type { Clock, Metrics, Timers } from "@strongroom/runtime";
 export const START_MS = { batched: 0.03, unary: 0.06, stream: 0.5 } as const;
 /** The checks of a call's token follow in a later turn, and take about as long as its start. */
 const UNTIMED_FACTOR = 2;
+/** A client can cancel calls that wait and send new ones, so only this bounds their memory. Further calls start at once. */
+const WAITING_MAX = 4096;
 
 interface Peer {
   readonly remoteAddress: string;
@@ -18,6 +20,7 @@ interface Peer {
 export class CallPacer {
   readonly #clock: Clock;
   readonly #turns: Turns;
+  #waiting = 0;
 
   constructor(clock: Clock, timers: Timers, metrics: Metrics) {
     this.#clock = clock;
@@ -35,7 +38,13 @@ export class CallPacer {
       start();
       this.#turns.spend(account, Math.max(leastMs, UNTIMED_FACTOR * (this.#clock.monotonicMs() - startMs)));
     };
-    if (this.#turns.isBusy(account)) return this.#turns.wait(account, timed);
+    if (this.#turns.isBusy(account) && this.#waiting < WAITING_MAX) {
+      this.#waiting++;
+      return this.#turns.wait(account, () => {
+        this.#waiting--;
+        timed();
+      });
+    }
     timed();
     return undefined;
   }

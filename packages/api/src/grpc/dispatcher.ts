@@ -228,6 +228,7 @@ export class Dispatcher {
       return this.#batched(batched, { ...stream, id: this.#core.newId(), deadlineMs, signal, holds });
     };
     const batch = new BatchStream(grpcCall, {
+      bodies: this.#parts.bodies,
       clock: this.#parts.clock,
       timers: this.#parts.timers,
       pace: this.#paceOf(stream),
