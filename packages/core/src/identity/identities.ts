@@ -140,7 +140,7 @@ export function identityOf(entity: Entity, groups: readonly Group[]): Identity {
 }
 
 /** In canonical form, sorted, without duplicates, and without those that no identity can have. */
-function identityPolicies(names: readonly string[]): readonly string[] {
+export function identityPolicies(names: readonly string[]): readonly string[] {
   const clean = new Set(names.map(canonicalPolicyName));
   for (const name of ["", ROOT_POLICY, "response-wrapping"]) clean.delete(name);
   return [...clean].sort();

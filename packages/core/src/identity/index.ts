@@ -6,7 +6,7 @@ export { aliasInUse, MEMBER_ENDS } from "./entity-store.ts";
 export { ExpiringRows } from "./expiring-rows.ts";
 export type { Group, GroupAccess, GroupAlias } from "./group.ts";
 export { GroupStore } from "./group-store.ts";
-export { Identities, identityOf } from "./identities.ts";
+export { Identities, identityOf, identityPolicies } from "./identities.ts";
 export { EMPTY_IDENTITY, type Identity } from "./identity.ts";
 export { IdentityRows } from "./identity-rows.ts";
 export { entityOfLogin, freeName, newEntity, PLAIN_ENTITY, syncGroups } from "./login-entity.ts";

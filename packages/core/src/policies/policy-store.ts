@@ -164,6 +164,15 @@ export class PolicyStore {
     return this.#parsed(tx, name, this.#inForce(tx, name)?.text);
   }
 
+  /** Works like `get`, and also returns the end of the policy's row, from one read. */
+  withExpiry(
+    tx: Transaction,
+    name: string,
+  ): { readonly policy: Policy | undefined; readonly expiresMs: number | undefined } {
+    const row = this.#inForce(tx, name);
+    return { policy: this.#parsed(tx, name, row?.text), expiresMs: row?.expiresMs };
+  }
+
   /** Returns the policy's row, also if it has expired and is not removed yet. */
   stored(tx: Transaction, name: string): StoredPolicy | undefined {
     return policyNameOf(name) === name ? ROW.read(this.#view(tx), pathOf(name)) : undefined;

@@ -33,6 +33,8 @@ export type Query = AclQuery & { readonly operation: keyof typeof NEEDED };
 export interface Question {
   /** Returns the rules that may match. Without the others, most holders have equal policies and share an answer. */
   relevantRules(policy: Policy): readonly PathRule[];
+  /** True if `answer` needs no templates for these policies, and takes less time than finding an equal holder. */
+  isQuick?(policies: readonly Policy[]): boolean;
   /** True if a glance shows that the answer is no. With templates, each holder would otherwise need an ACL of its own. */
   rulesOut?(policies: readonly Policy[], holder: Pick<Holder, "templates" | "isShared">): boolean;
   answer(
@@ -41,6 +43,7 @@ export interface Question {
   ): Promise<Access | undefined> | Access | undefined;
 }
 
+const STEPS_OF_A_POLICY = 16;
 const OF_ROOT: Access = { rules: [{ policy: ROOT_POLICY, path: "*", line: 0 }], conditions: [] };
 
 export class HolderAccess {
@@ -63,17 +66,34 @@ export class HolderAccess {
     const found: Access[] = [];
     for (const names of holder.policySets) {
       if (names.includes(ROOT_POLICY)) return OF_ROOT;
-      const policies = await this.#policies.named(names);
-      if (policies.length === 0 || this.#question.rulesOut?.(policies, holder)) continue;
-      const key = `${holder.isShared}${aclKeyOf(policies, holder.templates)}`;
-      if (!this.#answers.has(key)) this.#answers.set(key, await this.#question.answer(policies, holder));
-      const access = this.#answers.get(key);
+      const named = this.#policies.named(names);
+      const policies = named instanceof Promise ? await named : named;
+      if (policies.length === 0) continue;
+      const answer = this.#answer(policies, holder);
+      const access = answer instanceof Promise ? await answer : answer;
       if (access !== undefined) found.push(access);
-      if (holder.policySets.length > 1) await this.#review.pacer.step(key.length);
+      if (holder.policySets.length > 1) await this.#review.pacer.step(policies.length * STEPS_OF_A_POLICY);
     }
     if (found.length > 1 && found[0]?.parts !== undefined) return unionOf(found);
     const best = found.find(({ conditions }) => conditions.length === 0) ?? found[0];
     return best ?? (holder.computesPolicies ? { rules: [], conditions: ["claims"] } : undefined);
+  }
+
+  /** Returns the end of a policy that a rule of an access names, if it has one. */
+  expirationOf(policy: string): string | undefined {
+    return this.#policies.expirationOf(policy);
+  }
+
+  #answer(policies: readonly Policy[], holder: Holder): ReturnType<Question["answer"]> {
+    const question = this.#question;
+    if (question.isQuick?.(policies)) return question.answer(policies, holder);
+    if (question.rulesOut?.(policies, holder)) return undefined;
+    const key = `${holder.isShared}${aclKeyOf(policies, holder.templates)}`;
+    if (this.#answers.has(key)) return this.#answers.get(key);
+    return Promise.resolve(question.answer(policies, holder)).then((access) => {
+      this.#answers.set(key, access);
+      return access;
+    });
   }
 }
 

@@ -8,6 +8,7 @@ import {
   type Group,
   type Identity,
   identityOf,
+  identityPolicies,
 } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import {
@@ -53,9 +54,41 @@ export async function visitHolders(
     for await (const found of kind(review, home)) {
       for (const holder of "kind" in found ? [found] : found) {
         await visit(holder);
-        await review.pacer.step(STEPS_OF_A_ROW);
+        const turn = review.pacer.step(STEPS_OF_A_ROW);
+        if (turn !== undefined) await turn;
       }
     }
+  }
+}
+
+class EntityHolder implements Holder {
+  readonly kind = "entity";
+  readonly id: string;
+  readonly name: string;
+  readonly entity: Entity;
+  readonly policySets: Holder["policySets"];
+  readonly isShared = false;
+  readonly #groups: readonly Group[];
+  #templates: TemplateContext | undefined;
+
+  constructor(entity: Entity, groups: readonly Group[]) {
+    this.id = entity.id;
+    this.name = entity.name;
+    this.entity = entity;
+    this.#groups = groups;
+    const names = [DEFAULT_POLICY, ...entity.policies];
+    for (const group of groups) for (const name of group.policies) names.push(name);
+    this.policySets = [identityPolicies(names)];
+  }
+
+  /** Most questions meet no template, so the values are collected only when one does. */
+  get templates(): TemplateContext {
+    this.#templates ??= identityOf(this.entity, this.#groups).templates;
+    return this.#templates;
+  }
+
+  sourceOf(policy: string): string {
+    return policy === DEFAULT_POLICY ? "" : sourceIn(this.entity, () => this.#groups, policy);
   }
 }
 
@@ -72,17 +105,7 @@ async function* entities(review: Review, home: Namespace): AsyncGenerator<readon
         const key = entity.groupIds.join() + (entity.groupEndsMs === undefined ? "" : entity.id);
         const all = known.get(key) ?? groupsOf(review, home, entity);
         if (known.size < KNOWN_GROUP_SETS) known.set(key, all);
-        const { policies, templates } = identityOf(entity, all);
-        return {
-          kind: "entity",
-          id: entity.id,
-          name: entity.name,
-          entity,
-          policySets: [policies.includes(DEFAULT_POLICY) ? policies : [DEFAULT_POLICY, ...policies].sort()],
-          templates,
-          isShared: false,
-          sourceOf: (policy) => (policy === DEFAULT_POLICY ? "" : sourceIn(entity, () => all, policy)),
-        };
+        return new EntityHolder(entity, all);
       });
   }
 }

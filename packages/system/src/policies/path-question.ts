@@ -45,12 +45,14 @@ export class PathQuestion implements Question {
     return policies.every(({ rules }) => rules.every(({ template }) => template.some(isElsewhere)));
   }
 
-  answer(
-    policies: readonly Policy[],
-    { templates, isShared }: Pick<Holder, "templates" | "isShared">,
-  ): Access | undefined {
+  isQuick(policies: readonly Policy[]): boolean {
+    return policies.every((policy) => shapeOf(policy) !== undefined);
+  }
+
+  answer(policies: readonly Policy[], holder: Pick<Holder, "templates" | "isShared">): Access | undefined {
     const own = policies.map(shapeOf);
     if (!own.includes(undefined)) return this.#forShape([...new Set(own)].join(), policies);
+    const { templates, isShared } = holder;
     return (
       accessTo(compileAcl(policies, templates), this.#query) ?? (isShared ? this.#forSomeIdentity(policies) : undefined)
     );

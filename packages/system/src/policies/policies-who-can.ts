@@ -10,7 +10,7 @@ import {
   takesPolicy,
 } from "@strongroom/core/endpoint";
 import type { Standing } from "@strongroom/core/standing";
-import { formatTimestamp, type LogicalResponse } from "@strongroom/logical";
+import type { LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
 import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
@@ -102,14 +102,6 @@ async function addHome(
     : new PathQuestion({ ...resolve(path), operation });
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
-  const expiries = new Map<string, string | undefined>();
-  const expiryOf = (policy: string): string | undefined => {
-    if (expiries.has(policy)) return expiries.get(policy);
-    const expiresMs = inNamespace(tx, namespace, () => services.policies.stored(tx, policy))?.expiresMs;
-    const expiry = expiresMs === undefined ? undefined : formatTimestamp(expiresMs);
-    expiries.set(policy, expiry);
-    return expiry;
-  };
   await list.addHolders(namespace, async (holder) => {
     const found = await access.of(holder);
     if (found === undefined) return undefined;
@@ -118,7 +110,7 @@ async function addHome(
       path: pattern,
       line,
       from: holder.sourceOf(policy),
-      expiration: expiryOf(policy),
+      expiration: access.expirationOf(policy),
     }));
     const { conditions, parts: { reaches, except } = { reaches: [path], except: [] } } = found;
     if (!asked.isPattern) return { rules, conditions };

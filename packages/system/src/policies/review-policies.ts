@@ -2,12 +2,21 @@
 
 import { inNamespace, type Namespace } from "@strongroom/core/common";
 import { isOversized, selectorsOf } from "@strongroom/core/policies";
+import { formatTimestamp } from "@strongroom/logical";
 import type { Policy, TemplateContext, TemplateSelector } from "@strongroom/policy";
 import type { Review } from "./review.ts";
 
 interface Loaded {
   readonly characters: number;
   readonly part: Policy | undefined;
+  readonly expiration: string | undefined;
+}
+
+interface Collected {
+  /** The index of the next name. */
+  readonly from: number;
+  readonly parts: Policy[];
+  readonly characters: number;
 }
 
 /** A review has its own cache, so that it does not displace the ACLs of running requests. */
@@ -23,12 +32,25 @@ export class ReviewPolicies {
     this.#relevantPart = relevantPart;
   }
 
-  /** Returns the relevant parts of the policies that exist; none if a token with them is refused for their size. */
-  async named(names: readonly string[]): Promise<readonly Policy[]> {
-    const parts: Policy[] = [];
-    let characters = 0;
-    for (const name of names) {
-      const known = this.#byName.get(name) ?? (await this.#load(name));
+  /**
+   * Returns the relevant parts of the policies that exist; none if a token with them is refused for their size. The result is
+   * a promise only if a policy must be loaded.
+   */
+  named(names: readonly string[]): readonly Policy[] | Promise<readonly Policy[]> {
+    return this.#collect(names, { from: 0, parts: [], characters: 0 });
+  }
+
+  /** Returns the end of a policy that `named` has returned, if it has one. */
+  expirationOf(name: string): string | undefined {
+    return this.#byName.get(name)?.expiration;
+  }
+
+  #collect(names: readonly string[], { from, parts, characters }: Collected): ReturnType<ReviewPolicies["named"]> {
+    for (let at = from; at < names.length; at++) {
+      const name = names[at] as string;
+      const known = this.#byName.get(name);
+      if (known === undefined)
+        return this.#load(name).then(() => this.#collect(names, { from: at, parts, characters }));
       characters += known.characters;
       if (isOversized(this.#home, characters)) return [];
       if (known.part !== undefined) parts.push(known.part);
@@ -36,15 +58,14 @@ export class ReviewPolicies {
     return parts;
   }
 
-  async #load(name: string): Promise<Loaded> {
+  async #load(name: string): Promise<void> {
     const { services, tx, pacer } = this.#review;
-    const policy = inNamespace(tx, this.#home, () => services.policies.get(tx, name));
+    const { policy, expiresMs } = inNamespace(tx, this.#home, () => services.policies.withExpiry(tx, name));
     const characters = policy?.text.length ?? 0;
     await pacer.step(characters);
-    const loaded = { characters, part: policy && this.#relevantPart(policy) };
-    this.#byName.set(name, loaded);
+    const expiration = expiresMs === undefined ? undefined : formatTimestamp(expiresMs);
+    this.#byName.set(name, { characters, part: policy && this.#relevantPart(policy), expiration });
     await pacer.step(characters);
-    return loaded;
   }
 }
 
