@@ -112,12 +112,12 @@ export class BatchStream {
       if (waiting.body.take(call.request.length)) this.#waiting.set(call.id, waiting);
       else void this.#run(waiting);
     }
+    void this.#startWaiting();
     for (const id of cancel) {
       const waiting = this.#waiting.get(id);
       if (waiting === undefined) this.#running.get(id)?.abort(CANCELLED);
       else waiting.isCancelled = true;
     }
-    void this.#startWaiting();
   }
 
   async #startWaiting(): Promise<void> {

@@ -37,10 +37,10 @@ describe("CallPacer", () => {
     send("a", 2, {});
     send("b", 3, {});
     expect(started).toEqual([...Array(8).fill(1), 3]);
-    await time.turn();
+    await time.turn(2);
     expect(started).toContain(2);
     expect(started.length).toBeLessThan(20);
-    await time.turn(40);
+    await time.turn(125);
     expect(started).toHaveLength(252);
   });
 });

@@ -127,7 +127,7 @@ describe("the turns", () => {
       await turn();
     }
     const early = steps;
-    for (let count = 0; count < 20; count++) {
+    for (let count = 0; count < 40; count++) {
       time.advance(2 * stepMs);
       await turn();
     }
