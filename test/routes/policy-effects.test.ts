@@ -32,6 +32,36 @@ describe("a policy name that cannot exist", () => {
   });
 });
 
+describe("a rule for a parameter that the path can carry", () => {
+  it("applies to the value in the path", async () => {
+    const table = await RouteTable.open("transit/");
+    await table.send("update", "transit/keys/k", { type: "ecdsa-p256" });
+    const rules = {
+      denied_parameters: { algorithm: ["sha2-224"], bytes: [7], lease_id: ["db/*"] },
+      allowed_parameters: { hash_algorithm: ["sha2-512"], "*": [] },
+    };
+    const policy = JSON.stringify({ path: { "*": { capabilities: ["update"], ...rules } } });
+    await table.send("update", "sys/policies/acl/p", { policy });
+    const body = { policies: ["p"], no_default_policy: true };
+    const { token } = authOf(await table.node.call("update", "auth/token/create", { body }));
+    const hashes = ["sys/tools/hash", "transit/hash", "transit/hmac/k", "transit/sign/k", "transit/verify/k"];
+    const randoms = ["sys/tools/random", "sys/tools/random/all", "transit/random", "transit/random/all"];
+    for (const [paths, denied, allowed] of [
+      [hashes, "sha2-224", "sha2-512"],
+      [["transit/sign/k"], "sha2-384", "sha2-512"],
+      [randoms, "7", "8"],
+      [["sys/leases/revoke", "sys/leases/renew"], "db/creds/a", "other/creds/a"],
+    ] as const) {
+      for (const path of paths) {
+        const isDenied = async (value: string) =>
+          (await table.send("update", `${path}/${value}`, {}, token)).status === 403;
+        expect([path, await isDenied(denied), await isDenied(allowed)]).toEqual([path, true, false]);
+      }
+    }
+    await table.close();
+  });
+});
+
 describe("a rule for a path that takes no policy", () => {
   let table: RouteTable;
   const put = (policy: string): Promise<unknown> => warningsOf(table, "sys/policies/acl/p", { policy });

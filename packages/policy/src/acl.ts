@@ -266,11 +266,11 @@ function denied(decision: Decision, reason: DecisionReason): Decision {
 function withParameters(
   rule: MergedRule,
   granted: Decision,
-  { route }: AclQuery,
+  { route, captures }: AclQuery,
   parameters: RequestParameters | undefined,
 ): Decision {
   if (!rule.restrictsParameters) return granted;
-  const refusal = refuseParameters(rule.parameters, parameters, route);
+  const refusal = refuseParameters(rule.parameters, parameters, route, captures);
   return refusal === undefined ? granted : denied(granted, refusal);
 }
 

@@ -24,6 +24,8 @@ export interface AclQuery {
   readonly pastGates?: true;
   /** The endpoint's fields. Without them, parameters are compared only as they were written. */
   readonly route?: DeclaredFields | undefined;
+  /** The values of the endpoint's fields that are in the path. */
+  readonly captures?: ReadonlyMap<string, string> | undefined;
 }
 
 export type DeclaredFields = Pick<PathDefinition, "fields" | "emptyIsAbsent">;

@@ -23,6 +23,7 @@ export function refuseParameters(
   rules: ParameterRules,
   parameters: RequestParameters | undefined,
   route: DeclaredFields = { fields: {} },
+  captures: ReadonlyMap<string, string> = new Map(),
 ): DecisionReason | undefined {
   const given = givenOf(parameters);
   const check = new ParameterCheck(rules, route);
@@ -31,6 +32,13 @@ export function refuseParameters(
   if (missing !== undefined) return { type: "parameter-missing", parameter: missing };
   for (const [parameter, value] of given) {
     const type = check.refuse(parameter, value, given) ?? check.refuseItems(parameter, value);
+    if (type !== undefined) return { type, parameter };
+  }
+  // Some endpoints take a parameter in the path too, such as the id of a lease. The other values in a path are names.
+  for (const [name, value] of captures) {
+    const [parameter] = schemaOf(route.fields, name)?.aliases ?? [];
+    if (parameter === undefined || !check.hasLine(parameter)) continue;
+    const type = check.refuse(parameter, value, given);
     if (type !== undefined) return { type, parameter };
   }
   return undefined;
@@ -61,6 +69,12 @@ class ParameterCheck {
       const value = given.get(each);
       return value !== undefined && !this.#isIgnored(each, value, given);
     });
+  }
+
+  /** True if the rule names the setting `name`. */
+  hasLine(name: string): boolean {
+    const { allowed, denied } = this.#rules;
+    return this.#namesOf(name).some((each) => allowed?.has(each) === true || denied?.has(each) === true);
   }
 
   refuse(parameter: string, given: Given, all: Parameters): Refusal | undefined {

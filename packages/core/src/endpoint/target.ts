@@ -95,13 +95,13 @@ export function aclPathOf(
   target: Target | undefined,
   path: string,
   storageOf: (mount: Mount) => LogicalStorage,
-): Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "sudo" | "route"> {
+): Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "sudo" | "route" | "captures"> {
   if (target?.match === undefined) return { path };
-  const { route } = target.match;
+  const { route, captures } = target.match;
   const sudo = route.sudo === true || (target.kind === "system" && target.declared?.access === "sudo");
-  if (target.spelling === undefined) return { path, sudo, route };
+  if (target.spelling === undefined) return { path, sudo, route, captures };
   const isLiteral = target.kind === "engine" && route.isCaseSensitive?.(storageOf(target.engine)) === true;
-  return { path, sudo, route, canonicalPath: target.path, spelling: isLiteral ? undefined : target.spelling };
+  return { path, sudo, route, captures, canonicalPath: target.path, spelling: isLiteral ? undefined : target.spelling };
 }
 
 /**

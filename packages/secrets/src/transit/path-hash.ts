@@ -41,7 +41,7 @@ export const pathHash: PathDefinition = definePath({
 
 export const pathHashWith: PathDefinition = definePath({
   pattern: "hash/:urlalgorithm",
-  fields: { ...FIELDS, urlalgorithm: HASH_IN_PATH },
+  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
   operations: {
     update: {
       summary: "Hash data.",

@@ -20,7 +20,7 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-const URL_BYTES = { type: "string", description: "The number of bytes, in the path." } as const;
+const URL_BYTES = { type: "string", aliases: ["bytes"], description: "The number of bytes, in the path." } as const;
 
 const DESCRIPTION = {
   synopsis: "Returns random bytes.",

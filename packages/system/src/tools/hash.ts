@@ -36,7 +36,7 @@ export function hashPath(): SystemPath {
 
 export function hashByAlgorithmPath(): SystemPath {
   return pathOf("tools/hash/:urlalgorithm", {
-    urlalgorithm: { type: "string", description: "The algorithm, if it is given in the path." },
+    urlalgorithm: { type: "string", aliases: ["algorithm"], description: "The algorithm, if it is given in the path." },
   });
 }
 

@@ -18,7 +18,7 @@ const BODY = {
   },
 } as const satisfies FieldSchemas;
 
-const URL_BYTES = { type: "string", description: "Number of bytes, or the source." } as const;
+const URL_BYTES = { type: "string", aliases: ["bytes"], description: "Number of bytes, or the source." } as const;
 const SOURCE = {
   type: "string",
   description: "The source of the bytes: platform, seal or all. They are the same here.",

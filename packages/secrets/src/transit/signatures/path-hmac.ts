@@ -52,7 +52,7 @@ export const pathHmac: PathDefinition = definePath({
 
 export const pathHmacWith: PathDefinition = definePath({
   pattern: "hmac/:name/:urlalgorithm",
-  fields: { ...FIELDS, urlalgorithm: HASH_IN_PATH },
+  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
   operations: {
     update: {
       summary: "Compute an HMAC.",

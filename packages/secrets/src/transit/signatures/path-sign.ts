@@ -45,7 +45,7 @@ export const pathSign: PathDefinition = definePath({
 
 export const pathSignWith: PathDefinition = definePath({
   pattern: "sign/:name/:urlalgorithm",
-  fields: { ...FIELDS, urlalgorithm: HASH_IN_PATH },
+  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
   operations: {
     update: {
       summary: "Sign data.",

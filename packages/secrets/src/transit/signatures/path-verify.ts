@@ -47,7 +47,7 @@ export const pathVerify: PathDefinition = definePath({
 
 export const pathVerifyWith: PathDefinition = definePath({
   pattern: "verify/:name/:urlalgorithm",
-  fields: { ...FIELDS, urlalgorithm: HASH_IN_PATH },
+  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
   operations: {
     update: {
       summary: "Verify a signature or an HMAC.",
