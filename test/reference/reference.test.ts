@@ -1,9 +1,16 @@
-import { describe, expect, it } from "vitest";
+import { ERROR_MEANINGS } from "@strongroom/api/testing";
+import { COMMANDS } from "@strongroom/cli/testing";
+import { present } from "@strongroom/runtime";
+import { kvFactory } from "@strongroom/secrets";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { chartValues } from "./chart-values.ts";
+import { commandsPage } from "./commands.ts";
 import { blockSections } from "./configuration.ts";
 import { agentKeys, serverKeys } from "./configuration-keys.ts";
 import { Descriptions } from "./descriptions.ts";
 import { variablesIn } from "./environment.ts";
+import { errorsPage } from "./errors.ts";
+import { endpointSections } from "./http-endpoints.ts";
 import { type Declaration, libraryPage } from "./library.ts";
 import { goDeclarations } from "./library-go.ts";
 import { nodeDeclarations } from "./library-node.ts";
@@ -93,6 +100,26 @@ const (
     expect(() => blockSections("server", { blocks, keys: new Set() }, descriptions)).toThrow("a.known");
     expect(serverKeys()).toContain("storage.retry_join.leader_ca_cert_file");
     expect(agentKeys()).toContain("auto_auth.method.config.jwt_exp");
+  });
+
+  it("is noticed among the fields of an endpoint, the flags of a command and the error codes", async () => {
+    const replace = (object: object, key: string, value: unknown): void => {
+      const original: unknown = Reflect.get(object, key);
+      onTestFinished(() => void Reflect.set(object, key, original));
+      Reflect.set(object, key, value);
+    };
+    const descriptions = new Descriptions();
+    const kv = present(kvFactory.create({ type: "kv", options: new Map() }).paths[0], "KV has a path");
+    const definition = { ...kv, fields: { added: { type: "int", description: "" } } } as const;
+    endpointSections([{ path: "kv", definition, notes: [] }], descriptions);
+    const { flags } = await present(COMMANDS["operator init"], "the command exists").load();
+    replace(present(flags["custodians"], "the flag exists"), "help", "");
+    await commandsPage(descriptions);
+    replace(ERROR_MEANINGS, "sealed", undefined);
+    errorsPage(descriptions);
+    expect(descriptions.missing).toEqual(
+      expect.arrayContaining(["added of kv", "-custodians of operator init", "error sealed"]),
+    );
   });
 
   it("is noticed among chart values, metrics and variables", () => {

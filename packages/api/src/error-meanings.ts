@@ -1,4 +1,5 @@
 /** The meaning of each error code that a client can receive, and what to do about it, for `docs/reference/errors.md`. */
+import type { RefusalSubcode } from "@strongroom/logical";
 
 const OTHER_NODE = "Repeat the request on another node.";
 const LIST_PEERS = "Look at the members with `strongroom operator raft list-peers`.";
@@ -265,7 +266,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     root_namespace_only: "The endpoint belongs to the whole cluster, and the request names a namespace.",
     too_many_requests: "Too many requests wait for approval.",
     unknown_request: "The namespace has no such request for approval. It may have expired.",
-  },
+  } satisfies Record<RefusalSubcode, string>,
   permission_denied: {
     approval_required: "The request needs an approval, and was not held for one.",
     denied: "Any other refusal, such as by a policy.",

@@ -27,7 +27,7 @@ import type { Surroundings } from "./surroundings.ts";
 import type { Consumer, DeliveryOptions, DeliveryParts, DeliveryStatus, SecretOptions, Subscription } from "./types.ts";
 
 const OVERLAP_MS = 30_000;
-const POLL_MS = 300_000;
+export const POLL_MS = 300_000;
 const BACKOFF_MS_MAX = 10_000;
 /** How long `close` waits for requests that may be issuing a credential. */
 const CLOSE_WAIT_MS = 2000;

@@ -16,7 +16,7 @@ export {
   replyOf,
   type SecretSource,
 } from "@strongroom/client/http";
-export { Delivery } from "./delivery.ts";
+export { Delivery, POLL_MS } from "./delivery.ts";
 export { LOGIN_TYPES, loginOf } from "./logins.ts";
 export { Rollout } from "./rollout/rollout.ts";
 export { type RolloutSettings, rolloutSettingsOf } from "./rollout/settings.ts";

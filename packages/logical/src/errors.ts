@@ -1,8 +1,17 @@
 /** The usual refusals of an engine. */
 import { LogicalError } from "@strongroom/runtime";
 
+/** Tells apart the refusals that a client can act on. `error-meanings.ts` of the API must describe each. */
+export type RefusalSubcode =
+  | "approvals_missing"
+  | "extension_not_allowed"
+  | "older_cluster"
+  | `request_${"done" | "refused" | "withdrawn"}`
+  | "too_many_requests"
+  | "unknown_request";
+
 /** Returns the error for a request that a role or other stored state does not allow. */
-export function refused(message: string, subcode?: string): LogicalError {
+export function refused(message: string, subcode?: RefusalSubcode): LogicalError {
   return new LogicalError("invalid_request", message, { fromState: true, ...(subcode && { subcode }) });
 }
 

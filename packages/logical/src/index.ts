@@ -69,7 +69,7 @@ export type { Call } from "./dispatch.ts";
 export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./dispatch.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
-export { invalid, invalidField, refused, refusedField } from "./errors.ts";
+export { invalid, invalidField, type RefusalSubcode, refused, refusedField } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";

@@ -1,3 +1,3 @@
 /** The internals that the tests under `test/` use. */
-export { knownKeys } from "../config/agent-config.ts";
+export { examineAgentConfig, knownKeys } from "../config/agent-config.ts";
 export { AGENT_BLOCKS } from "../config/key-descriptions.ts";

@@ -14,7 +14,12 @@ interface Failures {
   readonly lastMs: number;
 }
 
-const DEFAULTS = { thresholdCount: 5, durationSeconds: 900, counterResetSeconds: 900, disabled: false } as const;
+export const DEFAULT_LOCKOUT = {
+  thresholdCount: 5,
+  durationSeconds: 900,
+  counterResetSeconds: 900,
+  disabled: false,
+} as const;
 const UNKNOWN_ROWS = 4096;
 const NAMES_PER_ROW = 32;
 const UNCONFIRMED = "lockout/unconfirmed/";
@@ -37,7 +42,7 @@ export class Lockout {
     this.#name = name;
     if (exists === "unconfirmed") this.#path = unconfirmedPath(context, name);
     else this.#path = exists ? knownPath(name) : `lockout/unknown/${bucketOf(name)}`;
-    this.#settings = { ...DEFAULTS, ...context.mount.config.userLockout };
+    this.#settings = { ...DEFAULT_LOCKOUT, ...context.mount.config.userLockout };
   }
 
   /** Throws `LogicalError` permission_denied while the name is locked out, whatever the password. */
@@ -91,7 +96,7 @@ export class Lockout {
 export async function lockedNames(
   context: Pick<RequestContext, "storage" | "nowMs" | "mount">,
 ): Promise<readonly string[]> {
-  const { thresholdCount, durationSeconds, disabled } = { ...DEFAULTS, ...context.mount.config.userLockout };
+  const { thresholdCount, durationSeconds, disabled } = { ...DEFAULT_LOCKOUT, ...context.mount.config.userLockout };
   if (disabled) return [];
   const locked: string[] = [];
   for (const folder of ["lockout/known/", UNCONFIRMED]) {
