@@ -2,29 +2,29 @@
  * Runs the shell session of each page against a development server; `docs/shell-session.ts` has the notation. Both
  * `strongroom` and `npx strongroom` run this checkout. `-t engines/kv.md` runs one page.
  *
- * A page whose commands name the documented address of PostgreSQL or OpenLDAP gets that service. The blocks of SQL in the
- * database guide and in the page itself run first.
+ * A page whose commands name the documented address of PostgreSQL, OpenLDAP or RabbitMQ gets that service. The blocks of SQL
+ * in the database guide and in the page itself run first.
  */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join, resolve } from "node:path";
-import { CHILD_ENVIRONMENT, type RunningService, startService } from "@strongroom/network/testing";
+import { join, resolve } from "node:path";
+import { type RunningService, startService } from "@strongroom/network/testing";
 import { PostgresClient } from "@strongroom/secrets/testing";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { shellEnvironment } from "./docs/guide.ts";
 import { outputPattern, runCommands, stepsOf } from "./docs/shell-session.ts";
 import { DevServer } from "./e2e/dev-process.ts";
-import { slapdService } from "./engines/directory/slapd.ts";
-import { STRONGROOM } from "./guarantees/server-process.ts";
-import { WITHOUT_METADATA_SERVERS } from "./services/metadata-servers.ts";
+import { person, slapdService } from "./engines/directory/slapd.ts";
 
 const root = resolve(import.meta.dirname, "..");
 const text = (page: string): string => readFileSync(join(root, page), "utf8");
 
-const DOCUMENTED_ADDRESS = "127.0.0.1:8200";
 const SERVICES: Readonly<Record<string, (page: string) => Promise<RunningService>>> = {
   "127.0.0.1:5432": startPostgres,
-  "127.0.0.1:389": () => startService(...slapdService([])),
+  "127.0.0.1:389": () => startService(...slapdService([person("support1"), person("support2")])),
+  "127.0.0.1:15672": () => startService("rabbitmq", (port) => fetch(`http://127.0.0.1:${port}/`)),
 };
 
 /**
@@ -46,11 +46,6 @@ const sessions = [
 const folder = mkdtempSync(join(tmpdir(), "strongroom-docs-"));
 let shared: DevServer | undefined;
 
-beforeAll(() => {
-  const launcher = `#!/bin/sh\nexec "${process.execPath}" -- "${STRONGROOM}" "$@"\n`;
-  writeFileSync(join(folder, "strongroom"), launcher, { mode: 0o755 });
-});
-
 afterAll(async () => {
   await shared?.close();
   rmSync(folder, { recursive: true, force: true });
@@ -64,7 +59,14 @@ describe("the shell session", () => {
   it.each(sessions)("of %s gives the output that it shows", async (page, steps) => {
     const script = steps.map(({ command }) => command).join("\n");
     const server = await serverFor(script);
-    const addresses = new Map([[DOCUMENTED_ADDRESS, new URL(server.address).host]]);
+    const environment = { ...shellEnvironment(folder), VAULT_ADDR: server.address, VAULT_TOKEN: "root" };
+    if (script.includes("grpcurl")) installGrpcurl();
+    if (script.includes("| jq")) execFileSync(join(root, "test/services/install.sh"), ["jq", "jq"]);
+    const port = Number(new URL(server.address).port);
+    const addresses = new Map([
+      ["127.0.0.1:8200", `127.0.0.1:${port}`],
+      ["127.0.0.1:8202", `127.0.0.1:${port + 2}`],
+    ]);
     for (const [address, start] of Object.entries(SERVICES).filter(([each]) => script.includes(each))) {
       const service = await start(page);
       onTestFinished(async () => {
@@ -82,13 +84,7 @@ describe("the shell session", () => {
     const commands = steps.map(({ command }) =>
       withAddresses(command.replaceAll("npx strongroom", "strongroom"), addresses),
     );
-    const results = await runCommands(commands, folder, {
-      ...CHILD_ENVIRONMENT,
-      ...WITHOUT_METADATA_SERVERS,
-      PATH: `${folder}${delimiter}${process.env["PATH"]}`,
-      VAULT_ADDR: server.address,
-      VAULT_TOKEN: "root",
-    });
+    const results = await runCommands(commands, folder, environment);
 
     const differences = steps.flatMap((shown, i) => {
       const { output: raw = "", exitCode } = results[i] ?? {};
@@ -102,6 +98,11 @@ describe("the shell session", () => {
 
 function withAddresses(line: string, replacements: ReadonlyMap<string, string>): string {
   return line.replaceAll(/127\.0\.0\.1:\d+/g, (address) => replacements.get(address) ?? address);
+}
+
+function installGrpcurl(): void {
+  const program = execFileSync(join(root, "test/services/grpcurl.sh"), { encoding: "utf8" }).trim();
+  symlinkSync(program, join(folder, "bin/grpcurl"));
 }
 
 async function serverFor(script: string): Promise<DevServer> {

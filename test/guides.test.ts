@@ -1,5 +1,5 @@
 /** Keeps the start and the guides short, and makes each guide begin with its task and a tested example. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 
@@ -9,26 +9,49 @@ const MAX_TASK_WORDS = 90;
 const root = resolve(import.meta.dirname, "..");
 const text = (page: string): string => readFileSync(join(root, page), "utf8");
 const countWords = (prose: string): number => prose.match(/\S+/g)?.length ?? 0;
-const pagesIn = (folder: string): string[] =>
+const filesIn = (folder: string, ending = /\.md$/): string[] =>
   readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".md"))
+    .filter((name) => ending.test(name))
     .map((name) => join(folder, name));
 
-const guides = pagesIn("docs/guides");
-const pages = [...pagesIn("docs/start"), ...guides];
+const guides = filesIn("docs/guides");
+const pages = [...filesIn("docs/start"), ...guides];
+/** Each marker, with its page as `docs/guide.ts` names it, and the paragraph below it. */
+const markers = pages.flatMap((page) =>
+  [...text(page).matchAll(/^<!-- tested by (\S+) -->\n((?:.+\n)*)/gm)].map(([, test = "", below = ""]) => ({
+    page: page.replace("docs/guides/", ""),
+    test,
+    below,
+  })),
+);
 
 describe("the start and the guides", () => {
   it(`have at most ${MAX_WORDS} words`, () => {
     expect(countWords(pages.map(text).join("\n"))).toBeLessThanOrEqual(MAX_WORDS);
   });
 
-  it("name only test files that exist", () => {
-    const missing = pages.flatMap((page) =>
-      [...text(page).matchAll(/^<!-- tested by (\S+) -->$/gm)]
-        .filter(([, file = ""]) => !file.endsWith(".test.ts") || !existsSync(join(root, file)))
-        .map(([, file]) => `${page}: ${file}`),
+  it("name only tests that read their page", () => {
+    const unread = markers.filter(
+      ({ page, test, below }) => !below.startsWith("1. ") && !text(test).includes(`${page}"`),
     );
-    expect(missing).toEqual([]);
+    expect(unread.map(({ page, test }) => `${page}: ${test}`)).toEqual([]);
+  });
+
+  it("have steps in the console whose buttons and fields the named test uses, or that are titles of the console", () => {
+    const titles = filesIn("apps/console/src", /\.tsx?$/)
+      .map(text)
+      .join();
+    const unknown = markers
+      .filter(({ below }) => below.startsWith("1. "))
+      .flatMap(({ page, test, below }) =>
+        [...below.matchAll(/\*\*(.+?)\*\*|`(.+?)`/g)]
+          .flatMap(([, bold, field = ""]) => (bold ?? field).split(" › "))
+          // A tab of a mount is named after its segment of the address.
+          .filter((name) => ![name, `/${name.toLowerCase()}/`].some((each) => text(test).includes(each)))
+          .filter((name) => !titles.includes(`"${name}"`))
+          .map((name) => `${page}: ${name}`),
+      );
+    expect(unknown).toEqual([]);
   });
 });
 

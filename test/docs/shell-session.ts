@@ -17,9 +17,12 @@ export interface Step {
 
 /** Returns the commands of a page, with the results that the page shows. */
 export function stepsOf(markdown: string): Step[] {
-  return [...markdown.matchAll(/^```console dev-server\n(.*?)^```$/gms)].flatMap(([, block = ""]) =>
-    block.split(/^\$ /m).slice(1).map(parseStep),
-  );
+  return [...markdown.matchAll(/^```console dev-server\n(.*?)^```$/gms)].flatMap(([, block = ""]) => stepsIn(block));
+}
+
+/** Returns the commands of one block. */
+export function stepsIn(block: string): Step[] {
+  return block.split(/^\$ /m).slice(1).map(parseStep);
 }
 
 /**

@@ -31,6 +31,11 @@ export class DevApi {
     });
   }
 
+  /** The variables of commands that run with the root token. */
+  get environment(): Record<"VAULT_ADDR" | "VAULT_TOKEN", string> {
+    return { VAULT_ADDR: `${this.#server?.address}`, VAULT_TOKEN: "root" };
+  }
+
   /** `request` is for example "GET sys/mounts". */
   async send(request: string, body?: object): Promise<Reply> {
     const [method = "", path] = request.split(" ");

@@ -28,14 +28,18 @@ export function threeNodes(
   }, 60_000);
 }
 
-/** The output of a command against one node, which must succeed. */
-export async function commandAt(cluster: LocalCluster, index: number, line: string): Promise<string> {
-  const environment = {
+/** The variables of commands that run with the root token against one node. */
+export function environmentAt(cluster: LocalCluster, index: number): Record<string, string> {
+  return {
     VAULT_ADDR: cluster.nodes[index]?.apiAddress ?? "",
     VAULT_CACERT: cluster.caCertificateFile,
     VAULT_TOKEN: cluster.rootToken,
   };
-  const { code, out, err } = await run(line.split(" "), { environment });
+}
+
+/** The output of a command against one node, which must succeed. */
+export async function commandAt(cluster: LocalCluster, index: number, line: string): Promise<string> {
+  const { code, out, err } = await run(line.split(" "), { environment: environmentAt(cluster, index) });
   expect(code, err).toBe(0);
   return out.trim();
 }

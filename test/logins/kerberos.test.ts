@@ -1,5 +1,8 @@
+import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import { wireCode } from "@strongroom/system/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { blocksOf, replaced, runScript } from "../docs/guide.ts";
+import { DevApi } from "../e2e/dev-api.ts";
 import { Kdc, SERVICE } from "../engines/directory/kdc.ts";
 import { Slapd } from "../engines/directory/slapd.ts";
 import { World } from "../engines/directory/world.ts";
@@ -105,5 +108,23 @@ describe("a Kerberos login", () => {
     await expect(configure({ service_account: "HTTP/other" })).rejects.toThrow("has no key");
     await expect(configure({ keytab: kdc.newKeytab("camellia128-cts") })).rejects.toThrow("has no AES key");
     expect(await world.call("read", "auth/kerberos/config")).not.toHaveProperty("keytab");
+  });
+});
+
+describe("the guide", () => {
+  const api = new DevApi();
+
+  it("logs a user in with curl", async () => {
+    const script = replaced(blocksOf("logins/kerberos.md").join(""), {
+      "kadmin ": "kadmin.local ",
+      "https://secrets.example.org:8200": api.environment.VAULT_ADDR,
+      "secrets.example.org": "127.0.0.1",
+      "ldaps://ldap.example.org": slapd.url,
+      "cn=search": "cn=admin",
+    });
+    const environment = { ...kdc.environment, ...api.environment };
+    const files = { "password.txt": SERVICE_PASSWORD };
+    const options = { environment, files, input: `${SERVICE_PASSWORD}\n` };
+    expect(await runScript(script, options)).toContain('"policies":["admin","default"]');
   });
 });

@@ -2,9 +2,11 @@ import { createHash } from "node:crypto";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { decodeReply, encodeRequest } from "@strongroom/auth/testing";
-import { Service } from "@strongroom/network/testing";
+import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { commandsOf, runScript } from "../docs/guide.ts";
+import { DevApi } from "../e2e/dev-api.ts";
 import { radiusConfig, radiusService } from "../engines/directory/freeradius.ts";
 import { PASSWORD } from "../engines/directory/slapd.ts";
 import { World } from "../engines/directory/world.ts";
@@ -86,6 +88,18 @@ describe("a RADIUS login", () => {
     for (const wrong of [{ host: "" }, { host: "a:1812" }, { secret: "" }, { port: 0 }, { nas_port: -1 }]) {
       await expect(configure(wrong)).rejects.toThrow("config parameter");
     }
+  });
+});
+
+describe("the guide", () => {
+  const api = new DevApi();
+
+  it("logs a user in", async () => {
+    const script = commandsOf("logins/radius.md", {
+      "the shared secret": SERVICE_PASSWORD,
+      "radius.example.org": `127.0.0.1 port=${radius.port}`,
+    });
+    expect(await runScript(script, { environment: api.environment, input: PASSWORD })).toMatch(/^policies .*admin/m);
   });
 });
 

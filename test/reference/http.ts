@@ -61,7 +61,7 @@ export async function httpPages(descriptions: Descriptions): Promise<Page[]> {
   const pages = [...topics, ...mounted].map(({ file, title, lead, endpoints }) =>
     page(`http/${file}.md`, { title: `${title}: HTTP API`, source: SOURCE }, [
       ...lead,
-      "[HTTP API](../README.md) explains requests and the types of fields.",
+      "[HTTP API](../README.md) explains requests and the types of fields, and [HTTP responses](../../responses.md) the results.",
       ...endpointSections(endpoints, descriptions),
     ]),
   );
@@ -196,7 +196,7 @@ curl -H "X-Vault-Token: $VAULT_TOKEN" -d '{"data": {"password": "s3cret"}}' "$VA
 | \`DELETE\` | the query | \`strongroom delete PATH\` |
 
 Where \`POST\` has two rows, it needs \`create\` for a new object and \`update\` for one that exists. A required field may be left out of a
-change to an object that has it. Most responses are a JSON object with the result in \`data\`, or in \`auth\` for a login. A failure has an [error code](../errors.md).
+change to an object that has it. [HTTP responses](../responses.md) describes the results and failures.
 
 A running server describes its own mounts: \`strongroom path-help PATH\` prints the help of a path, and
 \`sys/internal/specs/openapi\` returns an OpenAPI document.`;

@@ -1,4 +1,5 @@
 /** Approvals in a namespace of three nodes, with OpenBao's command line, ours and gRPC. */
+
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { findBao } from "@strongroom/bench/bao-binary";
@@ -6,6 +7,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { StrongroomClient } from "@strongroom/client";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
 const PATIENCE = { timeout: 50_000, interval: 200 };
@@ -38,6 +40,7 @@ const environmentOf = (user: User) => ({
   VAULT_TOKEN: tokens[user],
 });
 const ours = (user: User, line: string) => run(line.split(" "), { environment: environmentOf(user) });
+const typed = (user: User, script: string) => runScript(script, { environment: environmentOf(user) });
 const bao = async (user: User, line: string) =>
   (await promisify(execFile)(findBao(), line.split(" "), { env: { ...environmentOf(user), HOME: "/nonexistent" } }))
     .stdout;
@@ -110,6 +113,15 @@ describe("a gate", () => {
     expect(await waiting).toMatchObject({ code: 0, out: expect.stringContaining("first") });
   });
 
+  it("is passed with the commands of the guide", async () => {
+    const [ask = "", list = "", approve = ""] = exampleOf("access/approvals.md", { "prod/db": "db" }).split("\n");
+    const waiting = typed("ann", ask);
+    const id = await nextRequest();
+    expect(await typed("bob", list)).toContain("incident 4711");
+    await typed("bob", approve.replace("ID", id));
+    expect(await waiting).toMatch(/password +first/);
+  });
+
   it("shows a write without its value, and runs it later", async () => {
     const held = await ours("ann", "kv put -approval-reason=rotation secret/db password=second");
     const id = await nextRequest();
@@ -139,13 +151,12 @@ describe("a gate", () => {
 
 describe("access request", () => {
   it("reports a refusal, and a membership", async () => {
-    const ask = () => ours("ann", "access request prod -for=2h -reason=incident -wait");
-    const first = ask();
+    const first = ours("ann", "access request prod -for=2h -reason=incident -wait");
     await ours("bob", `approvals refuse -reason=later ${await nextRequest()}`);
     expect(await first).toMatchObject({ code: 2, err: expect.stringMatching(/was refused by .*later/) });
-    const second = ask();
+    const second = typed("ann", exampleOf("access/approvals.md", { "prod-admins": "prod" }, 1));
     await ours("bob", `approvals approve ${await nextRequest()}`);
-    expect(await second).toMatchObject({ code: 0, out: expect.stringContaining("member of prod for 2h") });
+    expect(await second).toContain("member of prod for 2h");
     expect(JSON.parse((await ours("ann", "token lookup -format=json")).out).data.identity_policies).toEqual(["prod"]);
   });
 });

@@ -1,4 +1,5 @@
 /** The gcp, azure, github and okta methods with the commands, the agent, OpenTofu and `import`. */
+
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,11 +7,14 @@ import { type RunOptions, run } from "@strongroom/cli/testing";
 import { AzureTenant, GithubServer, GoogleCloud, OktaServer } from "@strongroom/cloud/testing";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { commandsOf, fieldsOf, runScript } from "../../docs/guide.ts";
 import { DevServer } from "../dev-process.ts";
 import { openTofu } from "../open-tofu.ts";
 
 const home = mkdtempSync(join(tmpdir(), "strongroom-providers-"));
 const [google, azure, github, okta] = [new GoogleCloud(), new AzureTenant(), new GithubServer(), new OktaServer()];
+/** The output of each guide. */
+const printed = new Map<string, string>();
 let server: DevServer;
 
 const write = (path: string, body: Record<string, unknown>) => server.ask("POST", path, body);
@@ -23,28 +27,36 @@ async function command(args: readonly string[], options: RunOptions = {}) {
   return result;
 }
 
+/** Configures each method and logs in, with the commands of its guide. */
+async function followGuides(): Promise<void> {
+  const { credentials, custom_endpoint } = google.fields();
+  const { tenant_id: TENANT, client_id: CLIENT, client_secret = "", ...azureAddresses } = azure.fields();
+  const environment = { VAULT_ADDR: server.address, VAULT_TOKEN: "root", TENANT, CLIENT, ...metadataServices() };
+  const files = { "key.json": credentials, "secret.txt": client_secret };
+  const follow = async (page: string, replacements: Record<string, string>, input = "") =>
+    printed.set(page, await runScript(commandsOf(page, replacements), { environment, files, input }));
+  await follow("logins/gcp.md", { "@key.json": `@key.json ${fieldsOf({ custom_endpoint })}` });
+  await follow("logins/azure.md", {
+    "8f3c1b52-6d0e-4a77-9c41-2e5b7a90d6f3": azure.machine.principalId,
+    "@secret.txt": `@secret.txt ${fieldsOf(azureAddresses)}`,
+  });
+  await follow("logins/github.md", { "4711": `42 base_url=${github.url}/` }, "ada-token");
+  const oktaSettings = { "00example": `${okta.fields()["api_token"]}`, "=shop": `=shop base_url=${okta.url}` };
+  await follow("logins/okta.md", oktaSettings, okta.user.password);
+}
+
 beforeAll(async () => {
   await Promise.all([google, azure, github, okta].map((provider) => provider.listen()));
   for (const [name, value] of Object.entries(metadataServices())) vi.stubEnv(name, value);
   server = await DevServer.start(home);
   github.addMember("ada-token", "ada", ["Platform"]);
-  await write("sys/policies/acl/app", { policy: 'path "secret/*" { capabilities = ["read"] }' });
+  okta.user.groups.push("platform");
+  await write("sys/policies/acl/web", { policy: 'path "secret/*" { capabilities = ["read"] }' });
   await write("secret/data/app", { data: { GREETING: "hello" } });
-  for (const type of ["aws", "gcp", "azure", "github", "okta"]) await write(`sys/auth/${type}`, { type });
+  await write("sys/auth/aws", { type: "aws" });
   await write("auth/aws/role/web", { bound_iam_principal_arn: "arn:aws:iam::123456789012:*" });
-  await write("auth/gcp/config", google.fields());
-  await write("auth/gcp/role/web", { type: "gce", bound_projects: "shop", bound_labels: "team:shop", policies: "app" });
-  await write("auth/azure/config", { ...azure.fields(), resource: "https://management.azure.com/" });
-  await write("auth/azure/role/web", {
-    bound_service_principal_ids: "*",
-    bound_resource_groups: "shop",
-    policies: "app",
-  });
-  await write("auth/github/config", github.fields());
-  await write("auth/github/map/teams/platform", { value: "app" });
-  await write("auth/okta/config", okta.fields());
+  await followGuides();
   await write("auth/okta/users/ada", { groups: "local" });
-  await write("auth/okta/groups/local", { policies: "app" });
 }, SERVICE_START_MS);
 
 afterAll(async () => {
@@ -53,18 +65,15 @@ afterAll(async () => {
 });
 
 describe("strongroom login", () => {
-  const logIn = (args: readonly string[], typed = "") =>
-    command(["login", "-no-store", "-format=json", ...args], { typed });
-
   it.each([
-    [["-method=gcp", "role=web"], ""],
-    [["-method=azure", "role=web"], ""],
-    [["-method=github"], "ada-token"],
-    [["-method=okta", "username=ada"], "test-password"],
-  ])("%j gets a token that can be renewed", async (args, typed) => {
-    const { auth } = JSON.parse((await logIn(args, typed)).out);
-    expect(auth.policies).toEqual(["app", "default"]);
-    await server.ask("POST", "auth/token/renew-self", {}, auth.client_token);
+    ["logins/gcp.md", ["default", "web"]],
+    ["logins/azure.md", ["default", "web"]],
+    ["logins/github.md", ["admin", "default"]],
+    ["logins/okta.md", ["admin", "default"]],
+  ])("of %s gets a token that can be renewed", async (page, policies) => {
+    const token = /^token +(\S+)/m.exec(printed.get(page) ?? "")?.[1] ?? "";
+    expect(await server.ask("GET", "auth/token/lookup-self", undefined, token)).toMatchObject({ policies });
+    await server.ask("POST", "auth/token/renew-self", {}, token);
   });
 
   it("shows the number of Okta's push", async () => {
@@ -122,7 +131,7 @@ describe("strongroom import", () => {
         "github/map/teams/platform",
         "okta/config",
         "okta/users/ada",
-        "okta/groups/local",
+        "okta/groups/platform",
       ];
       for (const path of paths) {
         const { policies: _older, ...settings } = await server.ask("GET", `auth/${path}`);

@@ -1,4 +1,5 @@
 /** OpenTofu configures the gcp and azure engines, and `import` moves them. The clouds are test servers on loopback. */
+
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +7,7 @@ import { run } from "@strongroom/cli/testing";
 import { AzureGraph, GoogleIam } from "@strongroom/cloud/testing";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { exampleOf, fieldsOf, runScript } from "../../docs/guide.ts";
 import { DevServer } from "../dev-process.ts";
 import { openTofu, type Tofu } from "../open-tofu.ts";
 
@@ -87,5 +89,28 @@ describe("the engines of Google Cloud and Azure", { timeout: 180_000 }, () => {
   it("leave nothing in the clouds when OpenTofu destroys them", async () => {
     await tofu(["destroy", "-auto-approve"], variables);
     expect(objects()).toEqual(before);
+  });
+});
+
+describe("the guide", () => {
+  const environment = () => ({ VAULT_ADDR: first.address, VAULT_TOKEN: "root" });
+
+  it("of Google Cloud gets a token", async () => {
+    google.addAccount("deploy");
+    const { credentials, custom_endpoint } = google.fields();
+    const script = exampleOf("engines/gcp.md", { "@key.json": `@key.json ${fieldsOf({ custom_endpoint })}` });
+    const printed = await runScript(script, { environment: environment(), files: { "key.json": credentials } });
+    expect(printed).toMatch(/^token +ya29\./m);
+  });
+
+  it("of Azure gets a password", async () => {
+    const { client_secret: input = "", tenant_id, client_id, ...addresses } = azure.fields();
+    const script = exampleOf("engines/azure.md", {
+      "subscription_id=…": `subscription_id=${azure.subscriptionId} ${fieldsOf(addresses)}`,
+      "tenant_id=…": `tenant_id=${tenant_id}`,
+      "client_id=…": `client_id=${client_id}`,
+      "object_id=…": `object_id=${azure.add("application", "deploy").id}`,
+    });
+    expect(await runScript(script, { environment: environment(), input })).toMatch(/^client_id .*\nclient_secret /m);
   });
 });

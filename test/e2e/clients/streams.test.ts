@@ -6,6 +6,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { watchWrites } from "../../chaos/watched-writes.ts";
+import { argumentsOf, shapeOf, stepOf } from "../../docs/guide.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { threeNodes } from "../three-nodes.ts";
 
@@ -47,6 +48,16 @@ describe("streams of a cluster", { timeout: 300_000 }, () => {
     await post(2, "secret/data/app/db", { data: { password: "new" } });
     expect((await watch.closed)[0]).toBe(0);
     expect(watch.out).toMatch(/^\S+ {2}\S+Z {2}put +secret\/app\/db {2}v1 {2}\{"password":"new"\}\n$/);
+  });
+
+  it("kv watch prints what its guide shows", async () => {
+    await post(2, "secret/data/app/api-key", { data: {} });
+    const { command, output } = stepOf("clients/watch.md");
+    const watch = start(1, ...argumentsOf(command));
+    await expect.poll(() => watch.err, PATIENT).toContain("Watching");
+    await post(2, "secret/data/app/db", { data: {} });
+    await cluster.request(2, { method: "DELETE", path: "secret/data/app/api-key" });
+    await expect.poll(() => shapeOf(watch.err + watch.out)).toEqual(shapeOf(output));
   });
 
   it("sys/loggers sets levels until a reload, and monitor prints the lines of other threads", async () => {

@@ -1,4 +1,5 @@
 /** OpenTofu takes the example of the manual through its life, against a follower of three nodes and PostgreSQL. */
+
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -6,6 +7,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { argumentsOf, exampleOf } from "../../docs/guide.ts";
 import { openTofu, type Tofu } from "../open-tofu.ts";
 import { commandAt, threeNodes } from "../three-nodes.ts";
 
@@ -29,14 +31,22 @@ beforeAll(async () => {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
+/** The commands of the guide. The provider is installed already, so `tofu init` is left out. */
+const guide = (): string =>
+  exampleOf("clients/terraform.md", {
+    "https://strongroom.example.com:8200": cluster.nodes[follower]?.apiAddress ?? "",
+    "ca.crt": cluster.caCertificateFile,
+    "…": cluster.rootToken,
+    "tofu init\n": "",
+  });
+
 function tofu(...args: string[]): Promise<void> {
+  const exported = [...guide().matchAll(/^export (\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]);
   return runTofu(args, {
     TF_VAR_postgres_address: `127.0.0.1:${postgres.port}`,
     TF_VAR_postgres_user: "provisioner",
     TF_VAR_postgres_password: "change-me",
-    VAULT_ADDR: cluster.nodes[follower]?.apiAddress,
-    VAULT_CACERT: cluster.caCertificateFile,
-    VAULT_TOKEN: cluster.rootToken,
+    ...Object.fromEntries(exported),
   });
 }
 
@@ -48,7 +58,7 @@ describe("OpenTofu", () => {
   let account = { user: "", password: "" };
 
   it("configures a cluster, and its second plan is empty", async () => {
-    await tofu("apply", "-auto-approve");
+    await tofu(...argumentsOf(/^tofu .*/m.exec(guide())?.[0] ?? ""), "-auto-approve");
     await tofu("plan", "-detailed-exitcode");
     expect(await members()).toHaveLength(1);
   });

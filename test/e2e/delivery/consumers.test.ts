@@ -1,7 +1,9 @@
 /** `strongroom consumers` with real consumers: agents of one host. */
+
 import { existsSync, writeFileSync } from "node:fs";
 import { run } from "@strongroom/cli/testing";
 import { describe, expect, it } from "vitest";
+import { argumentsOf, shapeOf, stepOf } from "../../docs/guide.ts";
 import { template } from "./agent-process.ts";
 import { AgentWorld } from "./agent-world.ts";
 
@@ -14,6 +16,22 @@ const consumers = (...args: readonly string[]) =>
 async function states(path: string): Promise<string[]> {
   const listing = await world.server.ask<{ consumers: Record<string, string>[] }>("GET", `sys/consumers/${path}`);
   return listing.consumers.map(({ host, state }) => `${host} ${state}`).sort();
+}
+
+/** Lets a cron job read a secret that has a current and an outdated consumer. */
+async function expectOutputOfGuide(name: string): Promise<void> {
+  const { server } = world;
+  const role = { role_id: "cron", token_policies: "app", bind_secret_id: false, token_bound_cidrs: "127.0.0.1" };
+  await server.ask("POST", "auth/approle/role/cron", role);
+  const login = ["write", "-field=token", "auth/approle/login", "role_id=cron"];
+  const { out: token } = await run(login, { environment: { VAULT_ADDR: server.address } });
+  await server.ask("GET", `secret/data/${name}`, undefined, token.trim());
+  const { command, output } = stepOf("clients/consumers.md", {
+    "secret/app": `secret/${name}`,
+    "role/web": `role/${name}`,
+  });
+  const { out } = await consumers(...argumentsOf(command).slice(1));
+  expect(shapeOf(out.replaceAll(/^(?:quick|slow)/gm, "web-1"))).toEqual(shapeOf(output));
 }
 
 describe("strongroom consumers", { concurrent: true, timeout: 120_000 }, () => {
@@ -36,6 +54,7 @@ describe("strongroom consumers", { concurrent: true, timeout: 120_000 }, () => {
     });
     expect(late.out).toMatch(/slow\/agent-\S+ +auth\/approle\/role\/\w+ +1 +outdated/);
     expect(late.out).toContain("No other client has read it");
+    await expectOutputOfGuide(scene.name);
     await world.server.ask("GET", `secret/data/${scene.name}`);
     const waiting = consumers("-wait", path);
     writeFileSync(scene.path("repaired"), "");

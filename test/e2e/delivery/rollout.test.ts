@@ -1,17 +1,20 @@
 /** Rollouts of `run` and the agent, and `render`, against a server. */
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
+import { CHILD_ENVIRONMENT, serve } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { argumentsOf, exampleOf } from "../../docs/guide.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import type { DevServer } from "../dev-process.ts";
 import { AgentProcess, template } from "./agent-process.ts";
 import { AgentWorld, LISTENER } from "./agent-world.ts";
 
 const SOON = { timeout: 90_000, interval: 100 };
+const HEALTH_URL = "-health-url=http://127.0.0.1:8080/health";
 const home = mkdtempSync(join(tmpdir(), "strongroom-rollout-e2e-"));
 const world = new AgentWorld();
 let server: DevServer;
@@ -53,11 +56,17 @@ describe("a rollout", { timeout: 240_000 }, () => {
     await put("web", "1");
     const script = `[ $v = bad ] && exit 3; trap 'rm up-$0; echo down >>events; exit' TERM
       sleep 0.3; echo up >>events; echo $v >up-$0; while kill -0 $PPID; do sleep 0.1; done`;
-    const flags = ["run", "-on-change=restart", "-group=web", "-min-healthy-time=0s"];
+    const { url } = await serve((request, response) => response.writeHead(read(`.${request.url}`) ? 200 : 503).end());
     const names = ["a", "b", "c"];
-    const runs = names.map((name) =>
-      start([...flags, `-health-command=test -e up-${name}`, "secret/web", "--", "sh", "-c", script, name]),
-    );
+    writeFileSync(join(home, "is-up"), "test -e up-c", { mode: 0o755 });
+    const runs = names.map((name) => {
+      const check = name === "c" ? "-health-command=./is-up" : `-health-url=${url}/up-${name}`;
+      const line = exampleOf("clients/rollouts.md", {
+        [HEALTH_URL]: `${check} -min-healthy-time=0s`,
+        "./server": "sh -c",
+      });
+      return start([...argumentsOf(line), script, name]);
+    });
     const values = () => names.map((name) => read(`up-${name}`).trim()).sort();
     await expect.poll(values, SOON).toEqual(["1", "1", "1"]);
     await put("web", "2");
@@ -82,17 +91,10 @@ describe("a rollout", { timeout: 240_000 }, () => {
     const failed = { group: "shop", host: "other", instance: "a", turn: "t", result: "failed" };
     await server.ask("POST", "sys/rollouts/finish", failed, "app-token");
     const password = async () => (await server.ask("GET", "database/static-creds/shop"))["password"];
-    const script = 'printf %s "$password" >shop; while kill -0 $PPID; do sleep 0.1; done';
-    const run = start([
-      "run",
-      "-on-change=restart",
-      "-group=shop",
-      "database/static-creds/shop",
-      "--",
-      "sh",
-      "-c",
-      script,
-    ]);
+    const script = 'printf %s "$PGPASSWORD" >shop; while kill -0 $PPID; do sleep 0.1; done';
+    const { url } = await serve((_request, response) => response.end());
+    const line = exampleOf("clients/rotation.md", { [HEALTH_URL]: `-health-url=${url}`, "./shop": "sh -c" });
+    const run = start([...argumentsOf(line), script]);
     const first = await password();
     await expect.poll(() => read("shop"), SOON).toBe(first);
     await server.ask("POST", "database/rotate-role/shop", {});

@@ -1,4 +1,5 @@
 /** lego and certbot get certificates from a cluster, through a balancer that sends each request to the next node. */
+
 import { execFile } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
@@ -14,7 +15,8 @@ import { sendHttp } from "@strongroom/logical/http";
 import { freePort } from "@strongroom/network/testing";
 import { dnsServer, jwkOf, jws, newKey } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { threeNodes } from "../three-nodes.ts";
+import { commandsOf, runScript } from "../../docs/guide.ts";
+import { environmentAt, threeNodes } from "../three-nodes.ts";
 
 /** The clients listen on a loopback address of their own, where no other test takes their port. */
 const CLIENT_ADDRESS = "127.0.0.80";
@@ -146,6 +148,21 @@ describe("ACME through all nodes of a cluster", { timeout: 180_000 }, () => {
       return (await sendHttp({ ...options, method: "POST", url, body })).status;
     });
     expect((await Promise.all(attempts)).sort((one, other) => one - other)).toEqual([201, 400, 400]);
+  });
+
+  it("gives certbot a certificate with the commands of the guide", async () => {
+    const challenges = `dns_resolver=${resolver()} challenge_permitted_ip_ranges=${CLIENT_ADDRESS} http_challenge_port=${port}`;
+    const unattended = "-n --agree-tos --register-unsafely-without-email --config-dir . --work-dir . --logs-dir .";
+    const script = commandsOf("engines/acme.md", {
+      "87600h pki": "87600h -path=guide pki",
+      " pki/": " guide/",
+      "https://secrets.example.com:8200/v1/pki": mountUrl.replace(/pki$/, "guide"),
+      "enabled=true": `enabled=true ${challenges}`,
+      "--standalone": `--standalone --http-01-address ${CLIENT_ADDRESS} --http-01-port ${port} ${unattended}`,
+    });
+    const environment = { ...environmentAt(cluster, 0), REQUESTS_CA_BUNDLE: join(folder, "balancer.pem") };
+    const printed = await runScript(`${script}cat live/*/cert.pem`, { environment });
+    expect(new X509Certificate(printed).subjectAltName).toBe("DNS:www.example.com");
   });
 
   it("gives certbot a certificate of a role with an external account binding", async () => {

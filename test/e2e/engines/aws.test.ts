@@ -1,7 +1,9 @@
 /** The aws auth method and the use of the node's credentials, against moto. */
+
 import { keysOf, signIdentityRequest } from "@strongroom/cloud/aws";
 import { ACCOUNT, type Keys, Moto, policyAllowing } from "@strongroom/secrets/testing";
 import { beforeAll, describe, expect, it } from "vitest";
+import { commandsOf, fieldsOf, runScript } from "../../docs/guide.ts";
 import { DevApi, refusal } from "../dev-api.ts";
 
 const SERVER_ID = "secrets.test";
@@ -213,5 +215,24 @@ describe("the node's credentials", () => {
       expect(error).toContain("configure access_key and secret_key");
     });
     expect(await countUsers()).toBe(before);
+  });
+});
+
+describe("the guide", () => {
+  it("of the auth method admits a session of a role", async () => {
+    await moto.iam((iam) => iam.createRole({ RoleName: "web-1", AssumeRolePolicyDocument: "{}" }));
+    const { accessKey, secretKey, sessionToken } = await assume(`${ACCOUNT}:role/web-1`);
+    const keys = { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey, AWS_SESSION_TOKEN: sessionToken };
+    const script = commandsOf("logins/aws.md", { "config/client": `config/client ${fieldsOf(moto.fields(ada))}` });
+    const environment = { ...api.environment, ...keys };
+    expect(await runScript(`strongroom auth disable aws\n${script}`, { environment })).toMatch(/^policies .*web/m);
+  });
+
+  it("of the engine gets a session", async () => {
+    const script = commandsOf("engines/aws.md", {
+      "config/root": `config/root sts_endpoint=http://127.0.0.1:${moto.port} iam_endpoint=http://127.0.0.1:${moto.port}`,
+    });
+    const printed = await runScript(`strongroom secrets disable aws\n${script}`, { environment: api.environment });
+    for (const field of ["access_key", "secret_key", "session_token"]) expect(printed).toContain(`\n${field} `);
   });
 });

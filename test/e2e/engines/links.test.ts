@@ -1,12 +1,14 @@
 /** Links to AWS Secrets Manager, as moto answers it, on a cluster of processes and through the command line. */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { type LocalCluster, watchSecrets } from "@strongroom/cli";
 import { temporaryDirectory } from "@strongroom/network/testing";
 import { Moto } from "@strongroom/secrets/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { ALL_DATA, LinkWorld } from "../../engines/links/link-world.ts";
-import { commandAt, threeNodes } from "../three-nodes.ts";
+import { commandAt, environmentAt, threeNodes } from "../three-nodes.ts";
 
 let cluster: LocalCluster;
 let follower = 0;
@@ -69,6 +71,17 @@ describe("a link to AWS", () => {
     expect(await command("kv link list secret")).toContain("in");
     expect(await command("kv link delete secret/in")).toContain("Success!");
   }, 180_000);
+
+  it("mirrors a folder with the commands of the guide", async () => {
+    await aws("CreateSecret", { Name: "prod/db", SecretString: '{"password":"of AWS"}' });
+    const { accessKey, secretKey } = await moto.createUser("guide");
+    const script = exampleOf("engines/kv-links.md", {
+      "-service=aws -region=eu-west-1": connection,
+      "AKIA…": accessKey,
+    });
+    const options = { environment: environmentAt(cluster, follower), files: { "key.txt": secretKey } };
+    expect(await runScript(script, options)).toMatch(/password +of AWS/);
+  });
 
   it("pushes writes and deletions, and restores a secret that returns", async () => {
     await createLink("out", "-direction=push -delete=true");

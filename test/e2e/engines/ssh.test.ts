@@ -1,4 +1,5 @@
 /** The ssh engine with a real sshd and OpenSSH's tools, and `strongroom ssh`. */
+
 import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -7,6 +8,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CHILD_ENVIRONMENT, freePort } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { argumentsOf, exampleOf } from "../../docs/guide.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
 
@@ -93,15 +95,11 @@ const trustingHosts = ["ssh", "-host-key-mount-point=ssh-hosts"];
 
 describe("strongroom ssh", () => {
   it("logs in with a certificate, to a host with a certificate", () => {
-    const done = strongroom(
-      ...trustingHosts,
-      "-mode=ca",
-      "-role=admin",
-      `${USER}@127.0.0.1`,
-      "-p",
-      `${port}`,
-      "id -un; exit 5",
-    );
+    const line = exampleOf("engines/ssh.md", {
+      " ssh ": ` ${trustingHosts.join(" ")} `,
+      "alice@web.example.com": `${USER}@127.0.0.1 -p ${port}`,
+    });
+    const done = strongroom(...argumentsOf(line), "id -un; exit 5");
     expect([done.code, done.out], done.err + sshdOutput).toEqual([5, `${USER}\n`]);
   });
 

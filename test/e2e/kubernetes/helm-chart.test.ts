@@ -15,6 +15,7 @@ import * as rbac from "kubernetes-models/rbac.authorization.k8s.io/v1";
 import * as core from "kubernetes-models/v1";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
+import { exampleOf } from "../../docs/guide.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const CHART = join(root, "packaging/helm/strongroom");
@@ -319,6 +320,7 @@ describe("the Helm chart", () => {
     ["join tokens", ""],
     ["a seal", SEAL],
     ["a restore", RESTORE],
+    ["the values of the guide", exampleOf("kubernetes/chart.md")],
     ["a second site", SECOND_SITE],
   ])("writes a configuration that the server accepts, with %s", (_, values) => {
     const config = render(values).find(({ kind }) => kind === "ConfigMap")?.data ?? {};

@@ -1,4 +1,5 @@
 /** Installs the chart on a real control plane, follows its notes, and delivers a password. The tests build on each other. */
+
 import { X509Certificate } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -7,11 +8,12 @@ import { freePort, issue } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { parse } from "yaml";
+import { blocksOf, exampleOf } from "../../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
 import { NAMESPACE, Release } from "./helm-release.ts";
 import { testInjectedPods } from "./injected-pods.ts";
 import { callPlugin, runKubeseal } from "./kubernetes-clients.ts";
-import { blocksOf } from "./move/world.ts";
 import type { Pod, PodProcess } from "./pod-processes.ts";
 import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
 
@@ -60,10 +62,10 @@ const passes = (pod: PodProcess, probe: Parameters<PodProcess["passes"]>[0]) =>
 const logs = (pod: PodProcess, text: string) => until(() => pod.log.includes(text), { explain: () => pod.log });
 
 /** Returns the policy that a page of the manual tells the operator to write. */
-function policyIn(page: string): string {
-  const text = readFileSync(join(import.meta.dirname, "../../../docs/guides/kubernetes", page), "utf8");
-  return text.match(/^path ".*$/gm)?.join("\n") ?? "";
-}
+const policyIn = (page: string) =>
+  exampleOf(`kubernetes/${page}`)
+    .match(/^path ".*$/gm)
+    ?.join("\n");
 
 /** Returns a pod's template that restricted Pod Security accepts. Annotations are given without their prefix. */
 function template(annotations: object, labels: object = { "strongroom.io/inject": "true" }) {
@@ -217,6 +219,19 @@ describe("the injector", () => {
     expect(await agent.end("SIGTERM")).toBe(0);
   });
 
+  it("writes the file of the guide's pod", async () => {
+    // A KV secret stands in for the user of a database.
+    await release.asRoot(["secrets", "enable", "-path=database", "kv"]);
+    await release.asRoot(["write", "database/creds/web", "username=u", "password=p"]);
+    await release.asRoot(["write", "sys/policies/acl/db", 'policy=path "database/*" { capabilities = ["read"] }']);
+    await release.asRoot(["write", "auth/kubernetes/role/web", "token_policies=web,db"]);
+    const pod = await createPod({ ...template({}), ...parse(exampleOf("kubernetes/injector.md")) });
+    const agent = await release.start(pod, { container: pod.spec.initContainers?.[0] });
+    await passes(agent, "startupProbe");
+    expect(readFileSync(agent.path("/vault/secrets/database.env"), "utf8")).toBe("USERNAME=u\nPASSWORD=p\n");
+    await agent.end("SIGTERM");
+  });
+
   it("gives a Job's pod an init container that ends, with agent-pre-populate-only", async () => {
     const annotations = {
       ...WEB,
@@ -347,8 +362,10 @@ describe("the controller", () => {
   });
 
   it("delivers the first ExternalSecret of the manual as it is typed", async () => {
-    const manifest = blocksOf("README.md", { language: "yaml" }).find((block) => block.includes("ExternalSecret"));
-    const commands = blocksOf("README.md").find((block) => block.includes("web-secret.yaml"));
+    const manifest = blocksOf("kubernetes/README.md", { language: "yaml" }).find((block) =>
+      block.includes("ExternalSecret"),
+    );
+    const commands = blocksOf("kubernetes/README.md").find((block) => block.includes("web-secret.yaml"));
     const printed = await release.shell(
       release.moveAddresses(`cat > web-secret.yaml <<'END'\n${manifest}END\n${commands}`),
     );

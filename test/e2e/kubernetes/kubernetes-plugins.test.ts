@@ -1,4 +1,5 @@
 /** The KMS plugin and the CSI provider as processes, with a real control plane, three nodes and PostgreSQL. */
+
 import { execFile } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
@@ -18,11 +19,14 @@ import {
 } from "@strongroom/kubernetes/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { parse } from "yaml";
 import { mountDatabase } from "../../chaos/database-users.ts";
-import { threeNodes } from "../three-nodes.ts";
+import { exampleOf, runScript } from "../../docs/guide.ts";
+import { environmentAt, threeNodes } from "../three-nodes.ts";
 import { callPlugin, tool } from "./kubernetes-clients.ts";
 
 const HIDDEN = "hidden value";
+const CREATION = `CREATE USER "{{name}}" PASSWORD '{{password}}'`;
 const KMS_POLICY = `
 path "transit/keys/kubernetes" { capabilities = ["read"] }
 path "transit/encrypt/kubernetes" { capabilities = ["update"] }
@@ -57,16 +61,8 @@ const kmsFlags = (socket = kmsSocket) => [
 
 threeNodes(async (up) => {
   [cluster, vault] = [up, vaultOf(up)];
-  await vault.write("sys/mounts/transit", { type: "transit" });
-  await vault.write("transit/keys/kubernetes");
-  await vault.write("sys/policies/acl/kms", { policy: KMS_POLICY });
-  await vault.write("sys/auth/approle", { type: "approle" });
-  await vault.write("auth/approle/role/kms", { token_policies: "kms", role_id: "kms" });
-  writeFileSync(join(folder, "role-id"), "kms");
-  writeFileSync(
-    join(folder, "secret-id"),
-    (await vault.write("auth/approle/role/kms/secret-id")).data["secret_id"] ?? "",
-  );
+  const setUp = exampleOf("kubernetes/kms.md", { "/etc/strongroom-kms": folder });
+  await runScript(setUp, { environment: environmentAt(up, 0) });
   const providers = [{ kms: { apiVersion: "v2", name: "strongroom", endpoint: `unix://${kmsSocket}` } }];
   const configuration = {
     apiVersion: "apiserver.config.k8s.io/v1",
@@ -143,8 +139,7 @@ describe("the CSI provider", () => {
   beforeAll(async () => {
     await trustCluster(vault, plane, POD_POLICY);
     await mountDatabase({ cluster, postgres });
-    const creation = `CREATE USER "{{name}}" PASSWORD '{{password}}'`;
-    await vault.write("database/roles/brief", { db_name: "main", creation_statements: creation, default_ttl: "6s" });
+    await vault.write("database/roles/brief", { db_name: "main", creation_statements: CREATION, default_ttl: "6s" });
     await put({ password: HIDDEN });
     for (const account of ["app", "other"]) await plane.kubectl(["create", "serviceaccount", account]);
     csi = await start();
@@ -175,6 +170,21 @@ describe("the CSI provider", () => {
     expect(await poll(objects)).toEqual(first);
     expect(await callPlugin(socket, "v1alpha1.CSIDriverProvider/Version")).toMatchObject({ version: "v1alpha1" });
     expect(statSync(socket).mode & 0o777).toBe(0o600);
+  });
+
+  it("writes the files of the guide's class", async () => {
+    const { objects, ...parameters } = parse(exampleOf("kubernetes/csi.md")).spec.parameters;
+    const policy = `${POD_POLICY}\npath "secret/data/shop/*" { capabilities = ["read"] }`;
+    const account = { bound_service_account_names: "app", bound_service_account_namespaces: "default" };
+    await vault.write("sys/policies/acl/shop", { policy });
+    await vault.write("auth/kubernetes/role/shop", { ...account, audience: "vault", token_policies: "shop" });
+    await vault.write("secret/data/shop/api", { data: { key: "k" } });
+    await vault.write("database/roles/shop", { db_name: "main", creation_statements: CREATION });
+    const { texts, modes } = await (await newPod("guide"))(objects, parameters);
+    expect([texts["api-key"], modes]).toEqual(["k", [0o644, 0o644, 0o600]]);
+    const login = { user: texts["db-user"] ?? "", password: texts["db-password"] ?? "" };
+    expect(await postgres.query("SELECT 1", login)).toEqual([1]);
+    await vault.write("sys/leases/revoke-prefix/database/creds/shop", { sync: true });
   });
 
   it("outlives many short connections", async () => {

@@ -11,6 +11,7 @@ import { freePort, issue, SERVICE_PASSWORD, Service, serve, temporaryDirectory }
 import { kubernetesFactory } from "@strongroom/secrets";
 import { EffectMount } from "@strongroom/secrets/testing";
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { commandsOf, runScript } from "../../docs/guide.ts";
 import { DevApi, refusal } from "../dev-api.ts";
 
 const RBAC = "apis/rbac.authorization.k8s.io/v1";
@@ -405,5 +406,37 @@ describe("a tenant's engine", () => {
     );
     await api.write("tenant/kubernetes/config", { service_account_jwt: SERVICE_PASSWORD });
     await api.write("tenant/kubernetes/creds/web");
+  });
+});
+
+describe("the guide", () => {
+  const host = () => connection().kubernetes_host;
+
+  it("of the auth method admits a pod", async () => {
+    // The server is in no pod, so it needs the CA and a token, as for another cluster.
+    const script = commandsOf("logins/kubernetes.md", {
+      "https://kubernetes.default.svc": `${host()} kubernetes_ca_cert=@ca.crt token_reviewer_jwt=${SERVICE_PASSWORD}`,
+      "role=web": "role=web token_path=token",
+    });
+    const files = { "ca.crt": LOCALHOST_CERTIFICATE, token: await tokenOf("shop/web") };
+    const printed = await runScript(`strongroom auth disable kubernetes\n${script}`, {
+      environment: api.environment,
+      files,
+    });
+    expect(printed).toMatch(/^policies .*web/m);
+  });
+
+  it("of the engine gets a token that lists pods", async () => {
+    const script = commandsOf("engines/kubernetes.md", { "https://cluster.example:6443": host() });
+    const options = {
+      environment: api.environment,
+      files: { "ca.crt": LOCALHOST_CERTIFICATE },
+      input: SERVICE_PASSWORD,
+    };
+    const token = (await runScript(`strongroom secrets disable kubernetes\n${script}`, options))
+      .trim()
+      .split("\n")
+      .at(-1);
+    await expect.poll(() => outcome(kube(`GET ${SHOP}/pods`, undefined, token)), SOON).toBe("allowed");
   });
 });

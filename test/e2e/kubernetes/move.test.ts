@@ -8,19 +8,20 @@ import { eventually } from "@strongroom/runtime/testing";
 import { Moto } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
+import { blocksOf } from "../../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
 import { NAMESPACE } from "./helm-release.ts";
 import { runKubeseal } from "./kubernetes-clients.ts";
 import { adoptTests } from "./move/adopt.ts";
 import { addSynced, deployment, oldChart, VAULT_WEBHOOK } from "./move/old-tools.ts";
-import { blocksOf, CHART, World } from "./move/world.ts";
+import { CHART, World } from "./move/world.ts";
 import type { Pod } from "./pod-processes.ts";
 
 const API = "external-secrets.io/v1";
 const LOGIN = { kubernetes: { role: "web", serviceAccountRef: { name: "web" } } };
 const basePort = portBlock({ nodes: 1 });
 const moto = new Moto();
-const untyped = new Set(blocksOf("move.md"));
+const untyped = new Set(blocksOf("kubernetes/move.md"));
 const charts = { "external-secrets": "", "sealed-secrets": "" };
 let world: World;
 let theirDefinitions: string;
@@ -39,7 +40,9 @@ const value = async (name: string) => atob((await world.secret(name))?.data?.["p
 
 /** Types the blocks of a section, or those with the given numbers. A link goes to moto. */
 function type(heading: string, ...numbers: readonly number[]): Promise<string> {
-  const blocks = blocksOf("move.md", { heading }).filter((_, i) => numbers.length === 0 || numbers.includes(i));
+  const blocks = blocksOf("kubernetes/move.md", { heading }).filter(
+    (_, i) => numbers.length === 0 || numbers.includes(i),
+  );
   for (const block of blocks) untyped.delete(block);
   const commands = blocks.join("\n").replace("-service=aws", `-service=aws -endpoint=http://127.0.0.1:${moto.port}`);
   const OLD_CHART = charts[commands.includes("upgrade sealed-secrets") ? "sealed-secrets" : "external-secrets"];
@@ -101,6 +104,7 @@ describe("the move from external-secrets", () => {
       remoteRef: { key: "shop/db", property: "password" },
       password: "first",
     });
+    expect(await type("Move a Kubernetes cluster to Strongroom")).toMatch(/shop\/db +served/);
     await type("From external-secrets");
     const controller = await world.roll("controller");
     await world.strongroom("kv", "put", "secret/shop/db", "password=stale");
@@ -150,7 +154,7 @@ describe("the move from external-secrets", () => {
     await type("Remove external-secrets");
     expect(await world.plane.kubectl(["get", "deployments", "-n", "external-secrets"])).toBe("");
     await world.shell(
-      blocksOf("chart.md")
+      blocksOf("kubernetes/chart.md")
         .filter((block) => block.includes("kubernetes crds"))
         .join("") || "false",
     );
@@ -168,7 +172,7 @@ describe("the move from Sealed Secrets", () => {
     await world.shell(`openssl req -x509 -nodes -newkey rsa:2048 -subj /O=old -keyout ${old}.key -out ${old}.crt
       kubectl create secret tls old -n kube-system --key=${old}.key --cert=${old}.crt
       kubectl label secret old -n kube-system sealedsecrets.bitnami.com/sealed-secrets-key=active
-      ${blocksOf("sealed-secrets.md")[0]?.replace("rsa-4096", "rsa-2048")}`);
+      ${blocksOf("kubernetes/sealed-secrets.md")[0]?.replace("rsa-4096", "rsa-2048")}`);
     const seal = async (namespace: string) => {
       const secret = {
         apiVersion: "v1",

@@ -1,4 +1,5 @@
 /** The controller takes over what external-secrets and Sealed Secrets have left, with the chart's account and flags. */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,6 +14,7 @@ import {
   vaultOf,
 } from "@strongroom/kubernetes/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { argumentsOf, blocksOf, exampleOf } from "../../docs/guide.ts";
 import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { commandAt } from "../three-nodes.ts";
@@ -333,5 +335,41 @@ describe("a PushSecret", () => {
     await ready(bank, "old").toMatch("has KV version 1");
     await bank.patch("SecretStore", "old", { spec: { provider: { vault: { version: "v1" } } } });
     await soon(() => read("old/a")).toMatchObject({ key: "of the bank" });
+  });
+});
+
+describe("the manifests of the guide", () => {
+  const apply = (manifests: string) => plane.kubectl(["apply", "-f", "-"], manifests);
+
+  it("of ExternalSecrets follow a secret, and restart its workload", async () => {
+    const account = { bound_service_account_names: "web", bound_service_account_namespaces: "shop" };
+    await vault.write("auth/kubernetes/role/shop", { ...account, token_policies: "app" });
+    await shop.add("ServiceAccount", "web");
+    await put("shop/web", { password: "first" });
+    const server = `${vault.address}\n      caBundle: ${btoa(vault.caCert)}`;
+    await apply(exampleOf("kubernetes/external-secrets.md", { "https://strongroom.secrets.svc:8200": server }));
+    await soon(() => shop.data("web")).toEqual({ PASSWORD: "first" });
+    const generation = async () => (await shop.get("Deployment", "web"))?.metadata.generation ?? 0;
+    const before = await generation();
+    await put("shop/web", { password: "second" });
+    await soon(() => shop.data("web")).toEqual({ PASSWORD: "second" });
+    await soon(generation).toBeGreaterThan(before);
+  });
+
+  it("of PushSecrets copy a Secret once the store consents", async () => {
+    await shop.add("Secret", "web-tls", { stringData: { "tls.crt": "certificate" } });
+    await apply(exampleOf("kubernetes/push-secrets.md"));
+    await plane.kubectl(argumentsOf(blocksOf("kubernetes/push-secrets.md").join("")));
+    await soon(() => read("secret/data/shop/pushed/tls")).toMatchObject({ data: { "tls.crt": "certificate" } });
+  });
+
+  it("of ClusterExternalSecrets reach the selected namespaces", async () => {
+    const auth = { kubernetes: { role: "app", serviceAccountRef: { name: "app", namespace: "shop" } } };
+    await shop.add("ClusterSecretStore", "strongroom", { spec: { provider: { vault: { ...shop.provider, auth } } } });
+    await bank.patch("Namespace", "bank", { metadata: { labels: { tier: "web" } } });
+    await put("common/registry", { token: "t" });
+    await apply(exampleOf("kubernetes/cluster-external-secrets.md"));
+    await soon(() => bank.data("registry")).toEqual({ token: "t" });
+    expect(await shop.get("ExternalSecret", "registry")).toBeUndefined();
   });
 });

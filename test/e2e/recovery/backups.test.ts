@@ -1,4 +1,5 @@
 /** Scheduled backups of three processes, to a folder and to SeaweedFS. The tests share the cluster and run in order. */
+
 import { execFile, execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
@@ -23,9 +24,10 @@ import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { Service } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
-import { commandAt, threeNodes } from "../three-nodes.ts";
+import { commandAt, environmentAt, threeNodes } from "../three-nodes.ts";
 
 const AUTO = "sys/storage/raft/snapshot-auto";
 const NOBODY = 65_534;
@@ -247,6 +249,17 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     expect(text).toContain('"aws_access_key_id":"admin"');
     expect(text).not.toContain("parts");
     await execute(program, ["destroy", "-auto-approve"], { cwd, env });
+  });
+
+  it("is created with the commands of the guide", async () => {
+    const store = `aws_s3_endpoint=http://127.0.0.1:${seaweed.port} aws_s3_force_path_style=true`;
+    const script = exampleOf("operate/backups.md", { "aws_s3_bucket=backups": `aws_s3_bucket=backups ${store}` });
+    await runScript(script, { environment: environmentAt(cluster, follower) });
+    await expect
+      .poll(() => status("hourly"), WAIT)
+      .toMatchObject({ last_snapshot_url: expect.stringContaining("strongroom/") });
+    expect(await objectsIn("strongroom")).toHaveLength(1);
+    await remove("hourly");
   });
 
   it("uploads a large backup in parts with the node's own keys, path-style and without trailing checksums", async () => {

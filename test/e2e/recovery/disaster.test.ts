@@ -1,11 +1,13 @@
 /** All three nodes are destroyed under load, and come back from the bucket as `docs/guides/operate/disaster.md` describes. */
-import { readFileSync } from "node:fs";
+
+import { readFileSync, writeFileSync } from "node:fs";
 import { BucketStore, parseBackupName } from "@strongroom/backup";
 import { SEAWEED_KEYS, seaweedIsReady } from "@strongroom/backup/testing";
 import type { LocalCluster } from "@strongroom/cli";
 import { Service } from "@strongroom/network/testing";
 import { expect, it } from "vitest";
-import { configure, destroy, joiningNodes } from "../joining-nodes.ts";
+import { exampleOf } from "../../docs/guide.ts";
+import { destroy, joiningNodes } from "../joining-nodes.ts";
 import { commandAt } from "../three-nodes.ts";
 
 const ALL = [0, 1, 2];
@@ -18,7 +20,7 @@ joiningNodes(3, (created) => {
 const endpoint = (): string => `http://127.0.0.1:${seaweed.port}`;
 const location = () => ({
   storage_type: "aws-s3",
-  path_prefix: "site-a",
+  path_prefix: "production",
   aws_s3_bucket: "backups",
   aws_s3_endpoint: endpoint(),
   aws_s3_force_path_style: true,
@@ -28,13 +30,33 @@ const location = () => ({
 
 async function backups(): Promise<readonly string[]> {
   const bucket = { ...SEAWEED_KEYS, bucket: "backups", endpoint: endpoint(), forcePathStyle: true };
-  const files = await new BucketStore({ ...bucket, pathPrefix: "site-a" }).list("", AbortSignal.timeout(30_000));
+  const files = await new BucketStore({ ...bucket, pathPrefix: "production" }).list("", AbortSignal.timeout(30_000));
   return files.map(({ name }) => name).sort();
 }
 
 async function start(indices: readonly number[]): Promise<void> {
   await Promise.all(indices.map((index) => cluster.startNode(index)));
   for (const index of indices) await cluster.waitUntilServing(index);
+}
+
+/** Replaces a node's storage by that of the guide. */
+function configureRestore({ id, dataDir, configFile }: LocalCluster["nodes"][number]): void {
+  const keysOf = (object: object): string =>
+    Object.entries(object)
+      .map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
+      .join("");
+  const { storage_type: _type, path_prefix: _prefix, ...bucket } = location();
+  const { storage: _earlier, ...others } = JSON.parse(readFileSync(configFile, "utf8"));
+  const members = cluster.nodes.map((node) => [
+    `"https://${node.id}.example.com:8200"`,
+    `"${node.apiAddress}", leader_ca_cert_file = "${cluster.caCertificateFile}"`,
+  ]);
+  const storage = exampleOf("operate/disaster.md", {
+    '"/var/lib/strongroom"': `"${dataDir}", node_id = "${id}"`,
+    'aws_s3_bucket = "strongroom-backups"': keysOf(bucket),
+    ...Object.fromEntries(members),
+  });
+  writeFileSync(configFile, storage + keysOf(others));
 }
 
 const clusterId = (index: number) => commandAt(cluster, index, "status -field=cluster_id");
@@ -69,7 +91,7 @@ it("brings back all that the last backup held, and leaves the bucket alone until
   await Promise.all(writers);
   const [files, expected] = [await backups(), await heldByLastBackup()];
 
-  for (const index of ALL) configure(cluster, index, { restore: location() });
+  for (const node of cluster.nodes) configureRestore(node);
   await start(ALL);
   await cluster.waitForVoters(3);
   expect(ALL.map((index) => logOf(index).includes("restored a backup"))).toEqual([true, false, false]);

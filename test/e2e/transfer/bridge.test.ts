@@ -1,4 +1,5 @@
 /** The bridge to a real OpenBao, through the commands. The tests build on each other. */
+
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { request } from "node:http";
@@ -6,8 +7,10 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
+import { findBao } from "@strongroom/bench/bao-binary";
 import { run } from "@strongroom/cli/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { DevServer } from "../dev-process.ts";
 import { bridgeToken, type OldBao, startOldBao } from "./old-bao.ts";
 
@@ -147,6 +150,17 @@ describe("bridge open", () => {
     const { code, out, err } = await open();
     expect([code, err]).toEqual([0, ""]);
     expect(out).toMatch(/team\/auth\/people\/ +open.*auth\/apps\/role\/app: 1 secret ID is only at the old server/s);
+  });
+
+  it("works with the commands of the guide, at both servers", async () => {
+    const script = exampleOf("operate/bridge.md", {
+      "https://old-vault:8200": address,
+      "auth/approle/ auth/userpass/ transit/": MOUNTS,
+      "old-ca.crt": old.caFile,
+    });
+    const vault = `vault() { VAULT_ADDR=${old.server.address} '${findBao()}' "$@"; }\n`;
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
+    expect(await runScript(vault + script, { environment })).toMatch(/^transit\/ +open/m);
   });
 });
 

@@ -6,7 +6,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { findBao } from "@strongroom/bench/bao-binary";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
 
@@ -116,6 +117,14 @@ async function expectCopy(server: DevServer): Promise<void> {
 }
 
 describe("import", () => {
+  it("copies a server with the commands of the guide", async () => {
+    const target = await DevServer.start(home);
+    onTestFinished(target.close);
+    const addresses = { "https://strongroom:8200": target.address, "https://old-vault:8200": bao.address };
+    await runScript(exampleOf("operate/move-from-vault.md", { ...addresses, "…": "root" }), {});
+    await expectCopy(target);
+  });
+
   it("plans, continues after it was killed, and compares both ends", async () => {
     const plan = await run(["import", "-plan", bao.address]);
     expect(plan).toMatchObject({ code: 0, output: expect.stringContaining(`secrets in secret/   ${MANY + 2}    0`) });

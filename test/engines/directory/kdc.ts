@@ -33,7 +33,8 @@ export class Kdc extends Service {
   }
 
   async curl(...args: readonly string[]): Promise<string> {
-    return (await promisify(execFile)("curl", ["-sS4", "--negotiate", "-u", ":", ...args], { env: this.#env })).stdout;
+    return (await promisify(execFile)("curl", ["-sS4", "--negotiate", "-u", ":", ...args], { env: this.environment }))
+      .stdout;
   }
 
   /** A new Authorization header of the user of the last `kinit`. */
@@ -46,7 +47,8 @@ export class Kdc extends Service {
     return this.curl(`http://localhost:${(echo.address() as AddressInfo).port}/`).finally(() => echo.close());
   }
 
-  get #env(): NodeJS.ProcessEnv {
+  /** The variables of the Kerberos programs. */
+  get environment(): NodeJS.ProcessEnv {
     const config = join(this.folder, "krb5.conf");
     return {
       PATH: process.env["PATH"],
@@ -57,6 +59,6 @@ export class Kdc extends Service {
   }
 
   #run(program: string, args: readonly string[], input = ""): void {
-    execFileSync(program, args, { env: this.#env, input, stdio: "pipe" });
+    execFileSync(program, args, { env: this.environment, input, stdio: "pipe" });
   }
 }

@@ -1,7 +1,8 @@
 /** Packages the libraries, installs them in empty folders with the commands of their pages, and runs the first programs there. */
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { present } from "@strongroom/runtime";
+import { blocksOf } from "../../../docs/guide.ts";
 import { run } from "../../../install/command.ts";
 import { go, ROOT } from "./toolchains.ts";
 
@@ -9,13 +10,12 @@ const FILES = { go: "main.go", python: "main.py" };
 
 /** Returns what the program has printed, and what its page shows. `directory` must not exist. */
 export async function runFirstProgram(
-  language: keyof typeof FILES,
+  { language, page }: { readonly language: keyof typeof FILES; readonly page: string },
   directory: string,
   variables: Readonly<Record<string, string>>,
 ): Promise<{ printed: string; documented: string }> {
-  const page = readFileSync(join(ROOT, `docs/guides/clients/${language}.md`), "utf8");
   const block = (type: string): string =>
-    present(page.split(`\n\`\`\`${type}\n`)[1]?.split("```")[0], `the page has a block of ${type}`);
+    present(blocksOf(page, { language: type })[0], `the page has a block of ${type}`);
   const [cwd, bin] = [join(directory, "app"), join(directory, "bin")];
   for (const folder of [cwd, bin]) mkdirSync(folder, { recursive: true });
   writeFileSync(join(cwd, FILES[language]), block(language));

@@ -389,9 +389,16 @@ describe("installations", { timeout: SERVICE_START_MS }, () => {
     expect(output.match(/^--- PASS: Example/gm)).toHaveLength(3);
   });
 
-  it.each(["go", "python"] as const)("run the first program in %s from an empty folder", async (language) => {
+  it.each([
+    ["go", "clients/go.md"],
+    ["python", "clients/python.md"],
+  ] as const)("run the first program in %s from an empty folder", async (language, page) => {
     await world.root.logical.delete("secret/metadata/app/db");
-    const { printed, documented } = await runFirstProgram(language, join(world.folder, language), world.variables());
+    const { printed, documented } = await runFirstProgram(
+      { language, page },
+      join(world.folder, language),
+      world.variables(),
+    );
     expect(printed).toBe(documented);
   });
 });

@@ -1,7 +1,9 @@
 /** `kubernetes adopt` and `kubernetes check` on a cluster whose controller has the class `strongroom`. */
+
 import { SECRETS } from "@strongroom/kubernetes/testing";
 import { describe, expect, it } from "vitest";
-import { blocksOf, type World } from "./world.ts";
+import { blocksOf } from "../../../docs/guide.ts";
+import type { World } from "./world.ts";
 
 const HIDDEN = "hidden-value";
 const ALL_BYTES = Buffer.from(Array.from({ length: 256 }, (_, i) => i)).toString("base64");
@@ -58,7 +60,7 @@ export function adoptTests(worldOf: () => World): void {
 
       expect((await adopt("-dry-run", "secret", "shop/tls")).err).toContain("would be copied");
       expect((await world.command(["kv", "get", "secret/shop/tls"])).code).toBe(2);
-      await world.shell(blocksOf("check.md").join("\n"));
+      await world.shell(blocksOf("kubernetes/check.md").join("\n"));
       const first = await adopt("-selector=team=a", "secret", "shop/");
       expect([first.code, first.err]).toEqual([
         0,

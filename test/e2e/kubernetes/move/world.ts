@@ -1,5 +1,4 @@
 /** A cluster with a release of one server, in which an operator types the commands of the manual. */
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Result, run } from "@strongroom/cli/testing";
 import { ControlPlane, type KubeSecret, SECRETS } from "@strongroom/kubernetes/testing";
@@ -12,15 +11,6 @@ import type { Pod, PodProcess } from "../pod-processes.ts";
 
 const root = resolve(import.meta.dirname, "../../../..");
 export const CHART = join(root, "packaging/helm/strongroom");
-
-/** Returns the blocks of a language in a page, or in one of its sections without the subsections. */
-export function blocksOf(page: string, { heading = "", language = "sh" } = {}): string[] {
-  const text = readFileSync(join(root, "docs/guides/kubernetes", page), "utf8");
-  const section = heading === "" ? text : (text.split(`# ${heading}\n`)[1]?.split(/^#+ /m)[0] ?? "");
-  return [...section.matchAll(/^```(\w*)\n(.*?)^```$/gms)].flatMap(([, its, block = ""]) =>
-    its === language ? block : [],
-  );
-}
 
 export class World {
   readonly plane: ControlPlane;

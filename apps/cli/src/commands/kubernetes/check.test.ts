@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from "node:crypto";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Report } from "@strongroom/kubernetes/takeover";
@@ -9,7 +9,7 @@ import { type Harness, type Routes, startHarness } from "../../testing/harness.t
 const HIDDEN = "hidden-value";
 const ROUTES: Routes = {
   ...Object.fromEntries(
-    ["db", "gone", "closed"].map((name) => [
+    ["db", "gone", "closed", "shop/mail"].map((name) => [
       `GET /v1/sys/internal/ui/mounts/secret/data/${name}`,
       [200, { data: { path: "secret/", type: "kv", options: { version: "2" } } }] as const,
     ]),
@@ -84,6 +84,25 @@ async function check(items: readonly object[], flags: readonly string[] = [], en
 }
 
 describe("kubernetes check", () => {
+  it("prints the report of its guide", async () => {
+    const page = readFileSync(new URL("../../../../../docs/guides/kubernetes/check.md", import.meta.url), "utf8");
+    const [, command = "", shown] = /^\$ strongroom (.*?)\n(.*?)^```/ms.exec(page) ?? [];
+    const secretStoreRef = { name: "vault" };
+    const data = [{ secretKey: "password", remoteRef: { key: "shop/mail", property: "password" } }];
+    const items = [
+      custom("SecretStore", "vault", { provider: { vault: vault({ server: "https://strongroom.secrets.svc:8200" }) } }),
+      externalSecret("db", "db", { secretStoreRef }),
+      secret("db", { password: "old" }),
+      custom("ExternalSecret", "mail", { secretStoreRef, data }),
+      { apiVersion: "v1", kind: "Secret", type: "kubernetes.io/tls", metadata: { name: "tls" } },
+      deployment("web", {}),
+    ].map((item) => ({ ...item, metadata: { ...item.metadata, namespace: "shop" } }));
+    const input = JSON.stringify({ kind: "List", items });
+    // The page's command reads a cluster, and so names no file.
+    const { out } = await harness.run([...command.split(" "), "-"], { input });
+    expect(out.replace(" in standard input", "")).toBe(shown);
+  });
+
   it("says whether each Secret would change, and fails if one would", async () => {
     const same = [store(), externalSecret("same"), secret("same", { password: HIDDEN })];
     expect(await check(same)).toMatchObject({ code: 0, lines: { main: "served", same: "served: unchanged" } });

@@ -1,0 +1,123 @@
+/** An operator builds the production cluster of the manual, and types the examples of other guides into it. The tests run in order. */
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stripVTControlCharacters } from "node:util";
+import type { LocalCluster } from "@strongroom/cli";
+import { run } from "@strongroom/cli/testing";
+import { present } from "@strongroom/runtime";
+import { parseServerConfig } from "@strongroom/server/testing";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { argumentsOf, blocksOf, exampleOf, replaced, runScript, shapeOf, stepOf } from "../../docs/guide.ts";
+import { stepsIn } from "../../docs/shell-session.ts";
+import { createCluster } from "../local-cluster.ts";
+import { portBlock } from "../port-block.ts";
+
+const PRODUCTION = "operate/production.md";
+const PASSWORD = "Ana's password";
+const basePort = portBlock({ nodes: 3 });
+const directory = mkdtempSync(join(tmpdir(), "strongroom-production-"));
+const folder = join(directory, "operator");
+let cluster: LocalCluster;
+let recoveryKeys: readonly string[] = [];
+
+const node = (index: number) => present(cluster.nodes[index], "the cluster has three nodes");
+const connection = (index = 0) => ({ VAULT_ADDR: node(index).apiAddress, VAULT_CACERT: cluster.caCertificateFile });
+const type = (script: string, input = "") => runScript(script, { folder, input, environment: connection() });
+const section = (heading: string) => blocksOf(PRODUCTION, { heading });
+const command = (line: string, index = 0, typed = () => "") =>
+  run(argumentsOf(line), { environment: { ...connection(index), HOME: folder }, typed });
+
+/** Returns the page's configuration for one node, with a key in a file in place of AWS KMS. */
+function configurationOf(index: number): string {
+  const { id, dataDir, configFile, apiAddress, clusterAddress, grpcAddress } = node(index);
+  const [{ tcp }] = JSON.parse(readFileSync(configFile, "utf8")).listener;
+  const shown = exampleOf(PRODUCTION);
+  const own = replaced(shown, {
+    'api_addr     = "https://node-0.example.org:8200"\ncluster_addr = "node-0.example.org:8201"': `api_addr = "${apiAddress}"\ncluster_addr = "${clusterAddress}"`,
+    'node_id = "node-0"': `node_id = "${id}"`,
+    ...Object.fromEntries(cluster.nodes.map((each) => [`https://${each.id}.example.org:8200`, each.apiAddress])),
+    "/var/lib/strongroom": dataDir,
+    "/etc/strongroom/tls/ca.crt": cluster.caCertificateFile,
+    "/etc/strongroom/tls/node.crt": tcp.tls_cert_file,
+    "/etc/strongroom/tls/node.key": tcp.tls_key_file,
+    "0.0.0.0:8200": tcp.address,
+    "0.0.0.0:8201": clusterAddress,
+    "0.0.0.0:8202": grpcAddress,
+    [shown.slice(shown.indexOf('seal "awskms"'))]: exampleOf("operate/seals.md", { "/run/secrets": directory }),
+  });
+  return `${own}${exampleOf("operate/budgets.md")}workers = 1\nui = true\n`;
+}
+
+beforeAll(async () => {
+  cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
+  mkdirSync(folder);
+  writeFileSync(join(directory, "strongroom-seal"), "61".repeat(32));
+  writeFileSync(join(folder, "password.txt"), PASSWORD);
+  for (const { index, configFile } of cluster.nodes) writeFileSync(configFile, configurationOf(index));
+  await Promise.all(cluster.nodes.map(({ index }) => cluster.startNode(index)));
+}, 180_000);
+
+afterAll(async () => {
+  await cluster?.close();
+  rmSync(directory, { recursive: true, force: true });
+}, 60_000);
+
+describe("the guides of an operator", { timeout: 180_000 }, () => {
+  it("build a cluster that has an administrator and no root token", async () => {
+    expect(parseServerConfig(exampleOf(PRODUCTION)).warnings).toEqual([]);
+    const [init = "", logIn = ""] = section("2. Initialize one node");
+    const printed = await type(
+      replaced(init, { "https://node-0.example.org:8200": node(0).apiAddress, "ca.crt": cluster.caCertificateFile }),
+    );
+    recoveryKeys = printed.match(/(?<=^Recovery Key \d\D*: )\S+/gm) ?? [];
+    expect(recoveryKeys, printed).toHaveLength(5);
+    const rootToken = /Root Token: (\S+)/.exec(printed)?.[1] ?? "";
+    const voters = async () => (await type(logIn, rootToken)).match(/(?:leader|follower) +true +false/g);
+    await expect.poll(voters, { timeout: 120_000, interval: 2000 }).toHaveLength(3);
+
+    await type(replaced(section("3. Enable an audit device").join(""), { "/var/log/strongroom": folder }));
+    await type(section("4. Create an administrator").join(""));
+    for (const line of section("5. Revoke the root token").join("").trim().split("\n")) await type(line, PASSWORD);
+    await type(section("6. Save a backup").join(""));
+    expect((await cluster.request(0, { method: "GET", path: "sys/mounts", token: rootToken })).status).toBe(403);
+    expect(await type("strongroom operator raft snapshot inspect first.snap")).toMatch(/seal_type +static/);
+  });
+
+  it("turn read leases on", async () => {
+    for (const { command: line, output } of stepsIn(exampleOf("operate/read-leases.md"))) {
+      const afterReads = async () => {
+        for (const index of [0, 2]) await command("strongroom token lookup", index);
+        return shapeOf((await command(line)).out);
+      };
+      await expect.poll(afterReads).toEqual(shapeOf(output));
+    }
+  });
+
+  it("show the progress of a ceremony", async () => {
+    const { command: line, output } = stepOf("operate/ceremonies.md");
+    const started = run(argumentsOf(line), { environment: { ...connection(), HOME: folder }, interactive: true });
+    const running = async () => (await command("strongroom read -format=json sys/ceremony")).out;
+    await expect.poll(running).toContain("generate-root");
+    const joining = `strongroom ceremony join ${/"(?:ceremony_)?id": "([^"]+)"/.exec(await running())?.[1]}`;
+    const [first = "", ...others] = recoveryKeys.slice(0, 3);
+    const wrong = Buffer.from(first, "base64").fill(0, 4, 8).toString("base64");
+    const typed = [wrong, first, ...others];
+    for (let i = 0; i < 3; i++) expect(await command(joining, 0, () => typed.shift() ?? "")).toMatchObject({ code: 0 });
+    // The view redraws itself, so the output has each of its states.
+    const views = stripVTControlCharacters((await started).out).replaceAll("\r", "");
+    expect(shapeOf(views)).toEqual(expect.arrayContaining(shapeOf(output)));
+  });
+
+  it("list a sealed member, and diagnose it", async () => {
+    await command("strongroom operator raft transfer-leader node-0");
+    await command("strongroom operator seal", 2);
+    const members = stepOf("operate/members.md");
+    await expect.poll(async () => shapeOf((await command(members.command)).out)).toEqual(shapeOf(members.output));
+
+    const diagnosis = stepOf("operate/repair.md", { "-config=/etc/strongroom": `-config=${node(2).configFile}` });
+    const { out } = await command(diagnosis.command, 2);
+    expect(shapeOf(out)).toEqual(expect.arrayContaining(shapeOf(diagnosis.output).filter((line) => line !== "…")));
+  });
+});
