@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { LocalCluster } from "@strongroom/cli";
-import { run } from "@strongroom/cli/testing";
+import { type RunOptions, run } from "@strongroom/cli/testing";
 import { present } from "@strongroom/runtime";
 import { parseServerConfig } from "@strongroom/server/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -26,8 +26,8 @@ const node = (index: number) => present(cluster.nodes[index], "the cluster has t
 const connection = (index = 0) => ({ VAULT_ADDR: node(index).apiAddress, VAULT_CACERT: cluster.caCertificateFile });
 const type = (script: string, input = "") => runScript(script, { folder, input, environment: connection() });
 const section = (heading: string) => blocksOf(PRODUCTION, { heading });
-const command = (line: string, index = 0, typed = () => "") =>
-  run(argumentsOf(line), { environment: { ...connection(index), HOME: folder }, typed });
+const command = (line: string, index = 0, options: RunOptions = {}) =>
+  run(argumentsOf(line), { ...options, environment: { ...connection(index), HOME: folder } });
 
 /** Returns the page's configuration for one node, with a key in a file in place of AWS KMS. */
 function configurationOf(index: number): string {
@@ -47,7 +47,7 @@ function configurationOf(index: number): string {
     "0.0.0.0:8202": grpcAddress,
     [shown.slice(shown.indexOf('seal "awskms"'))]: exampleOf("operate/seals.md", { "/run/secrets": directory }),
   });
-  return `${own}${exampleOf("operate/budgets.md")}workers = 1\nui = true\n`;
+  return `${own}${exampleOf("operate/budgets.md")}workers = 1\n${/^ui /m.test(own) ? "" : "ui = true"}`;
 }
 
 beforeAll(async () => {
@@ -97,14 +97,15 @@ describe("the guides of an operator", { timeout: 180_000 }, () => {
 
   it("show the progress of a ceremony", async () => {
     const { command: line, output } = stepOf("operate/ceremonies.md");
-    const started = run(argumentsOf(line), { environment: { ...connection(), HOME: folder }, interactive: true });
+    const started = command(line, 0, { interactive: true });
     const running = async () => (await command("strongroom read -format=json sys/ceremony")).out;
     await expect.poll(running).toContain("generate-root");
-    const joining = `strongroom ceremony join ${/"(?:ceremony_)?id": "([^"]+)"/.exec(await running())?.[1]}`;
+    const joining = `strongroom ceremony join ${/"id": "([^"]+)"/.exec(await running())?.[1]}`;
     const [first = "", ...others] = recoveryKeys.slice(0, 3);
     const wrong = Buffer.from(first, "base64").fill(0, 4, 8).toString("base64");
-    const typed = [wrong, first, ...others];
-    for (let i = 0; i < 3; i++) expect(await command(joining, 0, () => typed.shift() ?? "")).toMatchObject({ code: 0 });
+    const shares = [wrong, first, ...others];
+    const custodian = { interactive: true, typed: () => shares.shift() ?? "" };
+    while (shares.length > 0) expect(await command(joining, 0, custodian)).toMatchObject({ code: 0 });
     // The view redraws itself, so the output has each of its states.
     const views = stripVTControlCharacters((await started).out).replaceAll("\r", "");
     expect(shapeOf(views)).toEqual(expect.arrayContaining(shapeOf(output)));
@@ -114,7 +115,9 @@ describe("the guides of an operator", { timeout: 180_000 }, () => {
     await command("strongroom operator raft transfer-leader node-0");
     await command("strongroom operator seal", 2);
     const members = stepOf("operate/members.md");
-    await expect.poll(async () => shapeOf((await command(members.command)).out)).toEqual(shapeOf(members.output));
+    // The members are listed in the order in which they have joined.
+    const listed = async () => shapeOf((await command(members.command)).out).sort();
+    await expect.poll(listed).toEqual(shapeOf(members.output).sort());
 
     const diagnosis = stepOf("operate/repair.md", { "-config=/etc/strongroom": `-config=${node(2).configFile}` });
     const { out } = await command(diagnosis.command, 2);

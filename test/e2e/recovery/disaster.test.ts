@@ -41,9 +41,10 @@ async function start(indices: readonly number[]): Promise<void> {
 
 /** Replaces a node's storage by that of the guide. */
 function configureRestore({ id, dataDir, configFile }: LocalCluster["nodes"][number]): void {
+  // HCL has the values of JSON, with = in place of the colon.
   const keysOf = (object: object): string =>
     Object.entries(object)
-      .map(([key, value]) => `${key} = ${JSON.stringify(value)}\n`)
+      .map(([key, value]) => `${key} = ${JSON.stringify(value).replaceAll('":', '" = ')}\n`)
       .join("");
   const { storage_type: _type, path_prefix: _prefix, ...bucket } = location();
   const { storage: _earlier, ...others } = JSON.parse(readFileSync(configFile, "utf8"));
