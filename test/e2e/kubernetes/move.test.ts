@@ -104,7 +104,6 @@ describe("the move from external-secrets", () => {
       remoteRef: { key: "shop/db", property: "password" },
       password: "first",
     });
-    expect(await type("Move a Kubernetes cluster to Strongroom")).toMatch(/shop\/db +served/);
     await type("From external-secrets");
     const controller = await world.roll("controller");
     await world.strongroom("kv", "put", "secret/shop/db", "password=stale");
@@ -116,6 +115,7 @@ describe("the move from external-secrets", () => {
     expect((await world.secret("db"))?.metadata.labels).not.toHaveProperty(["strongroom.io/managed"]);
 
     await world.strongroom("kv", "put", "secret/shop/db", "password=first");
+    expect(await type("Move a Kubernetes cluster to Strongroom")).toMatch(/shop\/db +served/);
     expect(await type("Move a namespace")).toMatch(/shop\/db +ExternalSecret\/db +unchanged/);
     expect((await world.taken("db"))?.data).toEqual({ password: btoa("first") });
     expect(await field("deployment/web", ".metadata.generation")).toBe("1");
