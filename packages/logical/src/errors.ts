@@ -7,6 +7,7 @@ export type RefusalSubcode =
   | "extension_not_allowed"
   | "older_cluster"
   | `request_${"done" | "refused" | "withdrawn"}`
+  | "root_namespace_only"
   | "too_many_requests"
   | "unknown_request";
 
