@@ -57,7 +57,7 @@ const UNAUTHENTICATED =
 
 /** Parsing cannot pause. So a worker parses large pages one at a time, and first serves others for about as long. */
 const largePages = new Slots(1);
-const PARSED_BYTES_PER_MS = 128 * 1024;
+const PARSED_BYTES_PER_MS = 64 * 1024;
 
 export const vaultHttp: HttpClient = new HttpClient({ forbids: isLinkLocal });
 
@@ -137,11 +137,10 @@ export class VaultApi {
       const request = { ...call, headers, followsRedirects: false, maxResponseBytes, onBytes, signal };
       const response = await vaultHttp.send(request).catch(fail);
       const { length } = response.body;
-      if (length > MAX_SECRET_BYTES) {
-        const pause = (): Promise<void> => sleep(nodeTimers, Math.ceil(length / PARSED_BYTES_PER_MS), session.signal);
-        await largePages.use(session.signal, pause);
-      }
-      return { ...this.#answerOf(response), headers: response.headers };
+      const parse = () => ({ ...this.#answerOf(response), headers: response.headers });
+      if (length <= MAX_SECRET_BYTES) return parse();
+      const pauseMs = Math.ceil(length / PARSED_BYTES_PER_MS);
+      return await largePages.use(session.signal, () => sleep(nodeTimers, pauseMs, session.signal).then(parse));
     } finally {
       memory.give(drawn);
     }
