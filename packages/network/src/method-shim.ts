@@ -12,7 +12,7 @@
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import { assert } from "@strongroom/runtime";
+import { assert, present } from "@strongroom/runtime";
 
 type Shimmed = "LIST" | "SCAN" | "RECOVER";
 
@@ -63,13 +63,15 @@ export class MethodShim {
   #idleAfter: Exchange | undefined;
   #idleLooks = 0;
   readonly #onData = (chunk: Buffer): void => this.#receive(chunk);
-  readonly #onEnd = (): void => this.#release();
+  readonly #onEnd: () => void;
+  readonly #allowedHalfOpen: boolean;
 
   /**
    * Inserts a shim before the parser that `http.Server` has just attached to `socket`. Call it in a `connection`
-   * listener (TLS: `secureConnection`) that was added after the server was created.
+   * listener (TLS: `secureConnection`) that was added after the server was created. `pace` may put off the closing of a
+   * connection that its client has ended.
    */
-  constructor(socket: Socket) {
+  constructor(socket: Socket, pace = (close: () => void): void => close()) {
     this.#socket = socket;
     const listeners = socket.listeners("data") as ((chunk: Buffer) => void)[];
     const [parserListener] = listeners;
@@ -81,7 +83,17 @@ export class MethodShim {
     if (kOnMessageBegin !== undefined) parser[kOnMessageBegin] = () => this.#begun++;
     // A data listener also disables the shortcut by which the parser reads the handle directly.
     socket.on("data", this.#onData);
-    socket.prependListener("end", this.#onEnd);
+    const endParser = present(socket.listeners("end").at(-1), "the HTTP parser awaits the end") as () => void;
+    this.#onEnd = () =>
+      pace(() => {
+        if (socket.destroyed) return;
+        this.#release();
+        endParser();
+      });
+    // A TLS socket would otherwise close by itself.
+    this.#allowedHalfOpen = socket.allowHalfOpen;
+    socket.allowHalfOpen = true;
+    socket.removeListener("end", endParser).on("end", this.#onEnd);
   }
 
   /**
@@ -92,6 +104,7 @@ export class MethodShim {
     this.#refusing = true;
     this.#socket.removeListener("data", this.#onData);
     this.#socket.removeListener("end", this.#onEnd);
+    this.#socket.allowHalfOpen = this.#allowedHalfOpen;
     if (head.length > 0) this.#socket.destroy();
   }
 

@@ -15,6 +15,7 @@ import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts
 import { PeerCertificates } from "../peer-certificates.ts";
 import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext } from "../tls-options.ts";
+import { CloseQueue } from "./close-queue.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
 import { DEFAULT_REQUEST_BYTES, HEADER_BYTES, HEADER_COUNT } from "./limits.ts";
@@ -92,6 +93,7 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
   const limit = new ConnectionLimit(options.maxConnectionsPerAddress ?? 1024);
   const shims = new WeakMap<Socket, MethodShim>();
   const open = new Set<MethodShim>();
+  const closes = new CloseQueue(parts.timers);
   const shimOf = (socket: Socket): MethodShim => present(shims.get(socket), "every connection has a shim");
   const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const admission = shimOf(request.socket).admit(request, response);
@@ -101,7 +103,7 @@ export async function startHttpServer(options: HttpServerOptions, parts: HttpSer
     else void handler.handle(request, response, admission.method);
   };
   server.on(options.tls === undefined ? "connection" : "secureConnection", (socket: Socket) => {
-    const shim = new MethodShim(socket);
+    const shim = new MethodShim(socket, (close) => closes.add(close));
     shims.set(socket, shim);
     open.add(shim);
     socket.once("close", () => open.delete(shim));

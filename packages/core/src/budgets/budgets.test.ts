@@ -190,6 +190,20 @@ describe("a request that starts many others", () => {
     abort.abort(new Error("gone"));
     await expect(Promise.all(all)).rejects.toThrow("gone");
   });
+
+  it("ends over several turns when hundreds are cancelled at once", async () => {
+    const { budgets, turn } = ledger();
+    const abort = new AbortController();
+    let ended = 0;
+    for (let count = 0; count < 204; count++)
+      budgets.fanOut(accountIn(TENANT, "a"), 1, abort.signal, () => new Promise(() => {})).catch(() => ended++);
+    await turn();
+    abort.abort(new Error("gone"));
+    await nextTurn();
+    expect(ended).toBeLessThan(50);
+    for (let turns = 0; turns < 20; turns++) await turn();
+    expect(ended).toBe(200);
+  });
 });
 
 describe("a pacer", () => {

@@ -76,7 +76,12 @@ export class Budgets {
       this.responses.require(account, Math.min(bytes, this.#fanOutBytesMax));
       return work();
     };
-    return this.#fanOutsOfClient.use(ended, () => this.#fanOutsOfTenant.use(ended, run, tenant), tenant + client);
+    const inLine = () => this.#fanOutsOfTenant.use(ended, run, tenant);
+    return this.#fanOutsOfClient.use(ended, inLine, tenant + client).catch(async (error: unknown) => {
+      // Hundreds of waiting requests can be abandoned at once, and each then writes an audit record.
+      if (ended.aborted) await this.turns.take(account, FAN_OUT_MS);
+      throw error;
+    });
   }
 
   /** Returns a hold for the memory in which a request collects its result. The caller releases it. */
