@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { followKeyPair, type KeyPair } from "@strongroom/network/tls";
+import { followKeyPair } from "@strongroom/network/tls";
 import { asError, type Clock, decodeText, type Entropy, type Random, type Timers } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
@@ -32,7 +32,7 @@ export interface Settings {
     | { readonly kind: "ca"; readonly pem: string | Uint8Array | undefined }
     | { readonly kind: "fingerprint"; readonly sha256: string };
   /** Returns the current client certificate and its key. */
-  readonly identity: (() => KeyPair) | undefined;
+  readonly identity: (() => { readonly cert: string; readonly key: string }) | undefined;
   /** The name that the nodes' certificates must have, in place of their hosts. */
   readonly serverName: string | undefined;
   readonly token: string | undefined;
