@@ -12,11 +12,11 @@ const PUBLIC_WORDS: ReadonlySet<string> = new Set(
   mappings message meta metadata method mode mounts name names namespace namespaces number numbers oids operation
   operations options organization origins ou override pairs part path paths pem perfstandbyok period plugin points
   policies policy prefix principals program project projects provider province pubkeys ranges rate reason ref region
-  regions released remove resolver resource result role roles rules sans schedule schema scope scopes script selector
+  regions released remove resolver resource result role roles rules sans schedule schema scope scopes script search selector
   serial servers service sets shares signer since skid source specs standbyok statements status subject subsystem
   suffix supported tags tasks template threshold time to topics ttl turn type types units until upndomain uri uris url
   urlalgorithm urlbytes usage user userattr userdn userfilter username users validations variables version versions
-  vhosts visibility within zones`.split(/\s+/),
+  vhosts visibility within zone zones`.split(/\s+/),
 );
 /** The public names that end in another word. */
 const PUBLIC_NAME =
