@@ -18,7 +18,7 @@ interface Line {
 export class HandshakeQueue {
   readonly #clock: Pick<Clock, "monotonicMs">;
   readonly #timers: Pick<Timers, "immediate">;
-  /** By address, in the order of service. */
+  /** Maps each address to its waiting handshakes. The first entry is served next. */
   readonly #lines = new Map<string, Line>();
   #isBusy = false;
   #hasAccepted = false;

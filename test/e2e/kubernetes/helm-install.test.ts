@@ -220,7 +220,7 @@ describe("the injector", () => {
   });
 
   it("writes the file of the guide's pod", async () => {
-    // A KV secret stands in for the user of a database.
+    // This test has no database, so a KV mount serves the credentials.
     await release.asRoot(["secrets", "enable", "-path=database", "kv"]);
     await release.asRoot(["write", "database/creds/web", "username=u", "password=p"]);
     await release.asRoot(["write", "sys/policies/acl/db", 'policy=path "database/*" { capabilities = ["read"] }']);

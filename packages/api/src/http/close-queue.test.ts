@@ -1,4 +1,8 @@
-import { describe, expect, it } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import { MethodShim } from "@strongroom/network/method-shim";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { ManualTurns } from "../testing/manual-turns.ts";
 import { CloseQueue } from "./close-queue.ts";
 
@@ -18,5 +22,22 @@ describe("CloseQueue", () => {
     await time.turn(2);
     end("k");
     expect(closed).toBe("abcdefghijk");
+  });
+});
+
+describe("a connection that its client has ended", () => {
+  it("stays open until its turn, and then closes", async () => {
+    const server = createServer();
+    onTestFinished(() => void server.close());
+    const closes: (() => void)[] = [];
+    server.on("connection", (socket: Socket) => new MethodShim(socket, (close) => closes.push(close)));
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    const client = connect((server.address() as AddressInfo).port, "127.0.0.1").resume();
+    const [socket] = (await once(server, "connection")) as [Socket];
+    client.end();
+    await once(socket, "end");
+    expect({ waiting: closes.length, isEnded: socket.writableEnded }).toEqual({ waiting: 1, isEnded: false });
+    for (const close of closes) close();
+    await once(socket, "close");
   });
 });
