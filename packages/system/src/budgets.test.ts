@@ -82,6 +82,23 @@ describe("streams", () => {
     expect(new Set(await Promise.all(ends))).toEqual(new Set(["permission_denied"]));
   });
 
+  it("send their messages over several turns, and let another tenant's go first", async () => {
+    const { world, a, b } = await tenants();
+    const order: string[] = [];
+    const begin = async (tenant: string, token: string) =>
+      present(LiveStream.of(await world.node.call("read", `${tenant}/sys/leases/watch`, { token })), "a stream");
+    const many = await Promise.all(Array.from({ length: 600 }, () => begin("a", a.token)));
+    const streams = [...many, await begin("b", b.token)];
+    await Promise.all(
+      streams.map(async (stream) => {
+        await stream.messages()[Symbol.asyncIterator]().next();
+        order.push(many.includes(stream) ? "a" : "b");
+      }),
+    );
+    expect(order.indexOf("b")).toBeLessThan(200);
+    for (const stream of streams) stream.end();
+  });
+
   it("count a large message until the listener asks for the next", async () => {
     const { world, a, budgets } = await tenants();
     const { messages, close } = await open(world, "a/sys/watch/secret", a.token, new Map([["values", ["true"]]]));

@@ -59,6 +59,8 @@ interface OpenStreamsParts {
 
 /** The limit of streams bounds the memory of such messages. */
 const SMALL_MESSAGE_BYTES = 4096;
+/** The time to send a message. The bookmarks of thousands of streams can fall due together. */
+const MESSAGE_MS = 0.05;
 const CHECK_MS = 1_000;
 /** The checks take turns like a tenant. On the account of a busy one, they would delay the end of every other stream. */
 const CHECKS: Account = { tenant: "checks of streams", client: "" };
@@ -141,11 +143,13 @@ export class OpenStreams {
     this.#add(stream, options);
     try {
       for await (const message of options.source(signal, budget)) {
+        const bytes = jsonBytes(message);
+        if (bytes > SMALL_MESSAGE_BYTES) unsent.draw(bytes);
+        const turn = turns.take(account, MESSAGE_MS, "response");
+        if (turn !== undefined) await turn;
         signal.throwIfAborted();
         options.authorize();
         // The listener asks for the next message when the client has taken this one.
-        const bytes = jsonBytes(message);
-        if (bytes > SMALL_MESSAGE_BYTES) unsent.draw(bytes);
         yield message;
         if (bytes > SMALL_MESSAGE_BYTES) unsent.give(bytes);
       }
