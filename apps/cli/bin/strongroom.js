@@ -13,8 +13,11 @@ import { fileURLToPath } from "node:url";
 const NODE_MAJOR_MIN = 24;
 /** Packages export their sources under a condition. In the npm package everything is bundled. */
 const BASE_FLAGS = existsSync(new URL("../src/main.ts", import.meta.url)) ? ["--conditions=source"] : [];
-/** Node starts four threads for V8's compiler and collector. On few cores they would leave requests a small share. */
-const V8_THREADS = Math.max(1, Math.min(4, availableParallelism() - 1));
+/**
+ * Node starts four threads for V8's compiler and collector. On few cores they would leave requests a small share. With only
+ * one, a worker marks much of its own heap, and pauses for that.
+ */
+const V8_THREADS = Math.max(2, Math.min(4, availableParallelism() - 1));
 /** For a server: no inspector on a signal, no `__proto__` accessor, and a limit for headers. */
 const SERVER_FLAGS = [
   ...BASE_FLAGS,
