@@ -126,7 +126,7 @@ function removeSegment(
   };
   try {
     mark();
-    disk.remove(name);
+    disk.remove(name, { aside: true });
   } catch (error) {
     if (keys?.sealed === true) throw error;
     disk.remove(name);

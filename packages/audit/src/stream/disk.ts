@@ -31,8 +31,11 @@ export interface AuditDisk {
   read(name: string, position: number, length: number, buffer?: Buffer): Uint8Array;
   /** Calls `onChange` once, at the next write of any thread. Returns undefined if the caller has to poll instead. */
   onNextChange(onChange: () => void): Cancel | undefined;
-  /** Removing an absent file is no error. */
-  remove(name: string): void;
+  /**
+   * Removing an absent file is no error. With `aside` the name goes at once, and the space is freed off the caller's
+   * thread, which takes long for a large file.
+   */
+  remove(name: string, options?: { readonly aside?: boolean }): void;
   /**
    * Makes `bytes` the whole content of `name`, or leaves the file unchanged. Runs off the caller's thread, because a
    * rename may take a tenth of a second under load. Do not call it twice at once for one name.

@@ -1,5 +1,6 @@
 /** Streams in a directory with mode 0700, in files with mode 0600. */
 import {
+  close,
   closeSync,
   constants,
   fdatasync,
@@ -28,6 +29,8 @@ const APPEND = constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW;
 
 export class NodeAuditDisk implements AuditDisk {
   readonly directory: string;
+  /** Removed files are closed one at a time, so that they leave the thread pool to the writes. */
+  #freeing: Promise<unknown> = Promise.resolve();
 
   /** Creates the directory durably if it is missing. Throws Node's error if that fails. */
   constructor(directory: string) {
@@ -84,9 +87,15 @@ export class NodeAuditDisk implements AuditDisk {
     return onNextChange(this.directory, onChange);
   }
 
-  remove(name: string): void {
+  remove(name: string, options?: { readonly aside?: boolean }): void {
+    const path = join(this.directory, name);
     try {
-      unlinkSync(join(this.directory, name));
+      if (options?.aside === true) this.#freeAside(openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW));
+    } catch {
+      // Without a descriptor, the removal itself frees the space.
+    }
+    try {
+      unlinkSync(path);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
     }
@@ -97,6 +106,11 @@ export class NodeAuditDisk implements AuditDisk {
     const path = join(this.directory, name);
     await writeFile(`${path}.new`, bytes, { mode: 0o600 });
     await rename(`${path}.new`, path);
+  }
+
+  /** The system frees a removed file when its last descriptor is closed. */
+  #freeAside(fd: number): void {
+    this.#freeing = this.#freeing.then(() => new Promise((done) => close(fd, done)));
   }
 }
 
