@@ -1,6 +1,6 @@
 /**
- * Writes the figures of `bench/results` into docs/reference/performance.md, between the comments that name each result. It refuses
- * results of different releases, so the page never mixes them. The table of docs/internals/costs.md names its own release.
+ * Writes the figures of `bench/results` into docs/reference/performance.md, between the comments that name each result. A table
+ * whose results are not of the page's release says so. The table of docs/internals/costs.md names its own release.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
@@ -16,10 +16,12 @@ type Latency = Figures<"p50Ms" | "p99Ms">;
 const root = resolve(import.meta.dirname, "../..");
 const PAGES = ["docs/reference/performance.md", "docs/internals/costs.md"].map((name) => resolve(root, name));
 const { machine } = parse<object>("vault");
+/** A sentence for each result of another release in the block that is being written. */
+const remarks: string[] = [];
 
 const BLOCKS: Readonly<Record<string, () => string>> = {
   machine: () =>
-    `The figures are of release ${machine.release}, on ${machine.cores} virtual cores (${machine.cpu}) with Node ${machine.node.slice(1)}.`,
+    `Unless a table says otherwise, the figures are of release ${machine.release}, on ${machine.cores} virtual cores (${machine.cpu}) with Node ${machine.node.slice(1)}.`,
   vault() {
     const { rows } = result<{ rows: readonly Row[] }>("vault");
     const range = (ratio: Multiple["throughput"]): string =>
@@ -129,7 +131,7 @@ for (const page of PAGES)
     readFileSync(page, "utf8").replaceAll(/(<!-- figures: ([a-z]+) -->\n)[^<]*/g, (_, start: string, name: string) => {
       const block = BLOCKS[name];
       if (block === undefined) throw new Error(`${page} asks for the unknown figures ${name}`);
-      return `${start}${block()}\n`;
+      return `${start}${[block(), remarks.splice(0).join(" ")].join("\n\n").trimEnd()}\n`;
     }),
   );
 
@@ -139,8 +141,9 @@ function parse<T>(name: string): T & { readonly machine: Machine } {
 
 function result<T>(name: string): T {
   const found = parse<T>(name);
-  if (found.machine.release === machine.release) return found;
-  throw new Error(`bench/results/${name}.json is not of release ${machine.release}: run npm run bench -- ${name}`);
+  const { release } = found.machine;
+  if (release !== machine.release) remarks.push(`The figures of \`${name}\` are of release ${release}.`);
+  return found;
 }
 
 function table(head: readonly string[], rows: readonly (readonly Cell[])[]): string {
