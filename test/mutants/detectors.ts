@@ -39,16 +39,16 @@ export function detectorsOf(mutant: Mutant): readonly Detector[] {
 /** The detectors of all `mutants` together. Tests run as one. */
 export function detectorsFor(mutants: readonly Mutant[]): readonly Detector[] {
   const detectors: Detector[] = mutants.some(({ file }) => packageOf(file) === "raft") ? [transcripts()] : [];
-  const tests = mutants.flatMap((mutant) =>
-    (mutant.tests ?? [""]).map((one) =>
-      one.endsWith(".test.ts") ? one : `${mutant.file.split("/", 2).join("/")}/src/${one}`,
-    ),
-  );
-  detectors.push(unitTests([...new Set(tests)]));
+  detectors.push(unitTests([...new Set(mutants.flatMap(testFiltersOf))]));
   for (const name of new Set(mutants.map(({ simulation }) => simulation))) {
     if (name !== undefined) detectors.push(simulator(name));
   }
   return detectors;
+}
+
+/** Returns the beginnings of the paths of the test files that should notice the mutant. */
+export function testFiltersOf({ file, tests = [""] }: Mutant): readonly string[] {
+  return tests.map((one) => (one.endsWith(".test.ts") ? one : `${file.split("/", 2).join("/")}/src/${one}`));
 }
 
 function packageOf(file: string): string {

@@ -1,10 +1,9 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { matchesGlob } from "node:path";
+import { globSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { filesOf } from "../suites.ts";
-import { detectorsOf, ROOT } from "./detectors.ts";
+import { detectorsOf, ROOT, testFiltersOf } from "./detectors.ts";
 import { editsOf, MutantMismatch, mutate } from "./mutant.ts";
 import { MUTANT_VARIABLE, MUTANTS } from "./mutants.ts";
 
@@ -18,11 +17,9 @@ describe("the mutants", () => {
 
   it("name only test files that npm test runs", () => {
     const { include, exclude } = filesOf("quick");
-    const matches = (file: string, patterns: readonly string[]) => patterns.some((each) => matchesGlob(file, each));
-    const named = new Set(MUTANTS.flatMap(({ tests = [] }) => tests.filter((each) => each.endsWith(".test.ts"))));
-    const isQuick = (file: string) =>
-      existsSync(`${ROOT}/${file}`) && matches(file, include) && !matches(file, exclude);
-    expect([...named].filter((file) => !isQuick(file))).toEqual([]);
+    const files = globSync(include, { cwd: ROOT, exclude });
+    const filters = [...new Set(MUTANTS.flatMap(testFiltersOf))];
+    expect(filters.filter((filter) => !files.some((file) => file.startsWith(filter)))).toEqual([]);
   });
 
   it("have unique names, are numerous, and many must be noticed by a simulation alone", () => {

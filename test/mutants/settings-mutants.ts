@@ -4,6 +4,7 @@ import type { Mutant } from "./mutant.ts";
 
 const CORE = "packages/core/src";
 const STORAGE = "packages/storage/src";
+const POLICY_VERSIONS = "packages/system/src/policies/policy-versions.test.ts";
 const tests = ["pipeline/conflicts"];
 
 export const SETTINGS_MUTANTS: readonly Mutant[] = [
@@ -31,7 +32,7 @@ export const SETTINGS_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/policies/policy-store.ts`,
     find: "this.#isPast(set.untilMs)",
     replace: "false",
-    tests: ["policies/policy-versions"],
+    tests: [POLICY_VERSIONS],
   },
   {
     name: "expired-policy-loaded",
@@ -39,7 +40,7 @@ export const SETTINGS_MUTANTS: readonly Mutant[] = [
     file: `${CORE}/policies/policy-store.ts`,
     find: "this.#isPast(row.expiresMs)",
     replace: "false",
-    tests: ["policies/policy-versions"],
+    tests: [POLICY_VERSIONS],
   },
   {
     name: "policy-cas-not-required",
@@ -47,7 +48,7 @@ export const SETTINGS_MUTANTS: readonly Mutant[] = [
     file: "packages/system/src/policies/policy-settings.ts",
     find: " && current?.casRequired !== true",
     replace: "",
-    tests: ["policies/policy-versions"],
+    tests: [POLICY_VERSIONS],
   },
   {
     name: "many-policies-not-guarded",
