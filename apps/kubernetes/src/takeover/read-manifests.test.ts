@@ -16,3 +16,13 @@ it.each([
   const inventory = readManifests({ paths: [folder], namespace: "shop" });
   expect(inventory.get("Secret", { namespace: "shop", name: "db" })).toMatchObject({ data: { user: btoa("shop") } });
 });
+
+it("refuses manifests that are all empty, as a failed renderer leaves them", () => {
+  const folder = mkdtempSync(join(tmpdir(), "strongroom-manifests-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "empty.yaml"), "\ufeff\n");
+  const read = (paths: string[], input?: string) => () => readManifests({ paths, input, namespace: "shop" });
+  expect(read([], "")).toThrow("they are empty");
+  expect(read([folder])).toThrow("they are empty");
+  expect(read([folder], "kind: Service")).not.toThrow();
+});

@@ -22,10 +22,12 @@ export interface Manifests {
   readonly namespace: string;
 }
 
-/** A file that cannot be parsed becomes a gap of the inventory. Throws `SetupError` if a path cannot be read. */
+/** A file that cannot be parsed becomes a gap of the inventory. Throws `SetupError` if a path cannot be read, or all are empty. */
 export function readManifests({ paths, input, namespace }: Manifests): Inventory {
   const inventory = new Inventory("manifests");
+  let isEmpty = true;
   const read = (file: string, text: string): void => {
+    isEmpty &&= !/\S/.test(text);
     if (!MENTIONS.test(text)) return;
     for (const manifest of manifestsIn(file, text, inventory.gaps)) add(inventory, manifest, { file, namespace });
   };
@@ -37,6 +39,8 @@ export function readManifests({ paths, input, namespace }: Manifests): Inventory
     throw new SetupError(`cannot read the manifests: ${asError(cause).message}`, { cause });
   }
   if (input !== undefined) read("standard input", input);
+  // A failed `helm template` leaves nothing in its pipe or file, which must not pass as a clean check.
+  if (isEmpty) throw new SetupError("cannot read the manifests: they are empty");
   return inventory;
 }
 
