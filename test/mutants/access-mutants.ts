@@ -218,13 +218,17 @@ const BATCH_AND_STREAM_MUTANTS = [
 const CONSUMERS = `${SYSTEM}/consumers/consumers.test.ts`;
 
 const CONSUMER_MUTANTS = [
-  ...mutantsOf({ file: `${SYSTEM}/consumers/consumer-reports.ts`, test: CONSUMERS }, [
-    ["report-needs-no-read", "a token reports a secret that it may not read", " || !this.#mayRead(path)"],
+  // Three checks keep this rule, and all of them ask this function.
+  ...mutantsOf({ file: `${CORE}/common/namespace.ts`, test: CONSUMERS }, [
     [
       "report-leaves-namespace",
       "a tenant reports a secret above its namespace",
-      " && enclosingOwner(secret.namespace, token)",
+      "at = at.parent;\n  return at;",
+      "at = at.parent;\n  return at ?? namespace;",
     ],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/consumers/consumer-reports.ts`, test: CONSUMERS }, [
+    ["report-needs-no-read", "a token reports a secret that it may not read", " || !this.#mayRead(path)"],
     [
       "reports-share-identity",
       "a client replaces the report of another",

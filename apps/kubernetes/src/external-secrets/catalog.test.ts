@@ -80,6 +80,12 @@ describe("a SecretStore", () => {
     expect(usersOf(await catalogOf([storeOf({ provider })], "bank"), { name: "own" })).toEqual([]);
   });
 
+  it("is not even read by a controller for another namespace, whose Role would not allow it", async () => {
+    const seenBy = async (namespace: string) =>
+      (await catalogOf([storeOf({ provider })], namespace)).informers.get("SecretStore")?.get("shop/own")?.kind;
+    expect([await seenBy("shop"), await seenBy("bank")]).toEqual(["SecretStore", undefined]);
+  });
+
   it("ignores conditions", async () => {
     const store = storeOf({ provider, conditions: [{ namespaces: ["bank"] }] });
     expect(usersOf(await catalogOf([store]), { name: "own" })).toEqual(["shop"]);

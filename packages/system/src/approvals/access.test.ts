@@ -104,8 +104,9 @@ describe("a membership with an end", () => {
     await world.pass(3590);
     expect(world.outside.live.size).toBe(2);
     await world.pass(10);
-    await eventually(() => [...world.outside.live]).toEqual(kept);
     await eventually(() => world.rows("member-")).toEqual([]);
+    await expect(world.write("sys/leases/renew", { lease_id: leaseId })).rejects.toThrow();
+    await eventually(() => [...world.outside.live]).toEqual(kept);
   });
 
   it.each([() => membership, () => GROUP])("ends its leases when an operator ends it early", async (path) => {

@@ -67,6 +67,7 @@ describe("sys/watch", () => {
     for (const name of ["w", "b/db", "a/key", "a/db", "c/db", "d/key"]) await world.put(name);
     expect(await client.take(1)).toMatchObject([{ path: "a/db" }]);
     await world.allow({ "secret/data/d/*": ["read"] });
+    await world.put("d/later");
     expect(await client.take(2)).toMatchObject([{ type: "resync" }, { path: "d/key" }]);
   });
 
