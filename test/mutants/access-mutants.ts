@@ -18,16 +18,40 @@ const TOKEN_MUTANTS = [
     [
       "expired-token-accepted",
       "a token works after its expiry",
-      "entry.closing || hasExpired(entry, nowMs) ?",
-      "entry.closing ?",
+      "entry.closing || hasExpired(entry, nowMs))",
+      "entry.closing)",
     ],
   ]),
   ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: `${CORE}/token/token-revoker.test.ts` }, [
     [
       "revoked-token-accepted",
       "a revoked token works until the sweep",
-      "entry.closing || hasExpired(entry, nowMs) ?",
-      "hasExpired(entry, nowMs) ?",
+      "entry.closing || hasExpired(entry, nowMs))",
+      "hasExpired(entry, nowMs))",
+    ],
+    [
+      "child-outlives-expired-parent",
+      "the child of an expired token works until the sweep",
+      "      if (hasExpired(ancestor, nowMs)) return true;\n",
+    ],
+    [
+      "child-outlives-revoked-parent",
+      "the child of a revoked token works until it is marked",
+      'return closingOf(tx, hash) === "tree";',
+      "return false;",
+    ],
+    [
+      "parent-expiry-unguarded",
+      "a node that is behind lets a child write after its parent's shortened expiry",
+      '      if (mode === "write" && ancestor.expireTimeMs !== 0) this.lookup(tx, hash, "write");\n',
+    ],
+  ]),
+  ...mutantsOf({ file: `${CORE}/token/token-revoker.ts`, test: `${CORE}/token/token-revoker.test.ts` }, [
+    [
+      "ended-child-revived",
+      "revoke-orphan revives the children of an expired token",
+      'wanted === "orphan" && this.#tokens.live(tx, hash, "write", nowMs) === undefined ? "tree" : wanted',
+      "wanted",
     ],
   ]),
   ...mutantsOf({ file: `${CORE}/token/authenticator.ts`, test: TOKENS }, [

@@ -10,6 +10,19 @@ let world: TokenWorld;
 const lookup = async (token: string): Promise<Record<string, unknown>> =>
   bodyOf(await world.call("read", "auth/token/lookup-self", { token })) as Record<string, unknown>;
 
+/** Revokes a token. The command that marks it commits; none after it does. */
+async function interrupted(path: string, token: string): Promise<string> {
+  const commit = world.store.commit.bind(world.store);
+  let commits = 0;
+  world.store.commit = (draft, options) => {
+    if (commits++ === 1) world.store.failCommits("unavailable");
+    return commit(draft, options);
+  };
+  const code = await world.code("update", `auth/token/${path}`, { body: { token } });
+  world.store.commit = commit;
+  return code;
+}
+
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
     world = await TokenWorld.open([], role);
@@ -97,39 +110,32 @@ describe.each(ROLES)("on the %s", (role) => {
       const parent = await world.create({ policies: ["maker"] });
       const child = await world.create({}, { token: parent.token });
       const grandchild = await world.create({}, { token: child.token });
-      // The command that marks the token commits; none after it does.
-      const commit = world.store.commit.bind(world.store);
-      let commits = 0;
-      world.store.commit = (draft, options) => {
-        if (commits++ === 1) world.store.failCommits("unavailable");
-        return commit(draft, options);
-      };
-      const code = await world.code("update", "auth/token/revoke", { body: { token: parent.token } });
-      world.store.commit = commit;
-      expect(code).toMatch(/^unavailable/);
-      expect(await world.works(parent.token)).toBe(false);
+      expect(await interrupted("revoke", parent.token)).toMatch(/^unavailable/);
+      for (const { token } of [parent, child, grandchild]) expect(await world.works(token)).toBe(false);
       world.store.setLeadership({ leader: true, raftTerm: 9 });
-      await world.nodes[1].core.background.run("token-sweep");
-      for (const { token } of [child, grandchild]) expect(await world.works(token)).toBe(false);
-      await world.nodes[1].core.background.run("token-sweep");
+      for (let pass = 0; pass < 2; pass++) await world.nodes[1].core.background.run("token-sweep");
       expect(await world.census()).toEqual(before);
     });
 
     it("marks on a second request what the first could not", async () => {
-      const parent = await world.create({ policies: ["maker"] });
-      const child = await world.create({}, { token: parent.token });
-      const body = { token: parent.token };
-      const commit = world.store.commit.bind(world.store);
-      let commits = 0;
-      world.store.commit = (draft, options) => {
-        if (commits++ === 1) world.store.failCommits("unavailable");
-        return commit(draft, options);
-      };
-      await world.code("update", "auth/token/revoke", { body });
-      world.store.commit = commit;
-      expect(await world.works(child.token)).toBe(true);
-      expect(await world.code("update", "auth/token/revoke", { body })).toBe("ok");
-      expect(await world.works(child.token)).toBe(false);
+      const first = await world.create({ policies: ["maker"] });
+      // A request checks 100 ancestors, so only its own mark ends the last of these.
+      let last = first;
+      for (let depth = 0; depth < 101; depth++) last = await world.create({}, { token: last.token });
+      await interrupted("revoke", first.token);
+      expect(await world.works(last.token)).toBe(true);
+      expect(await world.code("update", "auth/token/revoke", { body: { token: first.token } })).toBe("ok");
+      expect(await world.works(last.token)).toBe(false);
+    });
+
+    it("that keeps the children leaves them valid while it is interrupted, even past the parent's expiry", async () => {
+      const parent = await world.create({ policies: ["maker"], ttl: "10s" });
+      const child = await world.create({ ttl: "1h" }, { token: parent.token });
+      expect(await interrupted("revoke-orphan", parent.token)).toMatch(/^unavailable/);
+      world.time.advance(10_000);
+      expect([await world.works(parent.token), await world.works(child.token)]).toEqual([false, true]);
+      await world.background();
+      expect(await lookup(child.token)).toMatchObject({ orphan: true });
     });
 
     it("is known to a worker that is behind: the token cannot read a secret that was written afterwards", async () => {
@@ -144,13 +150,60 @@ describe.each(ROLES)("on the %s", (role) => {
         expect(await wireCode(node.call("list", "secret/metadata/", { token }))).toBe(DENIED);
       }
     });
+  });
 
-    it("reaches tokens of expired parents through their leases", async () => {
-      const parent = await world.create({ policies: ["maker"], ttl: "10s" });
+  describe("the expiry of a parent", () => {
+    async function family() {
+      const parent = await world.create({ policies: ["maker", "app"], ttl: "100s" });
       const child = await world.create({ ttl: "1h" }, { token: parent.token });
-      world.time.advance(10_000);
+      const grandchild = await world.create({ ttl: "1h" }, { token: child.token });
+      const batch = await world.create({ ttl: "1h", type: "batch" }, { token: child.token });
+      const working = () => Promise.all([child, grandchild, batch].map(({ token }) => world.works(token)));
+      return { parent, child, grandchild, working };
+    }
+
+    it("ends its descendants at that moment, before any background work", async () => {
+      const before = await world.census();
+      const { grandchild, working } = await family();
+      const { token, accessor } = grandchild;
+      world.time.advance(99_000);
+      expect(await working()).toEqual([true, true, true]);
+      world.time.advance(1000);
+      expect(await working()).toEqual([false, false, false]);
+      expect(await world.code("read", "secret/data/a", { token })).toBe(DENIED);
+      for (const path of ["secret/data/a", "auth/token/create-orphan", "auth/token/renew-self"]) {
+        expect(await world.code("update", path, { token, body: { data: {} } })).toBe(DENIED);
+      }
+      for (const path of ["lookup", "renew"]) {
+        expect(await world.code("update", `auth/token/${path}`, { body: { token } })).not.toBe("ok");
+        expect(await world.code("update", `auth/token/${path}-accessor`, { body: { accessor } })).not.toBe("ok");
+      }
+      expect(bodyOf(await world.call("list", "auth/token/accessors"))).toMatchObject({ keys: [expect.any(String)] });
       await world.background();
-      expect(await world.works(child.token)).toBe(false);
+      expect((await world.census()).get(KEY_KIND.token)).toBe(before.get(KEY_KIND.token));
+    });
+
+    it("is not undone by revoking it without its children", async () => {
+      const { parent, child, working } = await family();
+      world.time.advance(100_000);
+      for (const { token } of [child, parent])
+        await world.call("update", "auth/token/revoke-orphan", { body: { token } });
+      expect(await working()).toEqual([false, false, false]);
+      await world.background();
+      expect(await working()).toEqual([false, false, false]);
+    });
+
+    it.each([
+      { increment: "1h", afterMs: 100_000, code: "ok" },
+      { increment: "10s", afterMs: 10_000, code: DENIED },
+    ])("follows a renewal for $increment, even on a worker that is behind", async ({ increment, afterMs, code }) => {
+      const { parent, grandchild } = await family();
+      world.store.lagBehind();
+      await world.call("update", "auth/token/renew", { body: { token: parent.token, increment } });
+      world.time.advance(afterMs);
+      const { token } = grandchild;
+      expect(await world.code("update", "secret/data/b", { token, body: { data: {} } })).toBe(code);
+      expect(await world.code("read", "secret/data/a", { token })).toBe(code);
     });
   });
 });

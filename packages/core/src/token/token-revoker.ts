@@ -6,14 +6,11 @@
  * deletes.
  */
 import { type KeyedRow, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
+import { type Closing, closingOf, putClosing } from "./token-closing.ts";
 import type { TokenEntry } from "./token-entry.ts";
-import { childHashOf, childKey, childrenRange, closingKey } from "./token-keys.ts";
+import { childHashOf, childKey, childrenRange } from "./token-keys.ts";
 import type { TokenStore } from "./token-store.ts";
 
-/** What happens to a closing token's children: `tree` closes them too, `orphan` keeps them without a parent. */
-export type Closing = "tree" | "orphan";
-
-const MODE_BYTE: Readonly<Record<Closing, number>> = { tree: 1, orphan: 2 };
 const CHILDREN_PER_COMMAND = 256;
 
 /** Separate commands and reads: the leader's, or those of a request until its deadline. */
@@ -35,13 +32,18 @@ export class TokenRevoker {
   /** The token is rejected from this transaction's commit on. `entry` is the guarded entry of `hash`. */
   mark(tx: Transaction, hash: Uint8Array, entry: TokenEntry, closing: Closing): void {
     this.#tokens.put(tx, hash, { ...entry, closing: true });
-    tx.put(closingKey(hash), 0, Uint8Array.of(MODE_BYTE[closing]));
+    putClosing(tx, hash, closing);
   }
 
-  /** What happens to the children of a marked token. */
-  closingOf(tx: Transaction, hash: Uint8Array): Closing {
-    const row = tx.peek(closingKey(hash));
-    return row === undefined ? "tree" : closingOf(row.value);
+  /**
+   * Marks a token unless it is marked already, and returns what happens to its children. They are kept only if the token
+   * is still valid, because otherwise they have already ended with it.
+   */
+  begin(tx: Transaction, hash: Uint8Array, entry: TokenEntry, wanted: Closing, nowMs: number): Closing {
+    if (entry.closing) return closingOf(tx, hash);
+    const closing = wanted === "orphan" && this.#tokens.live(tx, hash, "write", nowMs) === undefined ? "tree" : wanted;
+    this.mark(tx, hash, entry, closing);
+    return closing;
   }
 
   /** Marks all descendants of tokens that are already marked. Resolves when the last one is marked. */
@@ -91,9 +93,4 @@ export class TokenRevoker {
       gte = keyAfter(last.key);
     }
   }
-}
-
-/** Reads the value of a row under a closing token's key. */
-export function closingOf(value: Uint8Array): Closing {
-  return value[0] === MODE_BYTE.orphan ? "orphan" : "tree";
 }

@@ -7,12 +7,15 @@ import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
+import { closingOf } from "./token-closing.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 import { childKey, TOKEN_HASH_BYTES } from "./token-keys.ts";
 
 const TOKEN_PURPOSE = "token";
 const ACCESSOR_PURPOSE = "accessor";
 const CACHED_TOKENS = 10_000;
+/** Bounds the work of a request. The end of a more distant ancestor reaches a token through the sweep. */
+const CHECKED_ANCESTORS = 100;
 const NOTHING = new Uint8Array(0);
 
 /** `write` guards the rows that are read. */
@@ -53,10 +56,11 @@ export class TokenStore {
     return entry;
   }
 
-  /** Works like `lookup`, but only for a token that is neither closing nor expired. */
+  /** Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with an ancestor. */
   live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number): TokenEntry | undefined {
     const entry = this.lookup(tx, hash, mode);
-    return entry === undefined || entry.closing || hasExpired(entry, nowMs) ? undefined : entry;
+    if (entry === undefined || entry.closing || hasExpired(entry, nowMs)) return undefined;
+    return this.#endedWithAncestor(tx, entry, mode, nowMs) ? undefined : entry;
   }
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */
@@ -111,6 +115,21 @@ export class TokenStore {
     for (const key of event.keys) {
       if (key[0] === KEY_KIND.token) this.#cache.invalidate(key, event.index);
     }
+  }
+
+  /** The sweep marks the descendants of an ended token only later, and not at all while the cluster is sealed. */
+  #endedWithAncestor(tx: Transaction, entry: TokenEntry, mode: Mode, nowMs: number): boolean {
+    let hash = entry.parentHash;
+    for (let checked = 0; hash !== undefined && checked < CHECKED_ANCESTORS; checked++) {
+      const ancestor = this.lookup(tx, hash, "read");
+      if (ancestor === undefined) return true;
+      if (ancestor.closing) return closingOf(tx, hash) === "tree";
+      // A renewal moves the expiry without a write to the descendants' rows; a revocation marks these.
+      if (mode === "write" && ancestor.expireTimeMs !== 0) this.lookup(tx, hash, "write");
+      if (hasExpired(ancestor, nowMs)) return true;
+      hash = ancestor.parentHash;
+    }
+    return false;
   }
 
   #open(rowKey: Uint8Array, row: Row): TokenEntry {

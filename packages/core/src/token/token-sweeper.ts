@@ -12,9 +12,10 @@ import { eachAtMost } from "../background/each-at-most.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { tokenRange } from "../lease/lease-keys.ts";
 import type { LeaseStore, TokenExpiry } from "../lease/lease-store.ts";
+import { type Closing, decodeClosing } from "./token-closing.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { CLOSING_RANGE, childrenRange, closingHashOf, closingKey, cubbyholeScope } from "./token-keys.ts";
-import { type Closing, closingOf, type TokenRevoker } from "./token-revoker.ts";
+import type { TokenRevoker } from "./token-revoker.ts";
 import type { TokenServices } from "./token-services.ts";
 import { hasExpired, type TokenStore } from "./token-store.ts";
 
@@ -47,7 +48,7 @@ export class TokenSweeper implements BackgroundTask, TokenExpiry {
     for (;;) {
       const rows = await store.rows(CLOSING_RANGE, TOKENS_PER_COMMAND);
       if (rows.length === 0) return;
-      const closing = rows.map(({ key, row }) => ({ hash: closingHashOf(key), closing: closingOf(row.value) }));
+      const closing = rows.map(({ key, row }) => ({ hash: closingHashOf(key), closing: decodeClosing(row.value) }));
       await this.#emptyAll(store, closing);
       await this.#remove(store, closing);
     }

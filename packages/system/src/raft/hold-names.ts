@@ -74,14 +74,16 @@ function tokensPath(services: Services): SystemPath {
           });
           for (let at = 0; at < found.length && !fields.get("plan"); at += PER_COMMAND) {
             const hashes = found.slice(at, at + PER_COMMAND).map(({ hash }) => hash);
-            await commands.write((tx) => {
-              for (const hash of hashes) {
+            const begun = await commands.write((tx) =>
+              hashes.flatMap((hash) => {
                 const entry = store.lookup(tx, hash, "write");
-                if (entry !== undefined && !entry.closing) revoker.mark(tx, hash, entry, closing);
-              }
-            });
-            if (closing === "tree") await revoker.markDescendants(commands, hashes);
-            else for (const hash of hashes) await revoker.orphanChildren(commands, hash);
+                return entry === undefined ? [] : [{ hash, mode: revoker.begin(tx, hash, entry, closing, nowMs) }];
+              }),
+            );
+            for (const { hash, mode } of begun) {
+              if (mode === "orphan") await revoker.orphanChildren(commands, hash);
+              else await revoker.markDescendants(commands, [hash]);
+            }
           }
           return { kind: "data", data: { own: own.map(({ name }) => name), revoked: found.map(({ name }) => name) } };
         },

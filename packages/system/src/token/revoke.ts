@@ -113,8 +113,7 @@ async function revoke(
   const entry = store.lookup(own.transaction, hash, "write");
   if (entry === undefined) return DONE;
   namespaceOfNamed(services, own.transaction, entry);
-  const begun = entry.closing ? revoker.closingOf(own.transaction, hash) : closing;
-  if (!entry.closing) revoker.mark(own.transaction, hash, entry, closing);
+  const begun = revoker.begin(own.transaction, hash, entry, closing, own.nowMs);
   own.recordEnd?.({ kind: begun === "orphan" ? "parent_token" : "token", name: entry.accessor });
   own.doAfterCommit((commands) =>
     begun === "orphan" ? revoker.orphanChildren(commands, hash) : revoker.markDescendants(commands, [hash]),
