@@ -1,84 +1,26 @@
-/** Offboarding, from the client's side: nothing that it holds works afterwards, and what it knows is rotated or due. */
-import { GoogleServer } from "@strongroom/cloud/testing";
-import { Receiver } from "@strongroom/secrets/testing";
-import { authOf, type CallOptions, setClusterVersion, wireCode } from "@strongroom/system/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
+/** Offboarding, from the client's side: nothing that it holds works afterwards. */
+import { type CallOptions, setClusterVersion, wireCode } from "@strongroom/system/testing";
+import { describe, expect, it } from "vitest";
+import { rule } from "./link-world.ts";
+import {
+  column,
+  due,
+  type List,
+  later,
+  login,
+  offboard,
+  offboardWorld,
+  plan,
+  read,
+  start,
+  tokenFrom,
+  vault,
+  webhook_url,
+  works,
+  world,
+} from "./offboard-world.ts";
 
-const STAFF =
-  ALL_DATA +
-  LINK_ADMIN +
-  rule("secret/rotation/*", "update", "sudo") +
-  rule("auth/token/create*", "update") +
-  rule("plain/*", "read");
-
-type List = readonly Body[];
-interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "secrets", List> {
-  readonly clean?: boolean;
-  readonly problems: readonly string[];
-}
-
-let world: LinkWorld;
-let vault: GoogleServer;
-let receiver: Receiver;
-let webhook_url: string;
-
-beforeEach(async () => {
-  [vault, receiver] = [new GoogleServer(), new Receiver()];
-  await vault.listen();
-  webhook_url = await receiver.listen();
-});
-
-afterEach(async () => {
-  await world.node.core.close();
-  receiver.close();
-  await vault.close();
-});
-
-async function start(clusterVersion = 9, options: CallOptions = {}): Promise<void> {
-  world = await LinkWorld.start(clusterVersion);
-  if (options.namespace !== undefined) {
-    await world.write(`sys/namespaces/${options.namespace}`);
-    await world.write("sys/mounts/secret", { type: "kv-v2" }, options);
-  }
-  await world.policy("staff", STAFF, options);
-  await world.write("sys/auth/userpass", { type: "userpass" }, options);
-  for (const name of ["mia", "bob"]) {
-    await world.write(`auth/userpass/users/${name}`, { password: "pw", token_policies: "staff,link" }, options);
-  }
-  await world.write("secret/data/db", { data: { user: "app", password: "first" } }, options);
-  later();
-}
-
-/** Separates two steps by more than the clocks of two nodes may differ. */
-const later = (): void => world.time.jumpWall(10_000);
-
-async function tokenFrom(path: string, body: Body, options: CallOptions = {}) {
-  const { token, accessor, entityId } = authOf(await world.node.call("update", path, { ...options, body }));
-  return { ...options, token, accessor, entityId };
-}
-
-const login = (name: string, options: CallOptions = {}) =>
-  tokenFrom(`auth/userpass/login/${name}`, { password: "pw" }, { ...options, token: null });
-const works = async (client: CallOptions): Promise<boolean> =>
-  (await wireCode(world.node.call("read", "auth/token/lookup-self", client))) === "ok";
-const plan = async (name: string, options?: CallOptions) =>
-  (await world.call("read", `sys/offboard/${name}`, options)) as unknown as Report;
-const offboard = async (name: string, body: Body = {}, options?: CallOptions) =>
-  (await world.write(`sys/offboard/${name}`, body, options)) as unknown as Report;
-const column = (list: List, ...names: readonly string[]): string[] =>
-  list.map((item) => names.map((name) => String(item[name])).join(" ")).sort();
-
-async function read(client: CallOptions, ...paths: readonly string[]): Promise<void> {
-  for (const path of paths) await world.call("read", path, client);
-  later();
-}
-
-async function due(options?: CallOptions): Promise<string[]> {
-  const { items } = (await world.call("read", "sys/expiring", options)) as { items: List };
-  const exposed = items.filter(({ kind }) => kind === "due_secret");
-  return column(exposed, "name");
-}
+offboardWorld();
 
 /** Gives a client a child, an orphan, an orphan of that, and a batch orphan. */
 async function family(client: CallOptions) {
@@ -344,81 +286,6 @@ describe("offboarding a role or a token", () => {
       expect([await world.version("db"), await due()]).toEqual([2, ["secret/data/api"]]);
       if (!isDone) await world.node.core.close();
     }
-  });
-});
-
-describe("the secrets that a client knows", () => {
-  it("are those with a value that it has read, in whichever version and under whichever key", async () => {
-    await start();
-    const names = ["same", "renamed", "changed", "deleted", "destroyed", "unread"];
-    for (const name of names) await world.put(name, { user: "app", password: `old ${name}` });
-    await world.write("sys/mounts/plain", { type: "kv" });
-    for (const name of ["kept", "written"]) await world.write(`plain/${name}`, { password: "old" });
-    later();
-    const paths = names.slice(0, -1).map((name) => `secret/data/${name}`);
-    await read(await login("mia"), ...paths, "plain/kept", "plain/written", "secret/data/absent");
-    await world.put("same", { user: "app", password: "old same", more: "new" });
-    await world.put("renamed", { nested: { pass: "old renamed" } });
-    for (const name of ["changed", "destroyed"]) await world.put(name, { user: "app", password: "new" });
-    await world.call("delete", "secret/data/deleted");
-    await world.write("secret/destroy/destroyed", { versions: [1] });
-    await world.write("plain/written", { password: "old" });
-    await world.write("sys/remount", { from: "plain", to: "moved" });
-    expect(column((await plan("mia")).secrets, "path", "keys", "certain")).toEqual([
-      "moved/kept password true",
-      "moved/written password false",
-      "secret/data/destroyed password false",
-      "secret/data/renamed nested true",
-      "secret/data/same password true",
-    ]);
-  });
-
-  it("are rotated if they can be, and are otherwise due until their values change", async () => {
-    await start();
-    await world.put("two", { password: "a", api_key: "b" });
-    await world.put("note", { text: "public" });
-    await world.write("sys/mounts/plain", { type: "kv" });
-    await world.write("plain/a", { password: "old" });
-    for (const name of ["db", "two"]) await world.write(`secret/rotation/${name}`, { period: "720h", key: "password" });
-    later();
-    await read(await login("mia"), "secret/data/db", "secret/data/two", "secret/data/note", "plain/a");
-    const { secrets, clean } = await offboard("mia", { rotate: true });
-    expect(clean).toBe(true);
-    expect(column(secrets, "path", "state", "keys")).toEqual([
-      "plain/a due password",
-      "secret/data/db rotated password",
-      "secret/data/note due text",
-      "secret/data/two due api_key",
-    ]);
-    await world.write("plain/a", { password: "old" });
-    await world.write("sys/expiring/dismiss", { path: "secret/data/note" });
-    await world.pass();
-    expect(await due()).toEqual(["plain/a", "secret/data/two"]);
-    await world.write("plain/a", { password: "new" });
-    await world.put("two", { password: "c", api_key: "d" });
-    expect(await due()).toEqual([]);
-    expect(column((await offboard("mia", { rotate: true })).secrets, "path")).toEqual(["secret/data/note"]);
-    expect(await world.version("db")).toBe(2);
-  });
-
-  it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {
-    await start(8);
-    const rotation = { period: "720h", key: "password", webhook_url };
-    await world.put("old", { password: "old" });
-    await world.write("secret/rotation/old", rotation);
-    await setClusterVersion(world.node, 9);
-    const mia = await login("mia");
-    await world.write("secret/rotation/db", rotation, mia);
-    later();
-    await world.write("secret/rotate/db");
-    await read(mia, "secret/data/old");
-    const report = await offboard("mia", { rotate: true });
-    expect(receiver.calls).toHaveLength(1);
-    expect(column(report.secrets, "path", "state", "detail")).toEqual([
-      "secret/data/db due its webhook is the client's",
-      "secret/data/old due the webhook secret/rotation/old has no owner",
-    ]);
-    expect(report).toMatchObject({ clean: false, problems: [expect.stringContaining("rotation/old has no owner")] });
   });
 });
 

@@ -1,0 +1,94 @@
+/** The secrets that an offboarded client knows are rotated or due. */
+import { setClusterVersion } from "@strongroom/system/testing";
+import { describe, expect, it } from "vitest";
+import {
+  column,
+  due,
+  later,
+  login,
+  offboard,
+  offboardWorld,
+  plan,
+  read,
+  receiver,
+  start,
+  webhook_url,
+  world,
+} from "./offboard-world.ts";
+
+offboardWorld();
+
+describe("the secrets that a client knows", () => {
+  it("are those with a value that it has read, in whichever version and under whichever key", async () => {
+    await start();
+    const names = ["same", "renamed", "changed", "deleted", "destroyed", "unread"];
+    for (const name of names) await world.put(name, { user: "app", password: `old ${name}` });
+    await world.write("sys/mounts/plain", { type: "kv" });
+    for (const name of ["kept", "written"]) await world.write(`plain/${name}`, { password: "old" });
+    later();
+    const paths = names.slice(0, -1).map((name) => `secret/data/${name}`);
+    await read(await login("mia"), ...paths, "plain/kept", "plain/written", "secret/data/absent");
+    await world.put("same", { user: "app", password: "old same", more: "new" });
+    await world.put("renamed", { nested: { pass: "old renamed" } });
+    for (const name of ["changed", "destroyed"]) await world.put(name, { user: "app", password: "new" });
+    await world.call("delete", "secret/data/deleted");
+    await world.write("secret/destroy/destroyed", { versions: [1] });
+    await world.write("plain/written", { password: "old" });
+    await world.write("sys/remount", { from: "plain", to: "moved" });
+    expect(column((await plan("mia")).secrets, "path", "keys", "certain")).toEqual([
+      "moved/kept password true",
+      "moved/written password false",
+      "secret/data/destroyed password false",
+      "secret/data/renamed nested true",
+      "secret/data/same password true",
+    ]);
+  });
+
+  it("are rotated if they can be, and are otherwise due until their values change", async () => {
+    await start();
+    await world.put("two", { password: "a", api_key: "b" });
+    await world.put("note", { text: "public" });
+    await world.write("sys/mounts/plain", { type: "kv" });
+    await world.write("plain/a", { password: "old" });
+    for (const name of ["db", "two"]) await world.write(`secret/rotation/${name}`, { period: "720h", key: "password" });
+    later();
+    await read(await login("mia"), "secret/data/db", "secret/data/two", "secret/data/note", "plain/a");
+    const { secrets, clean } = await offboard("mia", { rotate: true });
+    expect(clean).toBe(true);
+    expect(column(secrets, "path", "state", "keys")).toEqual([
+      "plain/a due password",
+      "secret/data/db rotated password",
+      "secret/data/note due text",
+      "secret/data/two due api_key",
+    ]);
+    await world.write("plain/a", { password: "old" });
+    await world.write("sys/expiring/dismiss", { path: "secret/data/note" });
+    await world.pass();
+    expect(await due()).toEqual(["plain/a", "secret/data/two"]);
+    await world.write("plain/a", { password: "new" });
+    await world.put("two", { password: "c", api_key: "d" });
+    expect(await due()).toEqual([]);
+    expect(column((await offboard("mia", { rotate: true })).secrets, "path")).toEqual(["secret/data/note"]);
+    expect(await world.version("db")).toBe(2);
+  });
+
+  it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {
+    await start(8);
+    const rotation = { period: "720h", key: "password", webhook_url };
+    await world.put("old", { password: "old" });
+    await world.write("secret/rotation/old", rotation);
+    await setClusterVersion(world.node, 9);
+    const mia = await login("mia");
+    await world.write("secret/rotation/db", rotation, mia);
+    later();
+    await world.write("secret/rotate/db");
+    await read(mia, "secret/data/old");
+    const report = await offboard("mia", { rotate: true });
+    expect(receiver.calls).toHaveLength(1);
+    expect(column(report.secrets, "path", "state", "detail")).toEqual([
+      "secret/data/db due its webhook is the client's",
+      "secret/data/old due the webhook secret/rotation/old has no owner",
+    ]);
+    expect(report).toMatchObject({ clean: false, problems: [expect.stringContaining("rotation/old has no owner")] });
+  });
+});
