@@ -7,6 +7,7 @@ import { type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
 import { BudgetError } from "./budget-error.ts";
 import { accountIn, accountOfToken, Budgets } from "./budgets.ts";
 import { type Account, Hold, type Pool } from "./pool.ts";
+import { UPKEEP } from "./turns.ts";
 
 const LIMIT = 1600;
 
@@ -161,6 +162,17 @@ describe("the turns", () => {
   it("lose no time if the tenant is alone, or its steps are short", async () => {
     expect(await stepsInTenTurns(40, { hasCompany: false })).toBe(10);
     expect(await stepsInTenTurns(3, { hasCompany: true })).toBe(10);
+  });
+
+  it("do not slow a tenant down for the checks of open streams", async () => {
+    const { budgets, time, turn } = ledger();
+    for (let count = 0; count < 40; count++) void budgets.turns.wait(accountIn(TENANT, "one"), () => time.advance(1));
+    for (let count = 0; count < 5; count++) {
+      expect(budgets.turns.take(UPKEEP, 0.1)).toBeUndefined();
+      await turn();
+      time.advance(10);
+    }
+    expect(time.monotonicMs()).toBe(5 * (4 + 10));
   });
 
   it("give a busy tenant one slice a turn while another one is served, and four otherwise", async () => {

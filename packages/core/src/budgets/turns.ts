@@ -20,6 +20,9 @@ const HALF_LIFE_MS = 100;
 /** A tenant is light if it has lately worked less than this share of what the busiest one has. */
 const LIGHT_SHARE = 1 / 4;
 
+/** The account of the worker's own periodic work. It takes turns like a tenant, but no tenant slows down for it. */
+export const UPKEEP: Account = { tenant: "upkeep", client: "" };
+
 /** How far the work has come. A client's work that is further goes first, so that few of its results exist at a time. */
 export type Progress = "new" | "handler" | "response";
 
@@ -156,8 +159,10 @@ export class Turns {
   }
 
   #hasLightTenant(lightMs: number): boolean {
-    if (this.#spentMs.size < 2 && this.#waiting.size === 0) return false;
-    return [...this.#spentMs].some(
+    const working = [...this.#spentMs].filter(([tenant]) => tenant !== UPKEEP.tenant);
+    const waiting = this.#waiting.size - Number(this.#waiting.has(UPKEEP.tenant));
+    if (working.length < 2 && waiting === 0) return false;
+    return working.some(
       ([tenant, ms]) => (ms < TURN_MS && !this.#waiting.has(tenant)) || (this.#pastMs.get(tenant) ?? 0) < lightMs,
     );
   }

@@ -11,7 +11,7 @@ import { type ReplicatedStore, type Transaction, UnavailableError } from "@stron
 import type { Budgets } from "../budgets/budgets.ts";
 import { jsonBytes } from "../budgets/json-bytes.ts";
 import { type Account, Hold } from "../budgets/pool.ts";
-import { SLICE_MS } from "../budgets/turns.ts";
+import { SLICE_MS, UPKEEP } from "../budgets/turns.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import { readLocally } from "../common/read-locally.ts";
 import { NamespaceNotFoundError, requireAvailable } from "../namespaces/errors.ts";
@@ -62,8 +62,6 @@ const SMALL_MESSAGE_BYTES = 4096;
 /** The time to send a message. The bookmarks of thousands of streams can fall due together. */
 const MESSAGE_MS = 0.05;
 const CHECK_MS = 1_000;
-/** The checks take turns like a tenant. On the account of a busy one, they would delay the end of every other stream. */
-const CHECKS: Account = { tenant: "checks of streams", client: "" };
 const STREAM_CHECK_MS = 0.015;
 /** Longer than an election, so that a failover ends no stream on the surviving nodes. */
 const UNCONFIRMED_MS = 4_000;
@@ -184,7 +182,8 @@ export class OpenStreams {
   async #authorizeAll(): Promise<void> {
     this.#isChecking = true;
     for (const [stream, { authorize }] of this.#open) {
-      const turn = this.#parts.budgets.turns.take(CHECKS, STREAM_CHECK_MS);
+      // On the account of a busy tenant, the checks would delay the end of every other stream.
+      const turn = this.#parts.budgets.turns.take(UPKEEP, STREAM_CHECK_MS);
       if (turn !== undefined) await turn;
       try {
         authorize();
