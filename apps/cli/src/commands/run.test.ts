@@ -191,6 +191,11 @@ describe("run", () => {
     const file = join(home, "not-executable");
     writeFileSync(file, "");
     expect(await run(["secret/app", "--", file])).toMatchObject({ code: 126 });
+    const closed = join(home, "closed");
+    mkdirSync(closed, { mode: 0o600 });
+    const environment = { PATH: `${closed}:${home}` };
+    expect(await run(["secret/app", "--", "no-such-command"], environment)).toMatchObject({ code: 127 });
+    expect(await run(["secret/app", "--", "not-executable"], environment)).toMatchObject({ code: 126 });
   });
 
   it("forwards signals, and ends by the signal that ended the command", async () => {

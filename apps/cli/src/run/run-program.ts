@@ -1,5 +1,7 @@
 /** Runs a program in place of this one: with its streams, its signals and its exit code. */
 import type { StdioOptions } from "node:child_process";
+import { existsSync } from "node:fs";
+import { delimiter, join } from "node:path";
 import { exitCodeOf, hasTerminal, ownsTerminal, Program } from "@strongroom/delivery/host";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
@@ -60,10 +62,17 @@ export async function runProgram(
   if (typeof ended !== "object") return ended;
   const { errorCode } = ended;
   if (errorCode === "ENOENT" || errorCode === "EACCES") {
-    terminal.error(`Cannot run ${name}: ${errorCode === "ENOENT" ? "command not found" : "permission denied"}.\n`);
-    return errorCode === "ENOENT" ? EXIT.notFound : EXIT.notExecutable;
+    const isMissing = errorCode === "ENOENT" || isMissingFromPath(name, env);
+    terminal.error(`Cannot run ${name}: ${isMissing ? "command not found" : "permission denied"}.\n`);
+    return isMissing ? EXIT.notFound : EXIT.notExecutable;
   }
   throw new LocalError(errorCode === "E2BIG" ? TOO_LONG : `Cannot run ${name}: ${errorCode}.`);
+}
+
+/** The system also reports EACCES for a missing command if the user cannot enter one of the directories in `PATH`. */
+function isMissingFromPath(name: string, { PATH }: NodeJS.ProcessEnv): boolean {
+  if (name.includes("/") || PATH === undefined) return false;
+  return !PATH.split(delimiter).some((directory) => existsSync(join(directory, name)));
 }
 
 /**
