@@ -3,7 +3,7 @@ import type { Transaction } from "@strongroom/storage";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { ACCESSOR_RANGE } from "./token-keys.ts";
-import type { TokenStore } from "./token-store.ts";
+import type { EndedAncestors, TokenStore } from "./token-store.ts";
 
 const PAGE = 512;
 
@@ -14,18 +14,19 @@ export async function* liveAccessors(store: TokenStore, tx: Transaction, nowMs: 
   }
 }
 
-/** Yields the valid tokens of all namespaces in storage order. Holds one page in memory. */
+/** Yields the valid tokens of all namespaces in storage order. Holds one page in memory, and a flag for each parent. */
 export async function* liveTokens(
   store: TokenStore,
   tx: Transaction,
   nowMs: number,
 ): AsyncGenerator<{ readonly accessor: string; readonly entry: TokenEntry }> {
+  const known: EndedAncestors = new Map();
   const rows = tx.iterate(ACCESSOR_RANGE);
   try {
     for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
       for (const { key, row } of page) {
         const { hash, accessor } = store.openAccessor(key, row);
-        const entry = store.live(tx, hash, "read", nowMs);
+        const entry = store.live(tx, hash, "read", nowMs, known);
         if (entry !== undefined) yield { accessor: accessor || entry.accessor, entry };
       }
     }

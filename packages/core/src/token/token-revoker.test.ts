@@ -1,6 +1,7 @@
 import { KEY_KIND } from "@strongroom/storage";
 import { authOf, bodyOf, ROLES, TokenWorld, wireCode } from "@strongroom/system/testing";
-import { beforeEach, describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it, vi } from "vitest";
+import { TokenStore } from "./token-store.ts";
 
 const DENIED = "permission_denied: permission denied";
 const POLICY_DENIED = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";
@@ -181,6 +182,17 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(bodyOf(await world.call("list", "auth/token/accessors"))).toMatchObject({ keys: [expect.any(String)] });
       await world.background();
       expect((await world.census()).get(KEY_KIND.token)).toBe(before.get(KEY_KIND.token));
+    });
+
+    it("is checked once for all tokens of a list, however long their chain is", async () => {
+      let last = await world.create({ policies: ["maker"], ttl: "100s" });
+      for (let count = 1; count < 100; count++) last = await world.create({ ttl: "1h" }, { token: last.token });
+      const listed = async () => (bodyOf(await world.call("list", "auth/token/accessors")) as { keys: string[] }).keys;
+      using lookups = vi.spyOn(TokenStore.prototype, "lookup");
+      expect(await listed()).toHaveLength(101);
+      expect(lookups.mock.calls.length).toBeLessThan(3 * 101);
+      world.time.advance(100_000);
+      expect(await listed()).toHaveLength(1);
     });
 
     it("is not undone by revoking it without its children", async () => {

@@ -21,6 +21,9 @@ const NOTHING = new Uint8Array(0);
 /** `write` guards the rows that are read. */
 export type Mode = "read" | "write";
 
+/** Says by `mapKey` whether an ancestor has ended its descendants, so that a walk over many tokens checks each once. */
+export type EndedAncestors = Map<string, boolean>;
+
 interface CachedToken {
   readonly entry: TokenEntry;
   readonly revision: Revision;
@@ -57,10 +60,10 @@ export class TokenStore {
   }
 
   /** Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with an ancestor. */
-  live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number): TokenEntry | undefined {
+  live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number, known?: EndedAncestors): TokenEntry | undefined {
     const entry = this.lookup(tx, hash, mode);
     if (entry === undefined || entry.closing || hasExpired(entry, nowMs)) return undefined;
-    return this.#endedWithAncestor(tx, entry, mode, nowMs) ? undefined : entry;
+    return this.#endedWithAncestor(tx, entry, mode, nowMs, known) ? undefined : entry;
   }
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */
@@ -118,18 +121,25 @@ export class TokenStore {
   }
 
   /** The sweep marks the descendants of an ended token only later, and not at all while the cluster is sealed. */
-  #endedWithAncestor(tx: Transaction, entry: TokenEntry, mode: Mode, nowMs: number): boolean {
-    let hash = entry.parentHash;
-    for (let checked = 0; hash !== undefined && checked < CHECKED_ANCESTORS; checked++) {
+  #endedWithAncestor(tx: Transaction, entry: TokenEntry, mode: Mode, nowMs: number, known?: EndedAncestors): boolean {
+    const hasEnded = (hash: Uint8Array | undefined, distance: number): boolean => {
+      if (hash === undefined || distance > CHECKED_ANCESTORS) return false;
+      if (known === undefined) return check(hash, distance);
+      const id = mapKey(hash);
+      const ended = known.get(id) ?? check(hash, distance);
+      known.set(id, ended);
+      return ended;
+    };
+    const check = (hash: Uint8Array, distance: number): boolean => {
       const ancestor = this.lookup(tx, hash, "read");
       if (ancestor === undefined) return true;
       if (ancestor.closing) return closingOf(tx, hash) === "tree";
       // A renewal moves the expiry without a write to the descendants' rows; a revocation marks these.
       if (mode === "write" && ancestor.expireTimeMs !== 0) this.lookup(tx, hash, "write");
       if (hasExpired(ancestor, nowMs)) return true;
-      hash = ancestor.parentHash;
-    }
-    return false;
+      return hasEnded(ancestor.parentHash, distance + 1);
+    };
+    return hasEnded(entry.parentHash, 1);
   }
 
   #open(rowKey: Uint8Array, row: Row): TokenEntry {
