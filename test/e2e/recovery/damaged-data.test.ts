@@ -1,5 +1,17 @@
 /** A node with a damaged table returns nothing wrong, and gets the state from a member without an operator. */
-import { closeSync, existsSync, openSync, readdirSync, readSync, statSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
 import { LevelManifest } from "@strongroom/storage/testing";
@@ -56,6 +68,26 @@ function damage(paths: readonly string[], count: number, length: number, change:
 
 const flipBits = (index: number): void =>
   damage(filesOf(index, /\.ldb$/), 4_000, 1, (bytes) => bytes.writeUInt8(bytes.readUInt8() ^ 4));
+
+const tableOf = (index: number): string => dirname(filesOf(index, /\/CURRENT$/)[0] ?? "");
+
+/** Flips one bit of a stopped node's largest table file, and returns its path. Files outside the manifest are unused. */
+function flipOneBit(index: number): string {
+  const { path } = new LevelManifest(tableOf(index)).files.reduce((a, b) => (a.bytes > b.bytes ? a : b));
+  damage([path], 1, 1, (bytes) => bytes.writeUInt8(bytes.readUInt8() ^ 1));
+  return path;
+}
+
+/** Starts a node, and waits until it has asked for the state `times` times in vain. Fails if its process ends. */
+async function startWithoutHelp(index: number, times: number): Promise<void> {
+  const attempts = () =>
+    readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8").split("keeping the damaged table").length;
+  const expected = attempts() + times;
+  // The node does not listen as long as the damage stops its threads.
+  cluster.restart(index).catch(() => {});
+  await expect.poll(() => attempts() >= expected || cluster.nodes[index]?.pid === undefined, PATIENCE).toBe(true);
+  expect(cluster.nodes[index]?.pid, cluster.lastLogLines(index)).toBeDefined();
+}
 
 /** Reads all small secrets and their list. Returns the number of refusals, and fails at a wrong answer. */
 async function refusals(index: number): Promise<number> {
@@ -145,18 +177,39 @@ it("a damaged node keeps the acknowledged writes that only its log has", async (
   await healed(damaged);
 }, 300_000);
 
+it("a node that meets the damage while its workers start waits for a member", async () => {
+  const leader = await cluster.leader();
+  const [damaged, other] = [(leader + 1) % 3, (leader + 2) % 3];
+  await cluster.kill(damaged);
+  const [table, before] = [tableOf(damaged), `${directoryOf(damaged)}-table`];
+  cpSync(table, before, { recursive: true });
+  await start(damaged);
+  for (let n = 0; n < 50; n++)
+    expect((await cluster.request(damaged, { method: "DELETE", path: `secret/metadata/large/${n}` })).status).toBe(204);
+  await put(damaged, "after", "the deletions");
+  await Promise.all([0, 1, 2].map((index) => cluster.kill(index)));
+  // As after a power cut, the node applies the deletions again. One of them reads the damaged row.
+  rmSync(table, { recursive: true });
+  renameSync(before, table);
+  flipOneBit(damaged);
+  await startWithoutHelp(damaged, 2);
+  await Promise.all([start(leader), start(other)]);
+  await expect.poll(async () => (await get(damaged, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(false);
+  await cluster.openNode(damaged);
+  await healed(damaged);
+}, 300_000);
+
 it("nodes that are all damaged keep their tables, and say so", async () => {
   await Promise.all([0, 1, 2].map((index) => cluster.kill(index)));
-  const tables = [0, 1, 2].flatMap((index) => filesOf(index, /\/CURRENT$/)).map((path) => dirname(path));
+  const tables = [0, 1, 2].map(tableOf);
   const inodes = tables.map((table) => statSync(table).ino);
-  // A killed node can leave files that its manifest does not list, and damage to those is harmless.
-  const largest = tables.map(
-    (table) => new LevelManifest(table).files.reduce((a, b) => (a.bytes > b.bytes ? a : b)).path,
-  );
-  damage(largest, 1, 1, (bytes) => bytes.writeUInt8(bytes.readUInt8() ^ 1));
-  await Promise.all([0, 1, 2].map((index) => cluster.restart(index)));
-  for (const index of [0, 1, 2])
-    await expect.poll(async () => (await get(index, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(true);
+  const largest = [0, 1, 2].map(flipOneBit);
+  await Promise.all([0, 1, 2].map((index) => startWithoutHelp(index, 1)));
+  // A node whose replica needs the damaged block does not get as far as listening.
+  const saysSo = async (index: number) =>
+    (await get(index, "sys/health"))?.json?.["data_damaged"] === true ||
+    /restarting its threads|waiting for a member/.test(cluster.lastLogLines(index));
+  for (const index of [0, 1, 2]) await expect.poll(() => saysSo(index), PATIENCE).toBe(true);
   expect(largest.filter((path) => !existsSync(path))).toEqual([]);
   // A member's state would arrive under the same names, but in another folder.
   expect(tables.map((table) => statSync(table).ino)).toEqual(inodes);

@@ -191,6 +191,12 @@ export class ReplicaHost {
     this.#shell.attach(channel).catch((error: Error) => this.#onFatal(error));
   }
 
+  /** True if the table is known to be damaged, and the cluster has another member that may send the state. */
+  canBeHealed(): boolean {
+    const { dataDamaged, members } = this.#shell.status();
+    return dataDamaged && members.length > 1;
+  }
+
   /** The first unsealing has given the node a certificate, so the cluster port can open. */
   async certified(): Promise<void> {
     await this.#transport.start(NodeIdentity.open(this.#settings.dataDirectory));

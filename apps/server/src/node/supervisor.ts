@@ -121,13 +121,7 @@ export class Supervisor {
     setFlagsFromString(`--invocation-count-for-maglev=${CALLS_BEFORE_OPTIMIZING}`);
     const supervisor = new Supervisor(settings, parts);
     try {
-      await supervisor.#startReplica();
-      // The replica has locked the data directory, and no worker writes yet.
-      prepareAuditDirectory(settings, parts);
-      // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
-      setFlagsFromString("--no-memory-reducer");
-      parts.beforeListening();
-      const started = supervisor.#startWorkers();
+      const started = supervisor.#start();
       supervisor.#restarting = started.catch(() => {});
       await started;
       return supervisor;
@@ -135,6 +129,17 @@ export class Supervisor {
       await supervisor.close();
       throw error;
     }
+  }
+
+  async #start(): Promise<void> {
+    await this.#startReplica();
+    // The replica has locked the data directory, and no worker writes yet.
+    prepareAuditDirectory(this.#settings, this.#parts);
+    // For the workers, which trim their heaps when idle. V8's reducer also runs under load, and discards optimized code.
+    setFlagsFromString("--no-memory-reducer");
+    this.#parts.beforeListening();
+    await this.#startWorkers();
+    await this.#restartWhileDamaged();
   }
 
   /** Makes the audit devices open new files and connections, as log rotation needs. */
@@ -180,20 +185,29 @@ export class Supervisor {
     if (this.#isHealing) return;
     this.#isHealing = true;
     this.#restarting = this.#restarting
-      .then(() => this.#restartThreads())
-      .catch((error: unknown) => this.#fail(asError(error)))
-      .finally(() => {
-        this.#keptRootKey?.fill(0);
-        this.#keptRootKey = undefined;
-      });
+      .then(() => this.#restartWhileDamaged())
+      .catch((error: unknown) => this.#fail(asError(error)));
+  }
+
+  /** If no member has sent the state, the damage can stop the new threads too. */
+  async #restartWhileDamaged(): Promise<void> {
+    try {
+      while (this.#isHealing && !this.#failed && this.#closing === undefined) await this.#restartThreads();
+    } finally {
+      this.#dropRootKey();
+    }
+  }
+
+  #dropRootKey(): void {
+    this.#keptRootKey?.fill(0);
+    this.#keptRootKey = undefined;
   }
 
   async #restartThreads(): Promise<void> {
-    if (this.#closing !== undefined) return;
     this.#parts.logger.warn("this node's table is damaged; restarting its threads to replace it");
     // The workers end first, so that a request to seal the node is not undone.
     await this.#endWorkers([...this.#workers], SEALING_GRACE_MS);
-    this.#keptRootKey = this.#keys.isOpen() ? this.#keys.rootKey() : undefined;
+    this.#keptRootKey ??= this.#keys.isOpen() ? this.#keys.rootKey() : undefined;
     await this.#stopThreads();
     this.#isHealing = false;
     if (this.#closing === undefined) await this.#startReplica();
@@ -237,9 +251,27 @@ export class Supervisor {
     });
   }
 
+  /** Throws if a worker cannot start, unless the threads must restart anyway to replace a damaged table. */
   async #startWorkers(): Promise<void> {
     this.#generation++;
-    await Promise.all(Array.from({ length: this.#settings.workers }, (_, index) => this.#startWorker(index)));
+    const starts = Array.from({ length: this.#settings.workers }, (_, index) => this.#startWorker(index));
+    const failure = (await Promise.allSettled(starts)).find((start) => start.status === "rejected");
+    if (failure === undefined) return;
+    await this.#askForDamage();
+    if (!this.#isHealing || this.#failed) throw failure.reason;
+  }
+
+  /** A worker can notice the replica's end before this thread does. Resolves when the replica has reported any damage. */
+  #askForDamage(): Promise<void> {
+    const replica = this.#replica;
+    if (replica === undefined || this.#failed || this.#closing !== undefined) return Promise.resolve();
+    return new Promise((resolve) => {
+      replica.on("message", ({ type }: FromReplicaThread) => {
+        if (type === "damaged" || type === "nothing-to-heal") resolve();
+      });
+      replica.once("exit", () => resolve());
+      replica.postMessage({ type: "report-damage" } satisfies ToReplicaThread);
+    });
   }
 
   #startWorker(index: number): Promise<void> {
@@ -261,19 +293,25 @@ export class Supervisor {
     const worker: RunningWorker = { thread, index, ending: false };
     this.#workers.add(worker);
     return new Promise((resolve, reject) => {
+      let isReady = false;
+      let startFailure: string | undefined;
       thread.on("message", (message: FromWorkerThread) => {
-        if (message.type === "ready") resolve();
-        else if (message.type === "fatal") {
-          const error = new ThreadFailedError(message.message);
-          reject(error);
-          if (!this.#isHealing) this.#fail(error);
-        } else this.#fromWorker(worker, message);
+        if (message.type === "ready") {
+          isReady = true;
+          // From now on an operator can seal the node, which a later restart must not undo.
+          this.#dropRootKey();
+          resolve();
+        } else if (message.type !== "fatal") this.#fromWorker(worker, message);
+        else if (!isReady) {
+          startFailure ??= message.message;
+          void thread.terminate();
+        } else if (!this.#isHealing) this.#fail(new ThreadFailedError(message.message));
       });
       thread.on("exit", () => {
         this.#workers.delete(worker);
-        const error = new ThreadFailedError(`worker ${index} has stopped`);
-        reject(error);
-        if (!worker.ending) this.#fail(error);
+        const error = new ThreadFailedError(startFailure ?? `worker ${index} has stopped`);
+        if (!isReady) reject(error);
+        else if (!worker.ending) this.#fail(error);
       });
     });
   }

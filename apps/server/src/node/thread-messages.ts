@@ -37,6 +37,8 @@ export interface WorkerThreadData {
 export type ToReplicaThread =
   | { readonly type: "attach"; readonly port: MessagePort }
   | { readonly type: "certified" }
+  /** The answer is `damaged` or `nothing-to-heal`. */
+  | { readonly type: "report-damage" }
   | { readonly type: "metrics"; readonly id: number }
   | { readonly type: "close"; readonly handOverMs: number };
 
@@ -44,6 +46,7 @@ export type FromReplicaThread =
   | { readonly type: "ready" }
   /** The node's threads must start again, so that the table is replaced. */
   | { readonly type: "damaged" }
+  | { readonly type: "nothing-to-heal" }
   /** Sent instead of `ready`: a new thread must try again. */
   | { readonly type: "start-again" }
   | { readonly type: "fatal"; readonly message: string }

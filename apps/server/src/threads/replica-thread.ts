@@ -47,6 +47,9 @@ try {
       case "certified":
         host.certified().catch((error: unknown) => onFatal(asError(error)));
         return;
+      case "report-damage":
+        tell({ type: host.canBeHealed() ? "damaged" : "nothing-to-heal" });
+        return;
       case "metrics":
         tell({ type: "metrics", id: message.id, snapshot: metrics.snapshot() });
         return;
