@@ -78,11 +78,11 @@ function flipOneBit(index: number): string {
   return path;
 }
 
-/** Starts a node, and waits until it has asked for the state `times` times in vain. Fails if its process ends. */
-async function startWithoutHelp(index: number, times: number): Promise<void> {
+/** Starts a damaged node, and waits until it logs `count` failed snapshot fetches. Fails if the node's process exits. */
+async function startUntilFetchesFail(index: number, count: number): Promise<void> {
   const attempts = () =>
     readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8").split("keeping the damaged table").length;
-  const expected = attempts() + times;
+  const expected = attempts() + count;
   // The node does not listen as long as the damage stops its threads.
   cluster.restart(index).catch(() => {});
   await expect.poll(() => attempts() >= expected || cluster.nodes[index]?.pid === undefined, PATIENCE).toBe(true);
@@ -192,7 +192,7 @@ it("a node that meets the damage while its workers start waits for a member", as
   rmSync(table, { recursive: true });
   renameSync(before, table);
   flipOneBit(damaged);
-  await startWithoutHelp(damaged, 2);
+  await startUntilFetchesFail(damaged, 2);
   await Promise.all([start(leader), start(other)]);
   await expect.poll(async () => (await get(damaged, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(false);
   await cluster.openNode(damaged);
@@ -204,12 +204,14 @@ it("nodes that are all damaged keep their tables, and say so", async () => {
   const tables = [0, 1, 2].map(tableOf);
   const inodes = tables.map((table) => statSync(table).ino);
   const largest = [0, 1, 2].map(flipOneBit);
-  await Promise.all([0, 1, 2].map((index) => startWithoutHelp(index, 1)));
-  // A node whose replica needs the damaged block does not get as far as listening.
-  const saysSo = async (index: number) =>
-    (await get(index, "sys/health"))?.json?.["data_damaged"] === true ||
-    /restarting its threads|waiting for a member/.test(cluster.lastLogLines(index));
-  for (const index of [0, 1, 2]) await expect.poll(() => saysSo(index), PATIENCE).toBe(true);
+  await Promise.all([0, 1, 2].map((index) => startUntilFetchesFail(index, 1)));
+  const reportsDamage = async (index: number) => {
+    const health = await get(index, "sys/health");
+    if (health !== undefined) return health.json?.["data_damaged"];
+    // A node whose replica needs the damaged block opens no listener, so only its log can report the damage.
+    return /restarting its threads|waiting for a member/.test(cluster.lastLogLines(index));
+  };
+  for (const index of [0, 1, 2]) await expect.poll(() => reportsDamage(index), PATIENCE).toBe(true);
   expect(largest.filter((path) => !existsSync(path))).toEqual([]);
   // A member's state would arrive under the same names, but in another folder.
   expect(tables.map((table) => statSync(table).ino)).toEqual(inodes);
