@@ -63,6 +63,8 @@ it("verifies streams and a later device after a crash, a key rotation and a remo
 }, 180_000);
 
 it("finds a cut tail and a missing stream, in a node's directory and in the device's file", async () => {
+  // A running node keeps signing, so the device's file could get records that the copy of the stream lacks.
+  await Promise.all([0, 1].map((index) => cluster.kill(index)));
   const copy = join(folder, "copy");
   cpSync(streamsOf(1), copy, { recursive: true });
   const newest = readdirSync(copy).find((name) => readFileSync(join(copy, name)).includes("secret/data/last")) ?? "";
