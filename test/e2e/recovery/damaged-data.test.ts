@@ -42,6 +42,7 @@ async function put(index: number, name: string, value: string): Promise<void> {
 const get = (index: number, path: string) =>
   cluster.request(index, { method: path.endsWith("/") ? "LIST" : "GET", path }).catch(() => undefined);
 const directoryOf = (index: number): string => cluster.nodes[index]?.dataDir ?? "";
+const logOf = (index: number): string => readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8");
 
 function filesOf(index: number, pattern: RegExp): readonly string[] {
   const names = readdirSync(directoryOf(index), { recursive: true, encoding: "utf8" });
@@ -80,10 +81,9 @@ function flipOneBit(index: number): string {
 
 /** Starts a damaged node, and waits until it logs `count` failed snapshot fetches. Fails if the node's process exits. */
 async function startUntilFetchesFail(index: number, count: number): Promise<void> {
-  const attempts = () =>
-    readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8").split("keeping the damaged table").length;
+  const attempts = () => logOf(index).split("keeping the damaged table").length;
   const expected = attempts() + count;
-  // The node does not listen as long as the damage stops its threads.
+  // The start does not finish as long as the damage stops the node's threads.
   cluster.restart(index).catch(() => {});
   await expect.poll(() => attempts() >= expected || cluster.nodes[index]?.pid === undefined, PATIENCE).toBe(true);
   expect(cluster.nodes[index]?.pid, cluster.lastLogLines(index)).toBeDefined();
@@ -192,7 +192,14 @@ it("a node that meets the damage while its workers start waits for a member", as
   rmSync(table, { recursive: true });
   renameSync(before, table);
   flipOneBit(damaged);
-  await startUntilFetchesFail(damaged, 2);
+  const logged = logOf(damaged).length;
+  const answer = (path: string) => expect.poll(() => get(damaged, path), PATIENCE);
+  await Promise.all([
+    startUntilFetchesFail(damaged, 2),
+    answer("sys/health").toMatchObject({ status: 503, json: { initialized: true, sealed: true, data_damaged: true } }),
+    answer("secret/data/after").toMatchObject({ status: 503, text: expect.stringContaining("data_damaged: ") }),
+  ]);
+  expect(logOf(damaged).slice(logged)).not.toContain("raft remove-peer");
   await Promise.all([start(leader), start(other)]);
   await expect.poll(async () => (await get(damaged, "sys/health"))?.json?.["data_damaged"], PATIENCE).toBe(false);
   await cluster.openNode(damaged);
@@ -205,12 +212,7 @@ it("nodes that are all damaged keep their tables, and say so", async () => {
   const inodes = tables.map((table) => statSync(table).ino);
   const largest = [0, 1, 2].map(flipOneBit);
   await Promise.all([0, 1, 2].map((index) => startUntilFetchesFail(index, 1)));
-  const reportsDamage = async (index: number) => {
-    const health = await get(index, "sys/health");
-    if (health !== undefined) return health.json?.["data_damaged"];
-    // A node whose replica needs the damaged block opens no listener, so only its log can report the damage.
-    return /restarting its threads|waiting for a member/.test(cluster.lastLogLines(index));
-  };
+  const reportsDamage = async (index: number) => (await get(index, "sys/health"))?.json?.["data_damaged"];
   for (const index of [0, 1, 2]) await expect.poll(() => reportsDamage(index), PATIENCE).toBe(true);
   expect(largest.filter((path) => !existsSync(path))).toEqual([]);
   // A member's state would arrive under the same names, but in another folder.

@@ -61,9 +61,9 @@ import {
 } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 import { withMemberNames } from "./member-names.ts";
-import { healTable } from "./table-healing.ts";
+import { type HealingParts, healTable } from "./table-healing.ts";
 
-export interface ReplicaHostParts {
+export interface ReplicaHostParts extends Pick<HealingParts, "onFetching"> {
   readonly settings: NodeSettings;
   readonly keys: SharedKeys;
   readonly clock: Clock;

@@ -17,6 +17,7 @@ import {
   StrongroomError,
   type Timers,
 } from "@strongroom/runtime";
+import { notifyReady } from "@strongroom/runtime/service-manager";
 import { WorkerTurnover } from "../seal/worker-turnover.ts";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -32,6 +33,7 @@ import type {
   WalThreadData,
   WorkerThreadData,
 } from "./thread-messages.ts";
+import { WaitingListener } from "./waiting-listener.ts";
 
 export interface SupervisorParts {
   readonly clock: Clock;
@@ -42,7 +44,7 @@ export interface SupervisorParts {
   readonly logBuffer: SharedArrayBuffer;
   /** The node cannot continue. Called once. */
   readonly onFatal: (error: Error) => void;
-  /** The workers are about to listen for the first time. */
+  /** The node is about to listen on its addresses. Can be called repeatedly. */
   readonly beforeListening: () => void;
   /** The listeners' certificate in the data directory is a new one. */
   readonly onHttpsCertificate: () => void;
@@ -84,6 +86,7 @@ const WORKER_GRACE_MS = 2_000;
 const SEALING_GRACE_MS = 250;
 const CLOSE_TIMEOUT_MS = 10_000;
 const METRICS_TIMEOUT_MS = 1_000;
+const FETCHING_STATE = "data_damaged: this node is replacing its damaged data; send the request to another node";
 
 export class Supervisor {
   /** For threads that start from now on. */
@@ -107,6 +110,8 @@ export class Supervisor {
   #isHealing = false;
   /** Held only while the threads restart to replace a damaged table. */
   #keptRootKey: Uint8Array | undefined;
+  /** Answers in place of the workers while the replica fetches the state. */
+  #waitingListener: WaitingListener | undefined;
 
   private constructor(settings: NodeSettings, parts: SupervisorParts) {
     this.#settings = settings;
@@ -237,6 +242,7 @@ export class Supervisor {
       replica.on("message", (message: FromReplicaThread) => {
         if (message.type === "ready" || message.type === "start-again") resolve(message.type);
         else if (message.type === "damaged") this.#heal();
+        else if (message.type === "fetching-state") this.#listenWhileFetching();
         else if (message.type === "metrics") this.#gotMetrics(message.id, message.snapshot);
         else if (message.type === "not-admitted") {
           this.#failed = true;
@@ -251,8 +257,28 @@ export class Supervisor {
     });
   }
 
+  /** Otherwise a liveness probe or systemd would end the node before it has the state, and it would start sealed. */
+  #listenWhileFetching(): void {
+    if (this.#waitingListener !== undefined || this.#closing !== undefined) return;
+    const { logger, beforeListening } = this.#parts;
+    beforeListening();
+    const health = { initialized: true, sealed: this.#keptRootKey === undefined, data_damaged: true } as const;
+    this.#waitingListener = new WaitingListener(this.#settings.listeners, health);
+    this.#waitingListener.open(FETCHING_STATE).then(
+      () => notifyReady(process.env, logger),
+      (thrown: unknown) =>
+        logger.warn("this node cannot listen while it fetches the state", { error: asError(thrown) }),
+    );
+  }
+
+  #closeWaitingListener(): void {
+    this.#waitingListener?.close();
+    this.#waitingListener = undefined;
+  }
+
   /** Throws if a worker cannot start, unless the threads must restart anyway to replace a damaged table. */
   async #startWorkers(): Promise<void> {
+    this.#closeWaitingListener();
     this.#generation++;
     const starts = Array.from({ length: this.#settings.workers }, (_, index) => this.#startWorker(index));
     const failure = (await Promise.allSettled(starts)).find((start) => start.status === "rejected");
@@ -447,6 +473,7 @@ export class Supervisor {
   }
 
   async #close(): Promise<void> {
+    this.#closeWaitingListener();
     await this.#stopThreads();
   }
 

@@ -24,6 +24,8 @@ export interface HealingParts {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** The table is damaged, and the node is about to ask the members for the state. */
+  readonly onFetching?: () => void;
 }
 
 export interface CheckedTable {
@@ -47,6 +49,7 @@ export async function healTable(wal: WalContents, parts: HealingParts): Promise<
   const clusterId = identity.membership?.clusterId;
   if (clusterId === undefined) return { wal, damage };
   logger.error("this node's table is damaged; fetching the state from a member", { damage });
+  parts.onFetching?.();
   await generations.retainOnly(wal.installed?.generation ?? INITIAL_GENERATION);
   const transport = new TlsPeerTransport({ listen: settings.clusterListen }, parts);
   const fetch = new StateFetch({ ...parts, wal, clusterId, transport });

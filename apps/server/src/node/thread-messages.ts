@@ -47,6 +47,8 @@ export type FromReplicaThread =
   /** The node's threads must start again, so that the table is replaced. */
   | { readonly type: "damaged" }
   | { readonly type: "nothing-to-heal" }
+  /** The starting replica asks the members for the state, which can take minutes. */
+  | { readonly type: "fetching-state" }
   /** Sent instead of `ready`: a new thread must try again. */
   | { readonly type: "start-again" }
   | { readonly type: "fatal"; readonly message: string }

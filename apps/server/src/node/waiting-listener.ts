@@ -1,38 +1,47 @@
 /**
- * Answers on the API's addresses while a node has no cluster to serve, because it restores a backup or waits for its
- * admission. Probes find it alive and not ready. It refuses everything else, also `init`.
+ * Answers on the API's addresses while a node has no workers, because it restores a backup, waits for its admission or
+ * replaces a damaged table. Probes find it alive and not ready. It refuses everything else, also `init`.
  */
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { VERSION } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import type { ListenerSettings } from "../settings/settings.ts";
 
+/** The fields of `sys/health` that depend on what the node waits for. */
+interface WaitingHealth {
+  readonly initialized: boolean;
+  readonly sealed: boolean;
+  readonly data_damaged?: true;
+}
+
 const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
-const NOT_INITIALISED = 501;
+const WITHOUT_CLUSTER: WaitingHealth = { initialized: false, sealed: true };
 
 export class WaitingListener {
   readonly #listeners: readonly ListenerSettings[];
+  readonly #health: WaitingHealth;
   #servers: Server[] | undefined;
   #reason = "";
 
-  constructor(listeners: readonly ListenerSettings[]) {
+  constructor(listeners: readonly ListenerSettings[], health: WaitingHealth = WITHOUT_CLUSTER) {
     this.#listeners = listeners;
+    this.#health = health;
   }
 
   /** Listens, unless it does already. Clients get `reason` as the error. Throws if an address cannot be used. */
   async open(reason: string): Promise<void> {
     this.#reason = reason;
     if (this.#servers !== undefined) return;
-    this.#servers = [];
-    for (const signal of STOP_SIGNALS) process.on(signal, exit);
-    for (const { host, port, tls } of this.#listeners) {
+    for (const signal of STOP_SIGNALS) if (process.listenerCount(signal) === 0) process.on(signal, exit);
+    this.#servers = this.#listeners.map(({ host, port, tls }) => {
       const server = tls
         ? createTlsServer({ cert: tls.certPem, key: tls.keyPem, minVersion: tls.minVersion }, this.#answer)
         : createServer(this.#answer);
-      this.#servers.push(server);
-      await once(server.listen({ host, port }), "listening");
-    }
+      return server.listen({ host, port });
+    });
+    await Promise.all(this.#servers.map((server) => once(server, "listening")));
   }
 
   /** Frees the addresses at once. Idempotent. */
@@ -49,15 +58,28 @@ export class WaitingListener {
 
   #responseTo(method: string | undefined, url: URL | null): readonly [number, object] {
     const path = method === "GET" || method === "HEAD" ? url?.pathname : undefined;
-    if (path === "/v1/sys/init") return [200, { initialized: false }];
+    if (path === "/v1/sys/init") return [200, { initialized: this.#health.initialized }];
     if (path !== "/v1/sys/health") return [503, { errors: [this.#reason] }];
-    const code = url?.searchParams.get("uninitcode") ?? "";
-    const health = { initialized: false, sealed: true, standby: true, version: VERSION };
-    return [/^[2-5]\d\d$/.test(code) ? Number(code) : NOT_INITIALISED, health];
+    const [parameter, status] = statusOf(this.#health);
+    const code = url?.searchParams.get(parameter) ?? "";
+    const health = {
+      ...this.#health,
+      standby: true,
+      ha_connection_healthy: false,
+      server_time_utc: Math.floor(nodeClock.wallMs() / 1000),
+      version: VERSION,
+    };
+    return [/^[2-5]\d\d$/.test(code) ? Number(code) : status, health];
   }
 }
 
-/** The first process of a container ignores a signal that has no handler. A join and a restore both survive a crash. */
+/** Returns the query parameter that overrides the status of `sys/health`, and its default. */
+function statusOf({ initialized, sealed }: WaitingHealth): readonly [string, number] {
+  if (!initialized) return ["uninitcode", 501];
+  return [sealed ? "sealedcode" : "haunhealthycode", 503];
+}
+
+/** The first process of a container ignores a signal that has no handler. All that a node waits for survives a crash. */
 function exit(): void {
   process.exit(0);
 }

@@ -37,6 +37,7 @@ try {
     metrics,
     openWal: (_directory, wal, events) => openThreadWal(wal, { schedule: queueMicrotask }, { port: walPort, events }),
     onDamaged: () => tell({ type: "damaged" }),
+    onFetching: () => tell({ type: "fetching-state" }),
     onFatal,
   });
   main.on("message", (message: ToReplicaThread) => {

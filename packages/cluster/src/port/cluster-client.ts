@@ -254,5 +254,5 @@ function unserved(method: string): CallOutcome {
 }
 
 function replicaGone(): ClusterRequestError {
-  return new ClusterRequestError("unavailable", "the replica has stopped; the server is stopping");
+  return new ClusterRequestError("unavailable", "this node's replica has stopped");
 }

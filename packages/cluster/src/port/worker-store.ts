@@ -107,7 +107,7 @@ export class WorkerStore implements ReplicatedStore {
         else if (message.type === "attached") resolve(message);
         else early.push(message);
       });
-      parts.port.onClose(() => reject(new UnavailableError("the replica has stopped; the server is stopping")));
+      parts.port.onClose(() => reject(new UnavailableError("this node's replica has stopped")));
     });
     const table = await parts.openTable(attached.generation);
     const opened = new WorkerStore(parts, attached, table);
@@ -464,7 +464,7 @@ export class WorkerStore implements ReplicatedStore {
 
   #replicaGone(): void {
     this.#commits.endAll();
-    this.#registration.ended(new UnavailableError("the replica has stopped; the server is stopping"));
+    this.#registration.ended(new UnavailableError("this node's replica has stopped"));
     for (const wake of this.#roomWaiters.splice(0)) wake();
   }
 

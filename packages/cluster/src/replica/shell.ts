@@ -481,9 +481,9 @@ export class ReplicaShell {
   #fatal(thrown: Error): void {
     if (this.#ended) return;
     this.#end();
-    const error = withDiskAdvice(thrown);
-    this.#parts.logger.error("stopping this replica: its state may be inconsistent", { error });
-    this.#parts.onFatal(error);
+    // The advice is only for a node that stops. One with a damaged table may repair itself instead.
+    this.#parts.logger.error("stopping this replica: its state may be inconsistent", { error: thrown });
+    this.#parts.onFatal(withDiskAdvice(thrown));
   }
 
   #end(): void {

@@ -123,7 +123,7 @@ spec:
           startupProbe:
             {{- include "strongroom.alive" . | nindent 12 }}
             periodSeconds: 2
-            # A node does not listen while it replaces a table that it cannot open.
+            # A starting node checks its whole table before it listens.
             failureThreshold: 300
           # A sealed node is alive: a restart would not unseal it.
           livenessProbe:
