@@ -33,6 +33,7 @@ import type {
   WalThreadData,
   WorkerThreadData,
 } from "./thread-messages.ts";
+import { ThreadMetrics } from "./thread-metrics.ts";
 import { WaitingListener } from "./waiting-listener.ts";
 
 export interface SupervisorParts {
@@ -85,7 +86,6 @@ const HAND_OVER_MS = 2_000;
 const WORKER_GRACE_MS = 2_000;
 const SEALING_GRACE_MS = 250;
 const CLOSE_TIMEOUT_MS = 10_000;
-const METRICS_TIMEOUT_MS = 1_000;
 const FETCHING_STATE = "data_damaged: this node is replacing its damaged data; send the request to another node";
 
 export class Supervisor {
@@ -98,10 +98,9 @@ export class Supervisor {
   readonly #bodyCounts: SharedArrayBuffer;
   readonly #bodyTokenCounts: SharedArrayBuffer;
   readonly #workers = new Set<RunningWorker>();
-  readonly #metricsWaiters = new Map<number, (snapshot: MetricsSnapshot) => void>();
+  readonly #metrics: ThreadMetrics;
   #replica: Worker | undefined;
   #wal: Worker | undefined;
-  #nextMetricsId = 1;
   /** Generation of the workers: those of one generation have ended before the next but one starts. */
   #generation = 0;
   #restarting: Promise<void> = Promise.resolve();
@@ -116,6 +115,7 @@ export class Supervisor {
   private constructor(settings: NodeSettings, parts: SupervisorParts) {
     this.#settings = settings;
     this.#parts = parts;
+    this.#metrics = new ThreadMetrics(parts.timers);
     this.#bodyCounts = new SharedArrayBuffer(2 * settings.workers * Int32Array.BYTES_PER_ELEMENT);
     this.#bodyTokenCounts = new SharedArrayBuffer(BODY_TOKEN_COUNTERS * this.#bodyCounts.byteLength);
   }
@@ -243,7 +243,7 @@ export class Supervisor {
         if (message.type === "ready" || message.type === "start-again") resolve(message.type);
         else if (message.type === "damaged") this.#heal();
         else if (message.type === "fetching-state") this.#listenWhileFetching();
-        else if (message.type === "metrics") this.#gotMetrics(message.id, message.snapshot);
+        else if (message.type === "metrics") this.#metrics.receive(message.id, message.snapshot);
         else if (message.type === "not-admitted") {
           this.#failed = true;
           reject(new NotAdmittedError(message.message));
@@ -357,7 +357,7 @@ export class Supervisor {
           .catch((error: unknown) => this.#fail(asError(error)));
         return;
       case "metrics":
-        this.#gotMetrics(message.id, message.snapshot);
+        this.#metrics.receive(message.id, message.snapshot);
         return;
       case "all-metrics":
         void this.#collectMetrics().then((snapshots) =>
@@ -418,25 +418,9 @@ export class Supervisor {
       ...[...this.#workers].map(({ thread }) => thread),
       ...(this.#replica === undefined ? [] : [this.#replica]),
     ];
-    const asked = threads.map(
-      (thread) =>
-        new Promise<MetricsSnapshot>((resolve) => {
-          const id = this.#nextMetricsId++;
-          const cancel = this.#parts.timers.after(METRICS_TIMEOUT_MS, () => this.#gotMetrics(id, { families: [] }));
-          this.#metricsWaiters.set(id, (snapshot) => {
-            cancel();
-            resolve(snapshot);
-          });
-          thread.postMessage({ type: "metrics", id });
-        }),
-    );
+    const asked = threads.map((thread) => this.#metrics.ask(thread));
     const all = [...threads, ...(this.#wal === undefined ? [] : [this.#wal])];
     return [...(await Promise.all([...asked, processMetrics(all)])), certificateMetrics(this.#settings)];
-  }
-
-  #gotMetrics(id: number, snapshot: MetricsSnapshot): void {
-    this.#metricsWaiters.get(id)?.(snapshot);
-    this.#metricsWaiters.delete(id);
   }
 
   #spawn(
