@@ -4,9 +4,10 @@
  */
 import { once } from "node:events";
 import { createServer, type RequestListener, type Server } from "node:http";
-import { createServer as createTlsServer } from "node:https";
+import { createServer as createTlsServer, type ServerOptions } from "node:https";
 import { VERSION } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
+import type { TlsSettings } from "../settings/listener-tls.ts";
 import type { ListenerSettings } from "../settings/settings.ts";
 
 /** The fields of `sys/health` that depend on what the node waits for. */
@@ -36,9 +37,7 @@ export class WaitingListener {
     if (this.#servers !== undefined) return;
     for (const signal of STOP_SIGNALS) if (process.listenerCount(signal) === 0) process.on(signal, exit);
     this.#servers = this.#listeners.map(({ host, port, tls }) => {
-      const server = tls
-        ? createTlsServer({ cert: tls.certPem, key: tls.keyPem, minVersion: tls.minVersion }, this.#answer)
-        : createServer(this.#answer);
+      const server = tls ? createTlsServer(serverOptionsOf(tls), this.#answer) : createServer(this.#answer);
       return server.listen({ host, port });
     });
     await Promise.all(this.#servers.map((server) => once(server, "listening")));
@@ -71,6 +70,18 @@ export class WaitingListener {
     };
     return [/^[2-5]\d\d$/.test(code) ? Number(code) : status, health];
   }
+}
+
+/** The workers' options are built by the API package, which the main thread does not load. */
+function serverOptionsOf({
+  certPem,
+  keyPem,
+  clientCaPem,
+  requireClientCert,
+  minVersion,
+  maxVersion,
+}: TlsSettings): ServerOptions {
+  return { cert: certPem, key: keyPem, ca: clientCaPem, requestCert: requireClientCert, minVersion, maxVersion };
 }
 
 /** Returns the query parameter that overrides the status of `sys/health`, and its default. */
