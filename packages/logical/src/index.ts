@@ -121,6 +121,7 @@ export type {
   EmptyResponse,
   ListResponse,
   LogicalResponse,
+  NeedResponse,
   NotFoundResponse,
   RawResponse,
   RefusalResponse,

@@ -11,6 +11,7 @@ export type LogicalResponse =
   | EffectResponse
   | EmptyResponse
   | ListResponse
+  | NeedResponse
   | NotFoundResponse
   | RawResponse
   | RefusalResponse
@@ -74,6 +75,18 @@ export interface ListResponse {
   readonly warnings?: readonly string[];
 }
 
+/** The handler cannot answer yet. Its writes are discarded, and it runs again once the core has met its need. */
+export interface NeedResponse {
+  readonly kind: "need";
+  readonly warnings?: readonly string[];
+}
+
+/**
+ * The operation's `prepare` has not run, or has seen another state than the handler. The operation is prepared and run
+ * again, until the request's deadline.
+ */
+export const NEEDS_PREPARE: NeedResponse = { kind: "need" };
+
 /** Status 404 with `{"errors":[]}`, or an envelope without data if there are warnings. */
 export interface NotFoundResponse {
   readonly kind: "not-found";
@@ -110,7 +123,8 @@ export interface StreamResponse {
 
 /** Appends `more` to the warnings of `response`. */
 export function withWarnings(response: LogicalResponse, more: readonly string[]): LogicalResponse {
-  return more.length === 0 ? response : { ...response, warnings: [...(response.warnings ?? []), ...more] };
+  if (more.length === 0 || response.kind === "need") return response;
+  return { ...response, warnings: [...(response.warnings ?? []), ...more] };
 }
 
 /** The response of every LIST: 404 if there is nothing. */

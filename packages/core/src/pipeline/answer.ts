@@ -8,6 +8,7 @@ import {
 } from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
 import { aclPathOf, declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
+import { MfaQuestion } from "../identity/mfa/approvals.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult, systemResult } from "../request/result.ts";
@@ -16,17 +17,18 @@ import { claimUntilMs } from "./engine-effect.ts";
 import { requesterOf } from "./gate.ts";
 import { type Grantee, grantLease, loginResult } from "./grants.ts";
 import { answeredHeaders, credentialHeaders, MFA_HEADER } from "./mount-headers.ts";
-import { MUST_WRITE, type Outcome } from "./outcome.ts";
+import { MUST_WRITE, type Outcome, restartFor } from "./outcome.ts";
 import { checkRoleRate } from "./rate-limit.ts";
-import { type Attempt, changesState } from "./request-state.ts";
+import type { Attempt } from "./request-state.ts";
 
 /** Stores what the handler's response grants. Throws `LogicalError`. */
 export function grant(attempt: Attempt, { target, context, asked }: Admitted, response: LogicalResponse): Outcome {
   if (response.kind === "refusal") return { kind: "refusal", error: response.error };
+  if (response.kind === "need") return restartFor(response);
   if (response.kind === "effect") return beginEffect(attempt, target, asked, response);
   const { services, tx, mode } = attempt;
   // A list response depends only on the listed rows, not on the token use or the wrapping.
-  if (mode === "write" && !changesState(asked.operation)) services.dependencies.barrier.answeredList(tx);
+  if (mode === "write" && !attempt.state.changes) services.dependencies.barrier.answeredList(tx);
   if (target.kind === "system")
     return { kind: "answer", result: systemAnswer(response, target, SystemContext.of(context)) };
   return response.kind === "auth"
@@ -61,6 +63,7 @@ function loginAnswer(attempt: Attempt, target: EngineTarget, response: AuthRespo
   const aliasCase = target.backend.aliasCase?.(services.mounts.storage(tx, target.engine));
   const grantee = { ...granteeOf(attempt, target), mfaHeaders, aliasCase, approvals: state.approvals };
   const result = loginResult(tx, grantee, response, services);
+  if (result instanceof MfaQuestion) return restartFor(result);
   return result instanceof LogicalError ? { kind: "refusal", error: result } : { kind: "answer", result };
 }
 

@@ -5,7 +5,7 @@
  *
  * A stage refuses the request by throwing. Every other end is an `Outcome`.
  */
-import { callOf, PreparedStaleError } from "@strongroom/logical";
+import { callOf } from "@strongroom/logical";
 import { NEXT_STAGE, StrongroomError } from "@strongroom/runtime";
 import { accountIn, accountOfToken } from "../budgets/budgets.ts";
 import { Meter } from "../budgets/meter.ts";
@@ -24,8 +24,8 @@ import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { credentialHeaders } from "./mount-headers.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
-import { authorize, type Permit } from "./permit.ts";
-import { type Attempt, changesState, type RequestState, type Run } from "./request-state.ts";
+import { authorize } from "./permit.ts";
+import type { Attempt, RequestState, Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { enterRoute } from "./route.ts";
 
@@ -60,16 +60,13 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   await NEXT_STAGE;
   const resolved = resolve(attempt, state.request.operation);
   await NEXT_STAGE;
-  let permit: Permit;
-  try {
-    permit = authorize(attempt, resolved);
-  } catch (error) {
-    const passed = atGate(attempt, resolved, error);
-    if ("kind" in passed) return passed;
-    permit = passed;
+  const permit = authorize(attempt, resolved);
+  if (permit.kind === "gated") {
+    const held = atGate(attempt, resolved, permit);
+    if (held !== undefined) return held;
   }
   await NEXT_STAGE;
-  state.trail.request(services.auditTable.settings(tx), changesState(resolved.operation));
+  state.trail.request(services.auditTable.settings(tx), state.changes);
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) return answerWithoutHandler(attempt);
   const { target, asked, context } = admitted;
@@ -121,7 +118,7 @@ async function serveAndSpendUse(attempt: Attempt, bearer: Bearer, run: typeof se
   try {
     outcome = await run({ ...attempt, bearer: afterThisUse(bearer) });
   } catch (error) {
-    if (!(error instanceof StrongroomError) || error instanceof PreparedStaleError) throw error;
+    if (!(error instanceof StrongroomError)) throw error;
     tx.discardWrites();
     outcome = { kind: "refusal", error };
   }

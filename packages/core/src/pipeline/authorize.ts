@@ -1,12 +1,12 @@
 /** The policy check: first by the path, then, if a rule restricts parameters, by the request's parameters. */
 import { isScan, type JsonObject, type Operation } from "@strongroom/logical";
-import type { AclQuery, CompiledAcl, Decision } from "@strongroom/policy";
+import type { AclQuery, CompiledAcl, Decision, Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
 import { aclPathOf, type Target } from "../endpoint/target.ts";
 import { keyFilter } from "../policies/permission.ts";
 import { OVERSIZED_ACL, OVERSIZED_MESSAGE } from "../policies/policy-size.ts";
-import { ApprovalRequiredError, deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
+import { deniedByPolicy, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -19,15 +19,17 @@ interface Asked {
   readonly operation: Operation | "recover";
   readonly target: Target | undefined;
   readonly mode: Mode;
-  readonly pastGates?: true | undefined;
 }
 
 export class Authorization {
+  /** Set if the rules for the path allow the request only with approval. */
+  readonly gate: Gate | undefined;
   readonly #acl: CompiledAcl;
   readonly #query: AclQuery;
   readonly #decision: Decision;
 
-  private constructor(acl: CompiledAcl, query: AclQuery, decision: Decision) {
+  private constructor(acl: CompiledAcl, query: AclQuery, decision: Decision, gate: Gate | undefined) {
+    this.gate = gate;
     this.#acl = acl;
     this.#query = query;
     this.#decision = decision;
@@ -38,17 +40,20 @@ export class Authorization {
     const { bearer, request, operation, target, mode } = asked;
     const acl = policies.aclWith(tx, bearer.entry, bearer.identity, mode);
     const wrap = request.wrapTtlSeconds;
-    const query: AclQuery = {
+    let query: AclQuery = {
       ...aclPathOf(target, request.path, (mount) => mounts.storage(tx, mount)),
       operation: isScan(request) ? "scan" : operation,
-      ...(asked.pastGates && { pastGates: true }),
       ...(wrap === undefined ? undefined : { wrapTtlSeconds: wrap }),
     };
-    const decision = acl.check(query);
-    if (decision.reason.type === "approval") throw new ApprovalRequiredError(decision.reason.gate);
+    let decision = acl.check(query);
+    const gate = decision.reason.type === "approval" ? decision.reason.gate : undefined;
+    if (gate !== undefined) {
+      query = { ...query, pastGates: true };
+      decision = acl.check(query);
+    }
     if (decision.outcome === "denied")
       throw acl === OVERSIZED_ACL ? new PermissionDeniedError(OVERSIZED_MESSAGE) : deniedByPolicy();
-    return new Authorization(acl, query, decision);
+    return new Authorization(acl, query, decision, gate);
   }
 
   get grantedBy(): readonly string[] {
@@ -77,11 +82,9 @@ export class Authorization {
 
 /**
  * The check before a write's body is read: a path for which a policy grants only `create` may turn out not to exist
- * yet. Throws `PermissionDeniedError`.
+ * yet. A gate is no obstacle, since it holds the request with its body. Throws `PermissionDeniedError`.
  */
-export function checkWritable(services: Services, tx: Transaction, sent: Omit<Asked, "operation">): void {
-  // A gate holds the request with its body.
-  const asked = { ...sent, pastGates: true } as const;
+export function checkWritable(services: Services, tx: Transaction, asked: Omit<Asked, "operation">): void {
   if (asked.request.operation === "patch") {
     Authorization.byPath(services, tx, { ...asked, operation: "patch" });
     return;

@@ -2,7 +2,7 @@
 import { callOf, type JsonObject, LogicalError, refused, runCall } from "@strongroom/logical";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { enterNamespace } from "../common/namespace.ts";
-import { ApprovalRequiredError, PermissionDeniedError } from "../request/errors.ts";
+import { approvalRequired, PermissionDeniedError } from "../request/errors.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { admit, noHandler } from "./admit.ts";
@@ -78,6 +78,7 @@ async function write(batch: Attempt, bearers: Bearers): Promise<CoreResult> {
   if (attempt.target !== undefined && attempt.target.kind !== "engine") throw notBatchable();
   const resolved = resolve(attempt, "update");
   const permit = authorize(attempt, resolved);
+  if (permit.kind === "gated") throw approvalRequired(permit.gate);
   state.trail.request(services.auditTable.settings(tx), true);
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(state.request.path);
@@ -94,10 +95,11 @@ function notBatchable(): LogicalError {
 }
 
 function naming(error: unknown, write: string): unknown {
-  if (error instanceof ApprovalRequiredError) {
-    return new PermissionDeniedError(`${error.message} (${write})`, true, "approval_required");
+  if (error instanceof PermissionDeniedError) {
+    return error.subcode === "approval_required"
+      ? new PermissionDeniedError(`${error.message} (${write})`, true, error.subcode)
+      : new PermissionDeniedError(`permission denied (${write})`);
   }
-  if (error instanceof PermissionDeniedError) return new PermissionDeniedError(`permission denied (${write})`);
   if (!(error instanceof LogicalError) || error.code === "overloaded") return error;
   return new LogicalError(error.code, `${error.message} (${write})`, { fromState: true, cause: error });
 }

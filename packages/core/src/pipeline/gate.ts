@@ -2,30 +2,32 @@
 import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
-import { ApprovalRequiredError } from "../request/errors.ts";
+import { approvalRequired } from "../request/errors.ts";
 import { admit, noHandler } from "./admit.ts";
 import { MUST_WRITE, type Outcome } from "./outcome.ts";
-import { authorize, type Permit } from "./permit.ts";
+import type { Gated } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
 import type { Resolved } from "./resolve.ts";
 
 /** With the value `refuse`, the client wants an error in place of a held request. */
 const GATE_HEADER = "strongroom-gate";
 
-/** Lets an approved request pass, and holds a new one if its client can wait. Otherwise it throws `error`. */
-export function atGate(attempt: Attempt, resolved: Resolved, error: unknown): Permit | Outcome {
-  if (!(error instanceof ApprovalRequiredError)) throw error;
+/**
+ * Holds a new request if its client can wait. Returns undefined for an approved one, which passes. Throws
+ * `PermissionDeniedError` for any other.
+ */
+export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Outcome | undefined {
   const { services, state, tx, mode } = attempt;
   const { request, once } = state;
+  const { gate, asked } = permit;
   const mayWait = request.mayWait && !request.batch && !request.header?.(GATE_HEADER).includes("refuse");
-  if (request.approved === undefined && !mayWait) throw error;
-  const permit = authorize(attempt, resolved, true);
+  if (request.approved === undefined && !mayWait) throw approvalRequired(gate);
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(request.path);
-  const gated = { ...requesterOf(attempt), gate: error.gate, request, target: admitted.target, asked: permit.asked };
+  const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked };
   if (request.approved !== undefined) {
     services.gatekeeper.pass(gated, request.approved);
-    return permit;
+    return undefined;
   }
   if (mode === "read") return MUST_WRITE;
   state.trail.request(services.auditTable.settings(tx), true);

@@ -12,6 +12,7 @@ import type { Transaction } from "@strongroom/storage";
 import { calculateTtl } from "../common/ttl.ts";
 import type { LeaseBound } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
+import type { MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
@@ -38,16 +39,16 @@ export interface GrantedLease {
   readonly warnings: readonly string[];
 }
 
-/** An error if the codes of a second factor were wrong. Throws `LogicalError` for a grant that no token can have. */
+/** Returns the error or the question of a second factor. Throws `LogicalError` for a grant that no token can have. */
 export function loginResult(
   tx: Transaction,
   grantee: Grantee & Pick<LoginRequest, "mfaHeaders" | "approvals"> & { readonly aliasCase: AliasCase | undefined },
   { grant, warnings = [] }: AuthResponse,
   services: Pick<CoreServices, "identities" | "tokens" | "dependencies">,
-): CoreResult | LogicalError {
+): CoreResult | LogicalError | MfaQuestion {
   const { entropy } = services.dependencies;
   const login = logIn(tx, services, grant, { ...grantee, entropy });
-  if (login instanceof LogicalError) return login;
+  if (!("auth" in login)) return login;
   const all = [...warnings, ...login.warnings];
   const warned = all.length === 0 ? undefined : { warnings: all };
   return { kind: "data", status: 200, data: null, mountType: grantee.mount.type, auth: login.auth, ...warned };

@@ -1,8 +1,8 @@
 /** How one attempt at a request ends, unless it throws a refusal. */
-import type { EffectResponse, LogicalRequest, MountInfo } from "@strongroom/logical";
+import type { EffectResponse, LogicalRequest, MountInfo, NeedResponse } from "@strongroom/logical";
 import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
 import type { SystemTarget } from "../endpoint/target.ts";
-import type { ApprovalNeeded } from "../identity/mfa/approvals.ts";
+import { MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { GrantedLease } from "./grants.ts";
@@ -43,14 +43,17 @@ interface Forward {
   readonly request: CoreRequest;
 }
 
-/** The attempt has changed nothing, and the request starts again. `Pipeline` says what happens first. */
-export type Restart = { readonly kind: "restart" } & (
+/**
+ * The attempt has changed nothing, and the request starts again. `Pipeline` says what happens first. A restart
+ * `fromState` counts only on a fresh state: an outdated one must not ring a phone or call another system.
+ */
+export type Restart = { readonly kind: "restart"; readonly fromState?: true } & (
   | { readonly reason: "must-write" }
   | { readonly reason: "must-prepare" }
   | { readonly reason: "prepared"; readonly value: unknown }
-  | { readonly reason: "preparation-stale"; readonly error: unknown }
+  | { readonly reason: "preparation-stale" }
   | { readonly reason: "moved"; readonly place: NamespacedPath }
-  | { readonly reason: "needs-approval"; readonly needed: ApprovalNeeded }
+  | { readonly reason: "needs-second-factor"; readonly question: MfaQuestion }
   | { readonly reason: "needs-key"; readonly error: unknown }
 );
 
@@ -58,3 +61,10 @@ export type Outcome = Answer | Refusal | SystemEffect | EngineEffect | Forward |
 
 export const MUST_WRITE: Restart = { kind: "restart", reason: "must-write" };
 export const MUST_PREPARE: Restart = { kind: "restart", reason: "must-prepare" };
+
+/** Returns the restart that meets the need of a handler. */
+export function restartFor(need: NeedResponse): Restart {
+  return need instanceof MfaQuestion
+    ? { kind: "restart", reason: "needs-second-factor", question: need, fromState: true }
+    : { kind: "restart", reason: "preparation-stale", fromState: true };
+}

@@ -1,11 +1,12 @@
 /** The stage that checks a request against its token's policies: the path, and then the parameters. */
 import { DEFAULT_JSON_LIMITS, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
+import type { Gate } from "@strongroom/policy";
 import { aclPathOf, type Target, takesPolicy, targetOf } from "../endpoint/target.ts";
 import { Authorization } from "./authorize.ts";
-import { type Attempt, changesState, takesBody } from "./request-state.ts";
+import { type Attempt, takesBody } from "./request-state.ts";
 import type { Resolved } from "./resolve.ts";
 
-export interface Permit {
+interface Allowed {
   /** The request with its body. */
   readonly asked: LogicalRequest;
   readonly sudo: boolean;
@@ -13,8 +14,16 @@ export interface Permit {
   readonly showsKey: ((key: string) => boolean) | undefined;
 }
 
+/** The policies allow the request once it is approved. */
+export interface Gated extends Allowed {
+  readonly kind: "gated";
+  readonly gate: Gate;
+}
+
+export type Permit = Gated | (Allowed & { readonly kind: "permitted" });
+
 /** Throws `PermissionDeniedError`, and `LogicalError` if the body is not a JSON object. */
-export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved, pastGates?: true): Permit {
+export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved): Permit {
   const { services, state, tx, target, bearer, mode } = attempt;
   const { request, trail } = state;
   const recovers = snapshotUse?.recovers === true;
@@ -28,18 +37,22 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: R
           operation: recovers ? "recover" : operation,
           target,
           mode,
-          pastGates,
         });
   const hasBody = !recovers && takesBody(operation) && target?.match?.route.rawBody !== true;
   const limits = bearer === undefined ? UNAUTHENTICATED_JSON_LIMITS : DEFAULT_JSON_LIMITS;
   const body = hasBody ? state.body.object(limits) : undefined;
-  authorization?.checkParameters(changesState(operation) ? body : request.query);
+  authorization?.checkParameters(state.changes ? body : request.query);
   const showsKey =
     operation === "list" && target && authorization ? keyFilter(attempt, target, authorization) : undefined;
   if (!recovers) trail.operation = operation;
   if (target?.kind !== "system" || target.declared?.batch !== "writes") trail.body = body;
   trail.grantedBy = authorization?.grantedBy ?? [];
-  return { asked: { ...asked, operation, body }, sudo: authorization?.sudo ?? false, showsKey };
+  const allowed = { ...asked, operation, body };
+  const sudo = authorization?.sudo ?? false;
+  const gate = authorization?.gate;
+  return gate === undefined
+    ? { kind: "permitted", asked: allowed, sudo, showsKey }
+    : { kind: "gated", asked: allowed, sudo, showsKey, gate };
 }
 
 function keyFilter(

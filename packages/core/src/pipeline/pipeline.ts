@@ -13,9 +13,6 @@ import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import { takesPolicy } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
-import { ApprovalNeeded } from "../identity/mfa/approvals.ts";
-import { QuotaError } from "../quotas/quota-error.ts";
-import { quotaViolations } from "../quotas/quota-metrics.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { resultBytes } from "../request/result.ts";
 import type { Presented } from "../token/authenticator.ts";
@@ -23,10 +20,9 @@ import type { Commands } from "../token/token-revoker.ts";
 import type { Mode } from "../token/token-store.ts";
 import { runAttempt } from "./attempt.ts";
 import { checkWritable } from "./authorize.ts";
-import { auditParts } from "./batch-writes.ts";
+import { recordFailure, recordResponse, settle } from "./ending.ts";
 import { runEngineEffect } from "./engine-effect.ts";
 import { identify } from "./identify.ts";
-import { countFailedLogin } from "./login-metrics.ts";
 import type { Outcome, Restart } from "./outcome.ts";
 import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
@@ -37,8 +33,6 @@ import { runEffect } from "./run-effect.ts";
 
 /** `login`: the path needs no token. Otherwise the token may write to it, and is charged to this account. */
 export type BodyAdmission = "login" | Account;
-
-const NO_DATA: CoreResult = { kind: "empty" };
 
 export class Pipeline {
   readonly #services: CoreServices;
@@ -57,46 +51,17 @@ export class Pipeline {
   /** Serves a request on an unsealed node. Refusals are thrown as `StrongroomError`s. */
   async run(route: Route): Promise<CoreResult> {
     const state = this.#begin(route);
-    let result: CoreResult;
     try {
       checkRate(this.#services, state);
-      result = await this.#serve(state);
-      const turn = state.meter?.startStage("response");
+      const result = await this.#serve(state);
+      await recordResponse(state, result);
+      const turn = settle(state, "response");
       if (turn !== undefined) await turn;
-      state.request.batch?.accept(result);
-      if (state.parts !== undefined) await auditParts(state);
-    } catch (thrown) {
-      await state.meter?.refuse();
-      const error = state.parts === undefined ? thrown : await auditParts(state, { error: thrown });
-      if (error instanceof QuotaError) {
-        quotaViolations(this.#services.dependencies.metrics, error.violation).add();
-        if (!error.violation.isAudited) throw error;
-      }
-      const { loginMethod } = state;
-      if (loginMethod !== undefined) countFailedLogin(this.#services.dependencies.metrics, loginMethod, error);
-      const refusal = state.trail.refusal(error, state.tookEffect);
-      state.meter?.audited(state.trail.bytes);
-      throw await refusal;
-    }
-    const wrap = result.kind === "data" ? result.wrap : undefined;
-    const audited = state.system?.declared?.omitsAuditedData ? NO_DATA : (state.unwrapped ?? result);
-    const { meter, trail, request } = state;
-    try {
-      const recorded = trail.response(audited, wrap, state.tookEffect);
-      meter?.endStage();
-      meter?.audited(trail.bytes);
-      request.batch?.audited(trail.bytes);
-      await recorded;
+      return result;
     } catch (error) {
-      meter?.release();
-      if (result.kind === "stream") await result.body[Symbol.asyncIterator]().return?.();
-      throw error;
+      await settle(state, "failure");
+      throw await recordFailure(this.#services, state, error);
     }
-    const sending = request.batch === undefined ? meter?.send() : meter?.keepResultOnly();
-    if (sending !== undefined) await sending;
-    if (request.holds === undefined) meter?.release();
-    else if (meter !== undefined) request.holds.push(meter);
-    return result;
   }
 
   /** Decides without the body, and does not use up the token. Audits refusals. */
@@ -141,6 +106,7 @@ export class Pipeline {
 
   #begin(route: Route): RequestState {
     const { sent, request, system, namespace } = route;
+    const changes = changesState(sent.operation);
     return {
       sent,
       request,
@@ -148,21 +114,23 @@ export class Pipeline {
       namespace,
       presented: this.#present(request),
       body: new RequestBody(request.body),
-      once: this.#once(route),
+      changes,
+      once: changes ? this.#once(route) : undefined,
       meter: undefined,
       trail: new AuditTrail(this.#services, request),
       writes: request.wrapTtlSeconds !== undefined || request.approved !== undefined,
       prepared: undefined,
       stale: false,
       unwrapped: undefined,
+      answered: undefined,
       tookEffect: false,
       revision: undefined,
     };
   }
 
   #once({ sent, system }: Route): OnceOnly | undefined {
-    const keepsId = changesState(sent.operation) && system?.declared?.idempotent !== true;
-    return keepsId && system?.declared?.run !== "effect" ? this.#services.idempotency.begin(sent) : undefined;
+    const keepsId = system?.declared?.idempotent !== true && system?.declared?.run !== "effect";
+    return keepsId ? this.#services.idempotency.begin(sent) : undefined;
   }
 
   #present({ token }: Pick<CoreRequest, "token">): Presented | undefined {
@@ -178,19 +146,21 @@ export class Pipeline {
         end = await this.#transact(state, preparing);
         if (end.kind === "answer" && end.afterCommit === undefined) return end.result;
         if (end.kind !== "restart") {
-          const result = await this.#settle(state, end);
+          const result = await this.#afterTransaction(state, end);
           if (state.system?.declared?.batch === "reads") state.meter?.noteResult(resultBytes(result));
           else state.meter?.holdResult(resultBytes(result), state.tookEffect);
           return result;
         }
       } catch (error) {
-        end = restartAfter(error);
+        // Any read of a row can find its key missing, so this is the one need that no stage returns.
+        if (!(error instanceof NamespaceSealedError)) throw error;
+        end = { kind: "restart", reason: "needs-key", error };
       }
       preparing = false;
       switch (end.reason) {
         case "moved": {
           const route = routeTo(this.#systems, state.sent, end.place);
-          Object.assign(state, route, { once: this.#once(route), prepared: undefined });
+          Object.assign(state, route, { once: state.changes ? this.#once(route) : undefined, prepared: undefined });
           break;
         }
         case "must-write":
@@ -203,13 +173,13 @@ export class Pipeline {
           state.prepared = { value: end.value };
           break;
         case "preparation-stale":
-          if (dependencies.clock.monotonicMs() >= state.request.deadlineMs) throw end.error;
+          if (dependencies.clock.monotonicMs() >= state.request.deadlineMs) throw new PreparedStaleError();
           state.prepared = undefined;
           state.stale = true;
           break;
-        case "needs-approval":
+        case "needs-second-factor":
           await state.trail.written();
-          state.approvals = [...(state.approvals ?? []), await end.needed.ask(state.request, dependencies)];
+          state.approvals = [...(state.approvals ?? []), await end.question.ask(state.request, dependencies)];
           break;
         case "needs-key":
           if (state.tookEffect || !(await namespaceKeys.recover(end.error))) throw end.error;
@@ -219,16 +189,18 @@ export class Pipeline {
   }
 
   async #transact(state: RequestState, preparing: boolean): Promise<Outcome> {
-    const { deadlineMs, signal, operation, path, batch } = state.request;
+    const { deadlineMs, signal, path, batch } = state.request;
     const [services, systems] = [this.#services, this.#systems];
     const effect = state.system?.declared?.run === "effect";
-    const writing = changesState(operation) && !effect;
+    const writing = state.changes && !effect;
     const mode: Mode = !preparing && (writing || state.writes) ? "write" : "read";
     const run = async (tx: Transaction): Promise<Outcome> => {
       try {
         const outcome = await runAttempt({ services, systems, state, tx, mode, preparing });
-        if (outcome.kind === "restart") tx.abandon();
-        else if (tx.dirty) await state.trail.written();
+        if (outcome.kind !== "restart") {
+          if (tx.dirty) await state.trail.written();
+        } else if (outcome.fromState) tx.discardWrites();
+        else tx.abandon();
         return outcome;
       } catch (error) {
         throw mode === "read" ? error : withRouteFromState(error);
@@ -246,14 +218,14 @@ export class Pipeline {
   }
 
   /** Runs the steps after the transaction. */
-  async #settle(state: RequestState, outcome: Exclude<Outcome, Restart>): Promise<CoreResult> {
+  async #afterTransaction(state: RequestState, outcome: Exclude<Outcome, Restart>): Promise<CoreResult> {
     await state.trail.written();
     switch (outcome.kind) {
       case "answer":
         await outcome.afterCommit?.(this.#commands(state), state.revision);
         return outcome.result;
       case "effect":
-        state.tookEffect ||= changesState(state.request.operation);
+        state.tookEffect ||= state.changes;
         return runEffect(state, outcome, this.#commands(state), this.#services.wrapper);
       case "engine-effect":
         state.tookEffect = true;
@@ -271,14 +243,6 @@ export class Pipeline {
   #commands({ namespace, request: { deadlineMs, signal } }: Route): Commands {
     return requestCommands(this.#services.dependencies.store, namespace, { deadlineMs, signal });
   }
-}
-
-/** Translates the errors by which a handler reports that it lacks something. Throws any other error. */
-function restartAfter(error: unknown): Restart {
-  if (error instanceof PreparedStaleError) return { kind: "restart", reason: "preparation-stale", error };
-  if (error instanceof ApprovalNeeded) return { kind: "restart", reason: "needs-approval", needed: error };
-  if (error instanceof NamespaceSealedError) return { kind: "restart", reason: "needs-key", error };
-  throw error;
 }
 
 /**

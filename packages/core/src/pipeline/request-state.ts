@@ -13,6 +13,8 @@ import type { Mode } from "../token/token-store.ts";
 import type { RoutedRequest } from "./route.ts";
 
 export interface RequestState extends RoutedRequest {
+  /** False for a read, a list and a request for help. */
+  readonly changes: boolean;
   readonly once: OnceOnly | undefined;
   /** Set once the client is known. */
   meter: Meter | undefined;
@@ -35,6 +37,8 @@ export interface RequestState extends RoutedRequest {
   end?: { readonly result: CoreResult } | { readonly error: unknown } | undefined;
   /** The response before wrapping. */
   unwrapped: CoreResult | undefined;
+  /** The response, once its audit record is begun. */
+  answered: CoreResult | undefined;
   /** True if something was changed: in the replicated state, or by an effect that has started. */
   tookEffect: boolean;
   /** Revision of the commit, once there is one. */

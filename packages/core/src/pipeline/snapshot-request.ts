@@ -21,6 +21,7 @@ import { scopeOf } from "../common/system-scope.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { type EngineTarget, resolveTarget, type Target } from "../endpoint/target.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
+import { approvalRequired } from "../request/errors.ts";
 import type { CoreRequest } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
@@ -122,7 +123,9 @@ function sourceCall(services: CoreServices, tx: Transaction, asked: SnapshotRequ
   const request = { ...unwrapped, operation: "read", path, query: new Map() } as const;
   const bearer = present(asked.bearer, "a path with snapshots needs a token");
   const read = { bearer, request, operation: "read", target: source, mode: "write" } as const;
-  Authorization.byPath(services, tx, read).checkParameters(request.query);
+  const authorization = Authorization.byPath(services, tx, read);
+  if (authorization.gate !== undefined) throw approvalRequired(authorization.gate);
+  authorization.checkParameters(request.query);
   if (source?.mount.uuid !== target.mount.uuid || source.match?.route !== target.match?.route) {
     throw invalid("the source of a recovery must be a secret of the same mount");
   }

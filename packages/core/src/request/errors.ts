@@ -29,13 +29,9 @@ export function deniedByPolicy(): PermissionDeniedError {
 }
 
 /** The policies allow the request only with approval, and it is not held for that. */
-export class ApprovalRequiredError extends PermissionDeniedError {
-  readonly gate: Gate;
-
-  constructor(gate: Gate) {
-    super(`permission denied: this request needs ${describeFactors(gate.factors)}`, true, "approval_required");
-    this.gate = gate;
-  }
+export function approvalRequired({ factors }: Gate): PermissionDeniedError {
+  const message = `permission denied: this request needs ${describeFactors(factors)}`;
+  return new PermissionDeniedError(message, true, "approval_required");
 }
 
 /** The cluster is already initialised; also thrown for every init that loses a race. */

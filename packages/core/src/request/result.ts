@@ -49,6 +49,7 @@ export function engineResult(response: LogicalResponse, mountType: string): Core
       return { kind: "stream", contentType: response.contentType, body: response.body };
     case "auth":
     case "effect":
+    case "need":
     case "refusal":
       assert(false, "a pending response is not a result");
   }

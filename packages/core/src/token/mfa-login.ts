@@ -9,7 +9,7 @@ import { ExpiringRows } from "../identity/expiring-rows.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import { entityOfLogin } from "../identity/login-entity.ts";
-import type { Approvals } from "../identity/mfa/approvals.ts";
+import { type Approvals, MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
 import { withIdentity } from "../identity/token-identity.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
@@ -43,6 +43,9 @@ export interface LoggedIn {
   readonly warnings: readonly string[];
 }
 
+/** An error if the codes in the request are wrong; the transaction is then committed, because it counts them. */
+type LoginOutcome = LoggedIn | LogicalError | MfaQuestion;
+
 interface PendingLogin {
   readonly grant: Omit<TokenGrant, "metadata" | "aliasMetadata"> & {
     readonly metadata: Readonly<Record<string, string>>;
@@ -56,19 +59,16 @@ interface PendingLogin {
 const PENDING_WARNING =
   "This login needs a second factor. Send it with the mfa_request_id to sys/mfa/validate to get the token.";
 
-/**
- * Returns an error if the codes in the request are wrong; the transaction is then committed, because it counts them.
- * Throws `LogicalError` for a grant that no token can have, and for a disabled entity.
- */
+/** Throws `LogicalError` for a grant that no token can have, and for a disabled entity. */
 export function logIn(
   tx: Transaction,
   services: LoginServices,
   grant: TokenGrant,
   request: LoginRequest & { readonly aliasCase: AliasCase | undefined },
-): LoggedIn | LogicalError {
+): LoginOutcome {
   const found = entityOfLogin(tx, services.identities, grant, request);
   const outcome = admit(tx, services, { grant, entityId: found?.entity.id ?? "" }, request);
-  if (outcome instanceof LogicalError || found === undefined) return outcome;
+  if (!("auth" in outcome) || found === undefined) return outcome;
   return { auth: outcome.auth, warnings: [...found.warnings, ...outcome.warnings] };
 }
 
@@ -78,7 +78,7 @@ function admit(
   services: LoginServices,
   { grant, entityId }: { readonly grant: TokenGrant; readonly entityId: string },
   request: LoginRequest,
-): LoggedIn | LogicalError {
+): LoginOutcome {
   const { identities } = services;
   const { mount, nowMs, entropy, mfaHeaders } = request;
   const identity = requireEnabled(identities, tx, entityId);
@@ -92,6 +92,7 @@ function admit(
       mountAccessor: mount.accessor,
       passcodes,
     });
+    if (name instanceof MfaQuestion) return name;
     return name === undefined ? issue(tx, services, { grant, identity, request }) : new MfaRefusal("permission denied");
   }
   const { aliasMetadata: _reported, metadata, ...rest } = grant;
@@ -107,10 +108,7 @@ function admit(
   return { auth: pendingAuth({ requestId: id, constraints: requirements }), warnings: [PENDING_WARNING] };
 }
 
-/**
- * Completes a login. `mountOf` finds the auth method by its UUID. Returns an error as `logIn` does, and throws
- * `LogicalError` for an unknown or expired login.
- */
+/** Completes a login. `mountOf` finds the auth method by its UUID. Throws `LogicalError` for an unknown or expired login. */
 export function completeLogin(
   tx: Transaction,
   services: LoginServices,
@@ -124,7 +122,7 @@ export function completeLogin(
     readonly passcodes: Passcodes;
     readonly mountOf: (uuid: string) => MountInfo | undefined;
   },
-): LoggedIn | LogicalError {
+): LoginOutcome {
   const { identities } = services;
   const { nowMs } = request;
   const pending = identities.expiring.get<PendingLogin>(tx, id, nowMs);
@@ -141,6 +139,7 @@ export function completeLogin(
     mountAccessor: mount.accessor,
     passcodes,
   });
+  if (name instanceof MfaQuestion) return name;
   if (name !== undefined) {
     if (tries + 1 >= MAX_TRIES) identities.expiring.delete(tx, id);
     else identities.expiring.put(tx, id, { ...pending, tries: tries + 1 });

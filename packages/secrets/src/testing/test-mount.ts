@@ -112,12 +112,14 @@ export class TestMount {
     const { definition } = callOf(this.backend.route(request.path), request);
     let prepared = definition.preparesOnDemand === true ? undefined : await this.#prepare(context, request);
     for (let attempt = 1; ; attempt++) {
-      try {
-        return await this.atomically((storage) => dispatch(this.backend, { ...context, storage, prepared }, request));
-      } catch (error) {
-        if (!(error instanceof PreparedStaleError) || attempt === MAX_ATTEMPTS) throw error;
-        prepared = await this.#prepare(context, request);
-      }
+      const rows = new Map(this.storage.rows);
+      const response = await this.atomically((storage) =>
+        dispatch(this.backend, { ...context, storage, prepared }, request),
+      );
+      if (response.kind !== "need") return response;
+      this.#restore(rows);
+      if (attempt === MAX_ATTEMPTS) throw new PreparedStaleError();
+      prepared = await this.#prepare(context, request);
     }
   }
 
@@ -127,10 +129,14 @@ export class TestMount {
     try {
       return await body(withoutPhantoms(this.storage));
     } catch (error) {
-      this.storage.rows.clear();
-      for (const [path, row] of rows) this.storage.rows.set(path, row);
+      this.#restore(rows);
       throw error;
     }
+  }
+
+  #restore(rows: ReadonlyMap<string, Uint8Array>): void {
+    this.storage.rows.clear();
+    for (const [path, row] of rows) this.storage.rows.set(path, row);
   }
 
   protected runEffect(_effect: EffectResponse, _request: LogicalRequest): Promise<LogicalResponse> {
@@ -186,6 +192,7 @@ function toAnswer(response: LogicalResponse): Answer {
       return { status: response.status ?? 200, text: Buffer.from(response.body).toString(), warnings };
     case "auth":
     case "effect":
+    case "need":
     case "refusal":
     case "stream":
       throw new Error("the engine grants no tokens, changes no other system and sends no files");

@@ -36,6 +36,7 @@ export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mou
             nowMs,
           });
           if (outcome instanceof LogicalError) return { kind: "refusal", error: outcome };
+          if (!("auth" in outcome)) return outcome;
           context.answerAuth(outcome.auth);
           return outcome.warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings: outcome.warnings };
         },

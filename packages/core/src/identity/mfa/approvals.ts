@@ -1,8 +1,8 @@
 /**
  * Second factors that another service checks. A transaction may run several times, but a phone must ring once. The
- * transaction therefore ends with `ApprovalNeeded`, the pipeline asks the service, and the next run finds the decision.
+ * transaction therefore ends with an `MfaQuestion`, the pipeline asks the service, and the next run finds the decision.
  */
-import type { SettingsOf } from "@strongroom/logical";
+import type { NeedResponse, SettingsOf } from "@strongroom/logical";
 import { parseTemplate } from "@strongroom/policy";
 import type { Identity } from "../identity.ts";
 import { duo } from "./providers/duo.ts";
@@ -36,14 +36,13 @@ export type Approvals = readonly Approval[];
 /** The services wait a minute for the person. */
 const WAIT_MS = 75_000;
 
-export class ApprovalNeeded extends Error {
-  /** An outdated state must not ring a phone. */
-  readonly fromState = true;
+/** The request runs again with the decision of an MFA service. */
+export class MfaQuestion implements NeedResponse {
+  readonly kind = "need";
   readonly #method: ProviderMethod;
   readonly #person: Pick<Challenge, "username" | "passcode">;
 
   constructor(method: ProviderMethod, person: Pick<Challenge, "username" | "passcode">) {
-    super("the request runs again with the decision of an MFA service");
     this.#method = method;
     this.#person = person;
   }
@@ -71,14 +70,14 @@ export interface ApprovalLogin {
 }
 
 /**
- * Returns whether the service of an MFA method has approved the login. Throws `ApprovalNeeded` if the request has not
- * asked this method's service yet.
+ * Returns whether the service of an MFA method has approved the login, or the question if the request has not asked
+ * it yet.
  */
 export function isApproved(
   method: ProviderMethod,
   passcode: string,
   { identity, mountAccessor, approvals }: ApprovalLogin,
-): boolean {
+): boolean | MfaQuestion {
   const template = parseUsernameFormat(method.usernameFormat, mountAccessor);
   const parts = template.ok
     ? template.parts.map((part) => (typeof part === "string" ? part : part.resolve(identity.templates)))
@@ -86,7 +85,7 @@ export function isApproved(
   if (parts.some((part) => !part)) return false;
   const username = parts.join("");
   const approval = approvals?.find(({ methodId }) => methodId === method.id);
-  if (approval === undefined) throw new ApprovalNeeded(method, { username, passcode });
+  if (approval === undefined) return new MfaQuestion(method, { username, passcode });
   return approval.isApproved && approval.username === username;
 }
 

@@ -9,7 +9,7 @@ import type { Transaction } from "@strongroom/storage";
 import { inNamespace, namespaceOf } from "../../common/namespace.ts";
 import type { Identity } from "../identity.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity-rows.ts";
-import { type ApprovalLogin, isApproved, type ProviderMethod } from "./approvals.ts";
+import { type ApprovalLogin, isApproved, type MfaQuestion, type ProviderMethod } from "./approvals.ts";
 
 const SETTINGS = "mfa/settings";
 /** After too many wrong codes in a row, all codes of the entity are refused for this time. */
@@ -157,13 +157,13 @@ export class MfaStore {
 
   /**
    * The name of the first rule that the codes do not satisfy, or undefined. Counts wrong codes and used ones, so the
-   * transaction must be committed in any case. Throws `ApprovalNeeded`.
+   * transaction must be committed in any case. Returns a question if a service must be asked first.
    */
   unsatisfied(
     tx: Transaction,
     requirements: Requirements,
     { passcodes, nowMs, ...login }: ApprovalLogin & { readonly passcodes: Passcodes; readonly nowMs: number },
-  ): string | undefined {
+  ): string | MfaQuestion | undefined {
     const entityId = login.identity.entity?.id ?? "";
     // A code satisfies all rules that name its method, but is valid only once.
     const right = new Set<string>();
@@ -174,6 +174,7 @@ export class MfaStore {
       const code = (passcodes.get(method.id) ?? passcodes.get(method.name) ?? "").replace(/^passcode=/, "");
       const isRight =
         method.type === "totp" ? this.#accepts(tx, method, { entityId, code, nowMs }) : isApproved(method, code, login);
+      if (typeof isRight !== "boolean") return isRight;
       if (!isRight) return name;
       right.add(method.id);
     }
