@@ -51,8 +51,13 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(unit("kept-gates"), [
     ["child-sheds-gate", "a child token leaves a gate behind", "if (gated.length === 0) return;", "if (gated) return;"],
   ]),
-  ...mutantsOf(unit("public-names"), [
-    ["unknown-field-shown", "approvers see a field of any name", "PUBLIC_NAME.test(name) ||", "true ||"],
+  ...mutantsOf({ ...unit("shown-parameters"), file: "packages/logical/src/field-secret.ts" }, [
+    [
+      "unknown-field-shown",
+      "approvers see a field of any name",
+      "? fields[name] : undefined;",
+      '? fields[name] : { type: "json" };',
+    ],
   ]),
   ...mutantsOf({ file: "packages/system/src/token/issue-bound.ts", test: ACCESS }, [
     ["token-outlasts-membership", "a token outlasts its creator's membership", "if (bound === undefined)", "if (true)"],

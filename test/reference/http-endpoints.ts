@@ -1,5 +1,5 @@
 /** The sections of endpoints, from the declarations that also serve the requests. */
-import type { FieldSchema, FieldType, Operation, PathDefinition } from "@strongroom/logical";
+import { type FieldSchema, type FieldType, type Operation, type PathDefinition, secrecyOf } from "@strongroom/logical";
 import type { Descriptions } from "./descriptions.ts";
 import { code, linkTo, paragraphs, table } from "./markdown.ts";
 
@@ -98,10 +98,12 @@ function fieldRows(name: string, field: FieldSchema, place: Place): string[][] {
   return [row, ...members.flatMap(([member, schema]) => fieldRows(`${name}.${member}`, schema, place))];
 }
 
-function hintsOf(name: string, { choices }: FieldSchema, { required = [], conditions = [] }: Hints = {}): string[] {
+function hintsOf(name: string, field: FieldSchema, { required = [], conditions = [] }: Hints = {}): string[] {
+  const { choices } = field;
   const listed = (values: readonly unknown[]): string =>
     values.map((value) => code(value === "" ? '""' : String(value))).join(", ");
   return [
+    ...[secrecyOf(field) ?? []].flat(),
     ...(choices === undefined ? [] : [`Values: ${listed(choices)}.`]),
     ...conditions
       .filter(({ fields }) => fields.includes(name))

@@ -12,7 +12,6 @@ import {
   endpointOf,
   type FormWrite,
   type Input,
-  isSensitive,
   type PathItem,
   type Schema,
   secretWords,
@@ -157,9 +156,17 @@ describe("a form and its command", () => {
 
   it("keep out of the command each field that the server never shows", () => {
     const fields = MOUNT_PATHS.flatMap(formsOf).flatMap(([, endpoint]) => Object.entries(endpoint.fields));
-    const hidden = fields.filter(([, { description }]) => description?.includes("never shown")).map(([name]) => name);
-    expect(hidden).toContain("aws_secret_access_key");
-    expect(hidden.filter((name) => !isSensitive(name))).toEqual([]);
+    const hidden = fields.filter(([, { description }]) => description?.includes("never shown"));
+    expect(hidden.map(([name]) => name)).toContain("aws_secret_access_key");
+    for (const [name, schema] of hidden) {
+      const write = {
+        operation: "update",
+        path: "p",
+        fields: { [name]: schema },
+        edits: { [name]: "hunter2" },
+      } as const;
+      expect(writeCommand(write)).toEqual(["write", "p", `-ask=${name}`]);
+    }
   });
 
   it("store the same data of a secret, with none of its values in the command", async () => {

@@ -9,7 +9,7 @@ export type { AuditDevicesOptions, AuditDevicesParts } from "./consumer/audit-de
 export { AuditDevices, DEVICE_STATUS_FILE } from "./consumer/audit-devices.ts";
 export type { DeviceStatus } from "./consumer/device-consumer.ts";
 export type { DeviceConfig } from "./devices/device.ts";
-export { checkFilePath, parseDevice } from "./devices/options.ts";
+export { checkFilePath, PUBLIC_OPTIONS, parseDevice } from "./devices/options.ts";
 export { probeDevice } from "./devices/probe.ts";
 export { AuditOutcomeError, AuditUnavailableError, DeviceOptionError } from "./errors.ts";
 export { tokenIdOf } from "./record/token-id.ts";

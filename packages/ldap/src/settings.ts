@@ -1,7 +1,14 @@
 /** The settings of a connection, under the names of Vault's API. */
 import { X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureVersion } from "node:tls";
-import { checkChoice, invalidField, type SettingsOf } from "@strongroom/logical";
+import {
+  checkChoice,
+  invalidField,
+  type PublicPart,
+  publicAddress,
+  publicPem,
+  type SettingsOf,
+} from "@strongroom/logical";
 import { type ClientTls, clientIdentity } from "@strongroom/network/tls";
 import { plainPem, usablePem } from "@strongroom/x509/pem";
 
@@ -22,6 +29,7 @@ const TLS_VERSIONS: Readonly<Record<string, SecureVersion>> = {
 export const CONNECTION_FIELDS = {
   url: {
     type: "string",
+    secret: publicAddress as PublicPart,
     meaning: "comma-separated",
     default: "ldap://127.0.0.1",
     description: "Servers to try in order, separated by commas.",
@@ -37,6 +45,7 @@ export const CONNECTION_FIELDS = {
   },
   client_tls_cert: {
     type: "string",
+    secret: publicPem as PublicPart,
     size: "large",
     pem: ["certificate", "private key"],
     default: "",
@@ -44,6 +53,7 @@ export const CONNECTION_FIELDS = {
   },
   client_tls_key: {
     type: "string",
+    secret: true,
     size: "medium",
     pem: ["certificate", "private key"],
     default: "",

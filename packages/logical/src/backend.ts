@@ -65,6 +65,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly operations: Readonly<Partial<Record<Operation, OperationDefinition<S>>>>;
   readonly synopsis: string;
   readonly description: string;
+  /** The members of its responses that are secrets, at any depth, besides those named like a secret field. The console masks them. */
+  readonly returnsSecrets?: readonly string[];
   /** Accepts any parameters, so unknown ones cause no warning. */
   readonly takesArbitraryInput?: boolean;
   /**

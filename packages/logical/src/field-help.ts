@@ -1,6 +1,7 @@
 /** The fields of a path as `path-help` prints them. */
 import type { PathDefinition } from "./backend.ts";
 import type { FieldSchema } from "./field.ts";
+import { secrecyOf } from "./field-secret.ts";
 import { type FormHints, splitsAtCommas } from "./form.ts";
 import { captureNames } from "./router.ts";
 
@@ -19,6 +20,7 @@ export function fieldsHelp({ pattern, fields, form }: PathDefinition): string {
 function entryOf(name: string, field: FieldSchema, { required = [], conditions = [] }: FormHints): string {
   const lines = [
     field.description,
+    ...[secrecyOf(field) ?? []].flat(),
     ...(field.choices ? [`Choices: ${field.choices.join(", ")}.`] : []),
     ...(splitsAtCommas(field) ? ["A single text is split at its commas."] : []),
     ...conditions

@@ -48,6 +48,11 @@ export interface FieldSchema {
   /** For a text in PEM, the kinds of block that it may have. Any other block, or a damaged one, is refused. */
   readonly pem?: readonly PemKind[];
   readonly description: string;
+  /**
+   * The value is a secret, or a function returns the public part of each text in it. Approvers see only what is public,
+   * and the console masks the rest and keeps it out of commands.
+   */
+  readonly secret?: true | PublicPart;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
   /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */
@@ -66,6 +71,16 @@ export interface FieldSchema {
   readonly members?: FieldSchemas;
   /** The value is a list of objects, each of which takes the place of the request's other fields. */
   readonly isBatch?: true;
+}
+
+/** Returns what may be shown of a text, or undefined for nothing, which is also the answer in doubt. It accepts any text. */
+export type PublicPart = (text: string, place: TextPlace) => string | undefined;
+
+export interface TextPlace {
+  /** The names that lead to the text, if the field's value is a map. */
+  readonly keys: readonly string[];
+  /** Returns the text of another field: the request's, or else the stored one. */
+  readonly field: (name: string) => string | undefined;
 }
 
 /**

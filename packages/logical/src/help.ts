@@ -115,6 +115,7 @@ function openApiItem(path: PathDefinition, access: PathAccess): ReadonlyMap<stri
   if (parameters.length > 0) item.set("parameters", parameters);
   if (path.existence !== undefined) item.set("x-vault-createSupported", true);
   if (path.rewrite !== undefined) item.set("x-strongroom-rewrite", path.rewrite);
+  if (path.returnsSecrets !== undefined) item.set("x-strongroom-returns-secrets", path.returnsSecrets);
   if (path.form !== undefined) {
     const { required = [], common = [], conditions = [] } = path.form;
     item.set("x-strongroom-form", { required, common, conditions: conditions.map((condition) => ({ ...condition })) });
@@ -185,6 +186,7 @@ function hintsOf(field: FieldSchema | undefined): { readonly [key: string]: Json
   if (field === undefined) return {};
   const refersTo = field.namesPolicies === true ? "policy" : field.refersTo;
   return {
+    ...((field.secret ?? field.isBatch) && { "x-strongroom-secret": field.secret === true ? "whole" : "part" }),
     ...(field.choices && { "x-strongroom-choices": field.choices }),
     ...(refersTo && { "x-strongroom-refers-to": refersTo }),
     ...(splitsAtCommas(field) && { "x-strongroom-commas": true }),

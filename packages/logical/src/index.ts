@@ -72,7 +72,17 @@ export { NoEffectError } from "./effect.ts";
 export { invalid, invalidField, type RefusalSubcode, refused, refusedField } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
-export type { FieldElement, FieldSchema, FieldSchemas, FieldType, FieldTypes, FieldValue, Meaning } from "./field.ts";
+export type {
+  FieldElement,
+  FieldSchema,
+  FieldSchemas,
+  FieldType,
+  FieldTypes,
+  FieldValue,
+  Meaning,
+  PublicPart,
+  TextPlace,
+} from "./field.ts";
 export { Fields } from "./field.ts";
 export {
   commaSeparated,
@@ -81,6 +91,15 @@ export {
   namesOfSetting,
   schemaOf,
 } from "./field-meaning.ts";
+export {
+  HIDDEN_VALUE,
+  publicAddress,
+  publicMembers,
+  publicPem,
+  publicText,
+  publicValue,
+  secrecyOf,
+} from "./field-secret.ts";
 export { checkChoice, defaultSettings, type SettingsOf, updatedSettings } from "./field-settings.ts";
 export { maxTextLength } from "./field-size.ts";
 export { type FormCondition, type FormHints, isChoice } from "./form.ts";

@@ -29,6 +29,7 @@ export function batchWritePath(): SystemPath {
       writes: {
         // The type "object" would merge a list of objects, and lose a write whose path occurs again.
         type: "json",
+        secret: true,
         size: "body",
         description: `Maps up to ${MAX_WRITES} paths of KV mounts, such as secret/data/app, to the bodies of their writes.`,
       },

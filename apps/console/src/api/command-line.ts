@@ -2,21 +2,12 @@
 import { isInvisible } from "./invisible.ts";
 import type { Json, JsonObject } from "./json.ts";
 
-const SENSITIVE =
-  /(?:password|bindpass|secret|secret_id|(?:secret|secret_access|private|tls|certificate|integration|unlock)_key|token|jwt|keytab|plaintext|pem_bundle|pem_json|backup|_hash)$|^(?:key|keys|code|mfa_code|mfa_payload|t?otp|authorization|credentials|settings_file_base64|url|connection_ur[il])$/;
-/** An address without a query, and with at most placeholders for the user and the password. */
-const PLAIN_URL = /^[a-z]+:\/\/(?:\{\{username\}\}:\{\{password\}\}@)?[\w.:,/-]*(?:\?sslmode=[a-z-]+)?$/;
 /** The commands whose path loses white space at its end, unless a slash follows. */
 const TRIMS_PATH = ["read", "write", "patch", "delete", "kv"];
 /** A key that the command would take for a flag, or would split or unquote. */
 const AWKWARD_KEY = /^$|^[-"']|=|[\0\p{Cs}]/u;
 /** No argument can hold these. */
 const UNPASSABLE = /[\0\p{Cs}]/u;
-
-/** Tells by its name whether a field may hold a secret. */
-export function isSensitive(name: string): boolean {
-  return SENSITIVE.test(name);
-}
 
 /** Joins the words after `strongroom`, quoted for a POSIX shell. */
 export function commandLine(words: readonly string[], namespace: string): string {
@@ -34,12 +25,11 @@ export function secretWords(data: JsonObject): string[] {
 }
 
 /**
- * Returns the words that give a request's fields to `write` or `patch`. The command asks for the sensitive ones.
+ * Returns the words that give public fields to `write` or `patch`.
  * `isUntyped` names the fields that the server does not convert, where `1` and `"1"` differ.
  */
 export function fieldWords(body: JsonObject, isUntyped: (name: string) => boolean = () => false): string[] {
   return Object.entries(body).flatMap(([name, value]) => {
-    if (holdsSecret(name, value)) return askedWords(name, value);
     const texts = typeof value === "string" || !isUntyped(name) ? textsOf(value) : undefined;
     if (
       texts === undefined ||
@@ -51,16 +41,8 @@ export function fieldWords(body: JsonObject, isUntyped: (name: string) => boolea
   });
 }
 
-/** True if a value, or a member at any depth, is text under a sensitive name. */
-function holdsSecret(name: string, value: Json): boolean {
-  if (typeof value === "string")
-    return value !== "" && isSensitive(name) && !(/ur[il]$/.test(name) && PLAIN_URL.test(value));
-  if (Array.isArray(value)) return value.some((item: Json) => holdsSecret(name, item));
-  if (typeof value !== "object" || value === null) return false;
-  return Object.entries(value).some(([key, member]) => holdsSecret(isSensitive(name) ? name : key, member as Json));
-}
-
-function askedWords(key: string, value: Json): string[] {
+/** Returns the words with which the command asks for a value, or reads it from a file. */
+export function askedWords(key: string, value: Json): string[] {
   if (typeof value !== "string") return [`-ask=${key}`, `-json=${key}`];
   if (value === "") return [`${key}=`];
   // A prompt reads one line.

@@ -1,6 +1,6 @@
 /** One endpoint, as the server's OpenAPI description has it. */
 import type { FormHints } from "./layout.ts";
-import type { Fields, Schema } from "./values.ts";
+import { type Fields, isSecret, type Schema } from "./values.ts";
 
 interface Verb {
   readonly summary: string;
@@ -14,6 +14,7 @@ export interface PathItem extends Partial<Record<"get" | "post" | "patch" | "del
   readonly "x-vault-unauthenticated"?: boolean;
   readonly "x-vault-sudo"?: boolean;
   readonly "x-strongroom-rewrite"?: "whole" | "never";
+  readonly "x-strongroom-returns-secrets"?: readonly string[];
   readonly "x-strongroom-form"?: FormHints;
 }
 
@@ -25,6 +26,8 @@ export interface Endpoint {
   /** The summary of each operation that the endpoint has. */
   readonly operations: Readonly<Partial<Record<"read" | "list" | "update" | "patch" | "delete", string>>>;
   readonly fields: Fields;
+  /** The members of its responses that are secrets. */
+  readonly secrets: readonly string[];
   readonly form?: FormHints | undefined;
   /** What a write does to an object that exists: it changes the given fields, replaces all, or is no edit at all. */
   readonly rewrite: "given" | "whole" | "never";
@@ -37,6 +40,8 @@ export function endpointOf(pattern: string, item: PathItem): Endpoint {
   const query = get?.parameters ?? [];
   const isList = query.some(({ name }) => name === "list");
   const body = post?.requestBody?.content["application/json"]?.schema.properties;
+  const fields: Fields =
+    body ?? Object.fromEntries(query.flatMap(({ name, schema }) => (name === "list" ? [] : [[name, schema]])));
   return {
     pattern,
     description,
@@ -47,7 +52,11 @@ export function endpointOf(pattern: string, item: PathItem): Endpoint {
       ...(patch && { patch: patch.summary }),
       ...(remove && { delete: remove.summary }),
     },
-    fields: body ?? Object.fromEntries(query.flatMap(({ name, schema }) => (name === "list" ? [] : [[name, schema]]))),
+    fields,
+    secrets: [
+      ...(item["x-strongroom-returns-secrets"] ?? []),
+      ...Object.keys(fields).filter((name) => isSecret(fields[name])),
+    ],
     form: item["x-strongroom-form"],
     rewrite: item["x-strongroom-rewrite"] ?? (patch ? "whole" : "given"),
     isPublic: item["x-vault-unauthenticated"] === true,

@@ -1,10 +1,9 @@
 /** The inputs of a generated form. */
 import { type ReactNode, useState } from "react";
-import { isSensitive } from "../api/command-line.ts";
 import { VERBATIM } from "../components/form.tsx";
 import { FieldInput } from "./field-input.tsx";
 import { type FormState, layoutOf } from "./layout.ts";
-import { type Edits, type Input, inputOf, storedValue } from "./values.ts";
+import { type Edits, type Input, inputOf, isSecret, storedValue } from "./values.ts";
 import "./forms.css";
 
 interface InputsProps extends FormState {
@@ -38,9 +37,9 @@ export function Inputs({ onChange, only, ...state }: InputsProps): ReactNode {
           input={edits[name] ?? initial}
           initial={initial}
           isRequired={isRequired}
-          isUnread={stored !== undefined && value === undefined && isSensitive(name)}
+          isUnread={stored !== undefined && value === undefined && isSecret(schema)}
           isUnset={(edits[name] ?? value ?? schema.default) === undefined}
-          isMasked={value === undefined && isSensitive(name)}
+          isMasked={value === undefined && isSecret(schema)}
           onChange={change}
         />
       </div>

@@ -1,7 +1,6 @@
 /** The form of one object of the API, such as a role or a mount's settings. */
 
 import { type ReactNode, useState } from "react";
-import { isSensitive } from "../api/command-line.ts";
 import type { Json, JsonObject } from "../api/json.ts";
 import { queries, useAction, useLoad } from "../api/queries.ts";
 import { type Envelope, hasStatus, orMissing, read, request } from "../api/request.ts";
@@ -15,7 +14,7 @@ import { useDraft } from "../session/drafts.ts";
 import type { Endpoint } from "./description.ts";
 import { Inputs } from "./inputs.tsx";
 import { isGiven, Result } from "./result.tsx";
-import { conflictOf, durationText, type Edits, storedValue } from "./values.ts";
+import { conflictOf, durationText, type Edits, isSecret, storedValue } from "./values.ts";
 import { type FormWrite, writeBody, writeCommand } from "./write.ts";
 
 interface ObjectFormProps {
@@ -91,10 +90,7 @@ function Editor({
 
   if (!isKnown) return <Loading />;
   const mayWrite = isPatch || (stored ? may(path, "update") && rewrite !== "never" : may(path, "create", "update"));
-  // The `key` of an SSH role is a name that has no effect.
-  const unread = Object.keys(fields).filter(
-    (name) => isSensitive(name) && name !== "key" && stored?.[name] === undefined,
-  );
+  const unread = Object.keys(fields).filter((name) => isSecret(fields[name]) && stored?.[name] === undefined);
   const others = Object.entries(stored ?? {})
     .filter(([name, value]) => isGiven(value) && (!mayWrite || !(name in fields || name === "connection_details")))
     .map(([name, value]) => {
@@ -121,7 +117,7 @@ function Editor({
       )}
       {rewrite === "never" && save.data?.data && (
         <Card title="Created">
-          <Result data={save.data.data} />
+          <Result data={save.data.data} secrets={endpoint.secrets} />
         </Card>
       )}
       {mayWrite && (
@@ -148,7 +144,7 @@ function Editor({
       )}
       {others.length > 0 && (
         <Card title="Details">
-          <Result data={Object.fromEntries(others)} />
+          <Result data={Object.fromEntries(others)} secrets={endpoint.secrets} />
         </Card>
       )}
       {!mayWrite && <Command words={["read", path]} />}

@@ -1,5 +1,4 @@
 import type { ReactNode } from "react";
-import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, textOf } from "../api/json.ts";
 import { Value } from "../components/copy.tsx";
 import { DownloadButton } from "../components/download.tsx";
@@ -10,12 +9,12 @@ import { readable } from "./readable.ts";
 
 const PEM = /^-----BEGIN [A-Z ]+-----\n/;
 
-/** Shows the members of a response. Those whose names suggest a secret are masked, at any depth. */
-export function Result({ data }: { readonly data: Json }): ReactNode {
+/** Shows the members of a response. Those that `secrets` names are masked, at any depth. */
+export function Result({ data, secrets }: { readonly data: Json; readonly secrets: readonly string[] }): ReactNode {
   const members = isObject(data) ? Object.entries(data) : [["response", data] as const];
   const given = members.filter(([, value]) => isGiven(value));
   const shown = (name: string, value: Json): ReactNode => {
-    const isSecret = holdsSecret(name, value);
+    const isSecret = secrets.includes(name) || holdsSecret(value, secrets);
     const known = isObject(data) && !isSecret ? readable(data, name) : undefined;
     if (known !== undefined) return "time" in known ? <Moment time={known.time} /> : <References {...known} />;
     const pem = pemOf(value);
@@ -42,9 +41,9 @@ function pemOf(value: Json): string | undefined {
   return blocks.every(isPem) ? blocks.map((block) => block.trimEnd()).join("\n") : undefined;
 }
 
-function holdsSecret(name: string, value: Json): boolean {
-  if (Array.isArray(value)) return value.some((item: Json) => isObject(item) && holdsSecret("", item));
-  if (isObject(value))
-    return isSensitive(name) || Object.entries(value).some(([key, member]) => holdsSecret(key, member));
-  return typeof value === "string" && (isSensitive(name) || name === "barcode");
+/** A private key may also be part of a bundle of certificates. */
+function holdsSecret(value: Json, secrets: readonly string[]): boolean {
+  if (typeof value === "string") return value.includes("PRIVATE KEY-----");
+  if (typeof value !== "object" || value === null) return false;
+  return Object.entries(value).some(([key, member]) => secrets.includes(key) || holdsSecret(member as Json, secrets));
 }

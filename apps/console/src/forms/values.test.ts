@@ -3,7 +3,7 @@ import { bodyOf, conflictOf, inputOf, storedValue } from "./values.ts";
 
 it("a field without a type takes text, and JSON unless it is a password", () => {
   const edits = { password: '{"a": 1}', token_period: "1h", vhosts: '{"/": {}}', policy_document: "" };
-  expect(bodyOf({}, edits)).toEqual({ ...edits, vhosts: { "/": {} } });
+  expect(bodyOf({ password: { "x-strongroom-secret": "whole" } }, edits)).toEqual({ ...edits, vhosts: { "/": {} } });
   expect(bodyOf({}, { password: "12345678" })).toEqual({ password: "12345678" });
   expect(() => bodyOf({}, { vhosts: "{" })).toThrow("The value of vhosts is not valid JSON.");
 });

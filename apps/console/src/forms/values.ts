@@ -1,5 +1,4 @@
 /** Converts between the values of the API and the inputs of a generated form. */
-import { isSensitive } from "../api/command-line.ts";
 import { isObject, type Json, type JsonObject, parseJson, textOf } from "../api/json.ts";
 
 export interface Schema {
@@ -7,6 +6,8 @@ export interface Schema {
   readonly format?: string;
   readonly description?: string;
   readonly default?: Json;
+  /** The value is a secret, or may contain one. */
+  readonly "x-strongroom-secret"?: "whole" | "part";
   readonly "x-strongroom-choices"?: readonly (string | number)[];
   readonly "x-strongroom-refers-to"?: "policy" | "entity" | "group" | "login-mount";
   /** The server splits a single text of this list at its commas. */
@@ -20,6 +21,10 @@ export type Input = string | boolean | readonly string[];
 export type Edits = Readonly<Record<string, Input>>;
 
 const QUOTED = /^".*"$/s;
+
+export function isSecret(schema: Schema | undefined): boolean {
+  return schema?.["x-strongroom-secret"] === "whole";
+}
 
 /** Returns a field's stored value. A read may group some fields, as a database's `connection_details`. */
 export function storedValue(stored: JsonObject, name: string): Json | undefined {
@@ -92,7 +97,7 @@ function parsed(name: string, schema: Schema, input: Input): Json {
   if (typeof input !== "string") return itemsOf(schema, input);
   if (type === "integer" || format === "duration") return input.trim() || 0;
   // A field without a type takes several forms, such as a password, a duration or a list of objects.
-  const isText = type === undefined && (isSensitive(name) || !/^\s*[[{]/.test(input));
+  const isText = type === undefined && (isSecret(schema) || !/^\s*[[{]/.test(input));
   if (type === "string" || isText) return input;
   try {
     return input.trim() === "" ? {} : parseJson(input);

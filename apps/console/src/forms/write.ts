@@ -1,7 +1,10 @@
 /** The request that a generated form sends, and the command that does the same. Both come from one body. */
-import { fieldWords } from "../api/command-line.ts";
+import { askedWords, fieldWords } from "../api/command-line.ts";
 import type { Json, JsonObject } from "../api/json.ts";
-import { bodyOf, type Edits, type Fields } from "./values.ts";
+import { bodyOf, type Edits, type Fields, type Schema } from "./values.ts";
+
+/** A name, a path, or an address without a query and with at most placeholders for the user and the password. */
+const PLAIN_TEXT = /^(?:[a-z]+:\/\/\{\{username\}\}:\{\{password\}\}@)?[\w.:,/-]*(?:\?sslmode=[a-z-]+)?$/;
 
 export interface FormWrite {
   readonly operation: "update" | "patch";
@@ -33,6 +36,23 @@ export function writeCommand(write: FormWrite): string[] {
     return isUnsplit && Array.isArray(value) && value.length === 1 ? (value[0] as Json) || value : value;
   };
   const members = Object.entries(body).map(([name, value]) => [name, plain(name, value)] as const);
-  const words = fieldWords(Object.fromEntries(members), (name) => fields[name]?.type === undefined);
+  const words = formWords(Object.fromEntries(members), fields);
   return [operation === "patch" ? "patch" : "write", ...(words.length === 0 ? ["-force"] : []), path, ...words];
+}
+
+/** Returns the words that give these fields to a command, which asks for the secret ones. */
+export function formWords(body: JsonObject, fields: Fields): string[] {
+  return Object.entries(body).flatMap(([name, value]) =>
+    isPublic(fields[name], value)
+      ? fieldWords({ [name]: value }, () => fields[name]?.type === undefined)
+      : askedWords(name, value),
+  );
+}
+
+/** Only the server knows which part of a value is secret, so the value is public only if it is plain. */
+function isPublic(schema: Schema | undefined, value: Json): boolean {
+  if (schema === undefined) return false;
+  const secret = schema["x-strongroom-secret"];
+  if (secret !== "part") return secret === undefined;
+  return [value].flat().every((text) => typeof text === "string" && PLAIN_TEXT.test(text));
 }

@@ -43,6 +43,11 @@ const OWN: Readonly<Record<string, ReadonlySet<string>>> = {
   http: new Set(["uri", "headers"]),
 };
 
+/** The options whose values are no secrets: all but the headers of `http`. */
+export const PUBLIC_OPTIONS: ReadonlySet<string> = new Set(
+  [COMMON, ...Object.values(OWN)].flatMap((names) => [...names]).filter((name) => name !== "headers"),
+);
+
 /** RFC 5424 §6.2.1. */
 const FACILITIES = [
   "kern",

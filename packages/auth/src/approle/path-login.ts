@@ -30,8 +30,8 @@ const NO_ROLE = { number: "none" };
 export const pathLogin: PathDefinition = definePath({
   pattern: "login",
   fields: {
-    role_id: { type: "string", description: "The role ID.", default: "" },
-    secret_id: { type: "string", size: "medium", description: "A secret ID of the role.", default: "" },
+    role_id: { type: "string", secret: true, description: "The role ID.", default: "" },
+    secret_id: { type: "string", secret: true, size: "medium", description: "A secret ID of the role.", default: "" },
   },
   access: "login",
   operations: {

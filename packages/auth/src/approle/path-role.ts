@@ -60,7 +60,7 @@ export const pathRoleList: PathDefinition = ROLES.listPath("role", { paged: true
 export const pathRoleId: PathDefinition = definePath({
   pattern: "role/:role_name/role-id",
   caseless: true,
-  fields: { role_name: ROLE_NAME, role_id: { type: "string", description: "The role ID." } },
+  fields: { role_name: ROLE_NAME, role_id: { type: "string", secret: true, description: "The role ID." } },
   operations: {
     read: ROLES.readOperation("Show the role ID.", roleName, (role) => ({ role_id: role.roleId })),
     update: {

@@ -26,7 +26,7 @@ import { isSettled, settle } from "./settled-row.ts";
 
 const BY_ID = {
   role_name: ROLE_NAME,
-  secret_id: { type: "string", size: "medium", description: "The secret ID.", default: "" },
+  secret_id: { type: "string", secret: true, size: "medium", description: "The secret ID.", default: "" },
 } as const satisfies FieldSchemas;
 
 const BY_ACCESSOR = {

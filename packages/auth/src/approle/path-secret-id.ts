@@ -42,7 +42,7 @@ const FIELDS = {
 
 const CUSTOM_FIELDS = {
   ...FIELDS,
-  secret_id: { type: "string", size: "medium", description: "The secret ID." },
+  secret_id: { type: "string", secret: true, size: "medium", description: "The secret ID." },
 } as const satisfies FieldSchemas;
 
 const MAX_METADATA = 64;
@@ -50,6 +50,7 @@ const MAX_SECRET_ID = 4096;
 
 export const pathSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/secret-id",
+  returnsSecrets: ["secret_id"],
   form: { common: ["ttl", "num_uses"] },
   caseless: true,
   fields: FIELDS,

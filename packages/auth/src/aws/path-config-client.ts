@@ -1,12 +1,19 @@
 /** `config/client`: the addresses of AWS, the credentials for look-ups in IAM, and the rules for signed requests. */
 import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
-import { definePath, type FieldSchemas, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import {
+  definePath,
+  type FieldSchemas,
+  type OperationDefinition,
+  type PathDefinition,
+  publicAddress,
+} from "@strongroom/logical";
 import { CLIENT, DEFAULT_CLIENT } from "./client-row.ts";
 
 const FIELDS = {
   ...CONNECTION_FIELDS,
   endpoint: {
     type: "string",
+    secret: publicAddress,
     description: "This setting is stored and returned, but has no effect: EC2 is never called.",
   },
   iam_server_id_header_value: {

@@ -11,18 +11,21 @@ export const SIGNED_REQUEST_FIELDS = {
   iam_http_request_method: { type: "string", description: "POST, or GET for a presigned URL.", default: "" },
   iam_request_url: {
     type: "string",
+    secret: true,
     size: "medium",
     description: "The URL of the signed request in base64.",
     default: "",
   },
   iam_request_body: {
     type: "string",
+    secret: true,
     size: "medium",
     description: "The body of the signed request in base64.",
     default: "",
   },
   iam_request_headers: {
     type: "json",
+    secret: true,
     size: "medium",
     description: "The headers of the signed request: a JSON object, which may be in base64.",
   },

@@ -1,5 +1,5 @@
 /** `crls/:name`: stores, shows and deletes revocation lists. */
-import { definePath, type Fields, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, type Fields, type PathDefinition, publicAddress, refused } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { utf8 } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
@@ -10,7 +10,12 @@ import { parseCrl } from "./crl-text.ts";
 const FIELDS = {
   name: { type: "string", description: "The list's name; case-insensitive." },
   crl: { type: "string", size: "body", description: "The list in PEM, or its DER in base64.", default: "" },
-  url: { type: "string", description: "Where the list is loaded from, now and every five minutes.", default: "" },
+  url: {
+    type: "string",
+    secret: publicAddress,
+    description: "Where the list is loaded from, now and every five minutes.",
+    default: "",
+  },
 } as const;
 
 export const pathCrls: PathDefinition = definePath({

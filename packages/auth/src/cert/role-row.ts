@@ -1,6 +1,13 @@
 /** A role: the certificates that it trusts, what a client's certificate must contain, and the settings of its tokens. */
 
-import { type Authority, type LogicalStorage, NamedRows, type SettingsOf } from "@strongroom/logical";
+import {
+  type Authority,
+  type LogicalStorage,
+  NamedRows,
+  type PublicPart,
+  publicAddress,
+  type SettingsOf,
+} from "@strongroom/logical";
 import { PeerCertificate } from "@strongroom/x509";
 import { usablePem } from "@strongroom/x509/pem";
 import type { TokenSettings } from "../common/token-settings.ts";
@@ -24,7 +31,11 @@ export const ROLE_FIELDS = {
   required_extensions: { type: "comma-string-slice", description: "Required extensions, as oid:glob or hex:oid:glob." },
   allowed_metadata_extensions: { type: "comma-string-slice", description: "Extensions to copy into the metadata." },
   ocsp_enabled: { type: "bool", description: "Ask an OCSP responder whether the certificate is revoked." },
-  ocsp_servers_override: { type: "comma-string-slice", description: "URLs of the responders." },
+  ocsp_servers_override: {
+    type: "comma-string-slice",
+    secret: publicAddress as PublicPart,
+    description: "URLs of the responders.",
+  },
   ocsp_ca_certificates: {
     type: "string",
     size: "large",

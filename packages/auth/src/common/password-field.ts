@@ -6,9 +6,10 @@ const MAX_BYTES = 1024;
 /** The format of OpenBSD's bcrypt, which Vault uses as well. */
 const BCRYPT = /^\$2[aby]\$(?:0[4-9]|1[0-6])\$[./A-Za-z0-9]{53}$/;
 
-export const PASSWORD_FIELD = { type: "json", description: "The password." } as const;
+export const PASSWORD_FIELD = { type: "json", secret: true, description: "The password." } as const;
 export const PASSWORD_HASH_FIELD = {
   type: "string",
+  secret: true,
   description: "The bcrypt hash of the password, from another system, in place of the password.",
 } as const;
 

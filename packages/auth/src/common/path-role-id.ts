@@ -17,7 +17,7 @@ export function pathRoleId<Member extends string, Row extends Readonly<Record<Me
     sudo: true,
     fields: {
       name: { type: "string", description: "The role's name; case-insensitive." },
-      role_id: { type: "string", description: "A UUID that no other role of the mount has." },
+      role_id: { type: "string", secret: true, description: "A UUID that no other role of the mount has." },
     },
     operations: {
       update: {

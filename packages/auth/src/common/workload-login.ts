@@ -26,7 +26,7 @@ import { grantOf, hasPolicies, loginSettings, type TokenSettings } from "./token
 
 export const WORKLOAD_FIELDS = {
   role: { type: "string", description: "The name of the role." },
-  jwt: { type: "string", size: "medium", description: "The signed token of the workload." },
+  jwt: { type: "string", secret: true, size: "medium", description: "The signed token of the workload." },
 } as const;
 
 /** One login or renewal. */

@@ -7,6 +7,7 @@ import {
   invalidField,
   type PathDefinition,
   PreparedStaleError,
+  publicAddress,
   refusedField,
 } from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
@@ -23,7 +24,11 @@ export function pathConfig(github: Github): PathDefinition {
     fields: {
       organization: { type: "string", description: "The name of the organization." },
       organization_id: { type: "int", description: "The ID of the organization (default: looked up by its name)." },
-      base_url: { type: "string", description: "The address of the API, such as https://HOST/api/v3/." },
+      base_url: {
+        type: "string",
+        secret: publicAddress,
+        description: "The address of the API, such as https://HOST/api/v3/.",
+      },
       ...TOKEN_FIELDS,
     },
     operations: {

@@ -26,7 +26,9 @@ export function pathLogin(github: Github): PathDefinition {
   return definePath({
     pattern: "login",
     access: "login",
-    fields: { token: { type: "string", description: "A personal access token with the scope read:org." } },
+    fields: {
+      token: { type: "string", secret: true, description: "A personal access token with the scope read:org." },
+    },
     operations: {
       update: {
         summary: "Log in.",

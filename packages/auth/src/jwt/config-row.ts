@@ -1,8 +1,19 @@
 /** The configuration of a mount: where the signing keys come from, and the OIDC client. */
-import { refused, type SettingsOf, SingleRow } from "@strongroom/logical";
+import {
+  type PublicPart,
+  publicAddress,
+  publicMembers,
+  refused,
+  type SettingsOf,
+  SingleRow,
+} from "@strongroom/logical";
 
 export const CONFIG_FIELDS = {
-  oidc_discovery_url: { type: "string", description: "The provider's issuer, without /.well-known/…." },
+  oidc_discovery_url: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The provider's issuer, without /.well-known/….",
+  },
   oidc_discovery_ca_pem: {
     type: "string",
     size: "large",
@@ -10,14 +21,14 @@ export const CONFIG_FIELDS = {
     description: "CA certificates of the provider (default: the system's).",
   },
   oidc_client_id: { type: "string", description: "Client ID at the provider, for logins in a browser." },
-  oidc_client_secret: { type: "string", description: "Client secret at the provider; never shown." },
+  oidc_client_secret: { type: "string", secret: true, description: "Client secret at the provider; never shown." },
   oidc_response_mode: {
     type: "string",
     choices: ["query", "form_post"],
     description: "How the provider returns its response: query or form_post.",
   },
   oidc_response_types: { type: "comma-string-slice", description: "Only code is supported." },
-  jwks_url: { type: "string", description: "URL of a JSON Web Key Set." },
+  jwks_url: { type: "string", secret: publicAddress as PublicPart, description: "URL of a JSON Web Key Set." },
   jwks_ca_pem: {
     type: "string",
     size: "large",
@@ -26,6 +37,7 @@ export const CONFIG_FIELDS = {
   },
   jwks_pairs: {
     type: "json",
+    secret: publicAddress as PublicPart,
     size: "large",
     description: "Several key sets: a list of objects with jwks_url and jwks_ca_pem.",
   },
@@ -39,6 +51,7 @@ export const CONFIG_FIELDS = {
   default_role: { type: "string", meaning: "lower-case", description: "The role of logins that name none." },
   provider_config: {
     type: "object",
+    secret: publicMembers(["provider"]) as PublicPart,
     description: "An object with provider: azure, ibmisam, kubernetes or secureauth.",
   },
   override_allowed_server_names: {

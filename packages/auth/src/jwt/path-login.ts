@@ -9,7 +9,7 @@ import { loginRoleName, requireRole } from "./role-row.ts";
 
 export const LOGIN_FIELDS = {
   role: { type: "string", description: "The role (default: default_role of the configuration)." },
-  jwt: { type: "string", size: "medium", description: "The signed token." },
+  jwt: { type: "string", secret: true, size: "medium", description: "The signed token." },
 } as const;
 
 export interface VerifiedLogin {

@@ -34,6 +34,7 @@ export const pathLogin: PathDefinition = definePath({
   fields: {
     authorization: {
       type: "string",
+      secret: true,
       size: "medium",
       description: '"Negotiate TOKEN", in place of the Authorization header.',
     },

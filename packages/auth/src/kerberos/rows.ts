@@ -8,6 +8,7 @@ import type { LdapConfig } from "../ldap/settings.ts";
 export const KERBEROS_FIELDS = {
   keytab: {
     type: "string",
+    secret: true,
     size: "large",
     default: "",
     description: "The keytab of the service in base64. It is never shown.",

@@ -7,6 +7,7 @@ import {
   type FieldSchemas,
   LogicalError,
   type PathDefinition,
+  publicAddress,
   type SettingsOf,
   updatedSettings,
   withWarnings,
@@ -15,7 +16,12 @@ import { arePublicKeys } from "../common/public-keys.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
 
 const FIELDS = {
-  kubernetes_host: { type: "string", description: "The address of the API server.", default: "" },
+  kubernetes_host: {
+    type: "string",
+    secret: publicAddress,
+    description: "The address of the API server.",
+    default: "",
+  },
   kubernetes_ca_cert: {
     type: "string",
     size: "large",
@@ -24,6 +30,7 @@ const FIELDS = {
   },
   token_reviewer_jwt: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     size: "medium",
     description:

@@ -53,7 +53,13 @@ export const pathLogin: PathDefinition = definePath({
   access: "login",
   fields: {
     role: { type: "string", description: "The name of the role.", default: "" },
-    jwt: { type: "string", size: "medium", description: "The token of the service account.", default: "" },
+    jwt: {
+      type: "string",
+      secret: true,
+      size: "medium",
+      description: "The token of the service account.",
+      default: "",
+    },
   },
   operations: {
     update: {

@@ -1,5 +1,12 @@
 /** `config` of the ldap method, and `config/ldap` of the kerberos method. */
-import { defaultSettings, definePath, type PathDefinition, type SingleRow, updatedSettings } from "@strongroom/logical";
+import {
+  defaultSettings,
+  definePath,
+  type PathDefinition,
+  publicPem,
+  type SingleRow,
+  updatedSettings,
+} from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { checkLdapSettings, LDAP_FIELDS, type LdapConfig, type LdapSettings } from "./settings.ts";
 
@@ -29,7 +36,10 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>): PathDefinition {
         handler: ({ storage }) => {
           const { settings, token } = row.read(storage) ?? DEFAULTS;
           const { bindpass: _password, client_tls_key: _key, ...shown } = settings;
-          return { kind: "data", data: { ...shown, ...settingsBody(token) } };
+          return {
+            kind: "data",
+            data: { ...shown, client_tls_cert: publicPem(shown.client_tls_cert) ?? "", ...settingsBody(token) },
+          };
         },
       },
       update: {

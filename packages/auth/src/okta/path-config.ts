@@ -5,6 +5,7 @@ import {
   invalidField,
   type OperationDefinition,
   type PathDefinition,
+  publicAddress,
   refusedField,
 } from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
@@ -17,11 +18,20 @@ const FIELDS = {
     aliases: ["organization"],
     description: "The organization: the first label of its host.",
   },
-  base_url: { type: "string", description: "The rest of the host (default: okta.com), or the whole address." },
-  api_token: { type: "string", aliases: ["token"], description: "A token that may read groups. It is never shown." },
+  base_url: {
+    type: "string",
+    secret: publicAddress,
+    description: "The rest of the host (default: okta.com), or the whole address.",
+  },
+  api_token: {
+    type: "string",
+    secret: true,
+    aliases: ["token"],
+    description: "A token that may read groups. It is never shown.",
+  },
   bypass_okta_mfa: { type: "bool", description: "Accept the password alone where Okta asks for a second factor." },
   organization: { type: "string", description: "Older name of org_name." },
-  token: { type: "string", description: "Older name of api_token." },
+  token: { type: "string", secret: true, description: "Older name of api_token." },
   ...TOKEN_FIELDS,
 } as const;
 

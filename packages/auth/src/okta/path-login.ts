@@ -35,7 +35,7 @@ export function pathLogin(okta: Okta): PathDefinition {
     fields: {
       username: { type: "string", description: "The user's name." },
       password: PASSWORD_FIELD,
-      totp: { type: "string", description: "A one-time code. Without it, the second factor is a push." },
+      totp: { type: "string", secret: true, description: "A one-time code. Without it, the second factor is a push." },
       provider: { type: "string", description: "The provider of the second factor: OKTA or GOOGLE." },
       nonce: NONCE_FIELD,
     },

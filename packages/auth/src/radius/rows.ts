@@ -7,7 +7,7 @@ import type { TokenSettings } from "../common/token-settings.ts";
 export const RADIUS_FIELDS = {
   host: { type: "string", default: "", description: "The name or address of the server." },
   port: { type: "int", default: 1812, description: "The server's UDP port." },
-  secret: { type: "string", default: "", description: "The secret that is shared with the server." },
+  secret: { type: "string", secret: true, default: "", description: "The secret that is shared with the server." },
   dial_timeout: { type: "duration", default: 10, description: "Timeout for looking up the host." },
   read_timeout: { type: "duration", default: 10, description: "Timeout for the reply." },
   nas_port: { type: "int", default: 10, description: "NAS-Port of the requests." },

@@ -5,6 +5,8 @@ import {
   LogicalError,
   type LogicalStorage,
   type MountInfo,
+  type PublicPart,
+  publicAddress,
   type RowReader,
 } from "@strongroom/logical";
 import { type AwsConnection, endpointUrl, isRegion } from "../aws/connection.ts";
@@ -23,10 +25,23 @@ export const CONNECTION_FIELDS = {
     meaning: "trimmed",
     description: "The ID of an access key (default in the root namespace: the node's credentials).",
   },
-  secret_key: { type: "string", meaning: "trimmed", description: "The secret of the access key. It is never shown." },
+  secret_key: {
+    type: "string",
+    secret: true,
+    meaning: "trimmed",
+    description: "The secret of the access key. It is never shown.",
+  },
   region: { type: "string", description: "The region (default: AWS_REGION of the node, or us-east-1)." },
-  iam_endpoint: { type: "string", description: "The address of IAM, if it is not the public one." },
-  sts_endpoint: { type: "string", description: "The address of STS, if it is not the public one." },
+  iam_endpoint: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The address of IAM, if it is not the public one.",
+  },
+  sts_endpoint: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The address of STS, if it is not the public one.",
+  },
   sts_region: { type: "string", description: "The region of STS, if it is not region." },
   max_retries: { type: "int", description: "Repetitions of a throttled or failed call; -1 for the default." },
 } as const;

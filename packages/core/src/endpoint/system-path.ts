@@ -97,7 +97,10 @@ type Run = SystemAccess["run"];
 /** The patterns, fields and texts are those of `PathDefinition`. */
 export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   extends SystemAccess,
-    Pick<PathDefinition<S>, "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput">,
+    Pick<
+      PathDefinition<S>,
+      "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput" | "returnsSecrets"
+    >,
     Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form"> {
   readonly run: R;
   readonly operations: Readonly<
@@ -111,7 +114,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
 export function defineSystemPath<const S extends FieldSchemas, const R extends Run>(
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
-  const { pattern, fields, synopsis, description, takesArbitraryInput } = definition;
+  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets } = definition;
   const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
@@ -125,6 +128,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     ...(keepsSpelling && { keepsSpelling }),
     ...(requestHeaders && { requestHeaders }),
     ...(emptyIsAbsent && { emptyIsAbsent }),
+    ...(returnsSecrets && { returnsSecrets }),
     ...(takesArbitraryInput && { takesArbitraryInput }),
     operations: Object.fromEntries(operations),
     ...(definition.existence && {

@@ -24,6 +24,7 @@ const FIELDS = {
   ttl: { type: "duration", description: "The lifetime of credentials of STS, at least 15m." },
   mfa_code: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     description: "The code of the role's MFA device, for a session token.",
   },
@@ -34,6 +35,7 @@ const MIN_STS_SECONDS = 900;
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  returnsSecrets: ["secret_key", "security_token", "session_token"],
   fields: FIELDS,
   emptyIsAbsent: true,
   operations: {

@@ -1,7 +1,7 @@
 /** What a stored connection leads to. Settings that an earlier release took may be invalid now, and must still be read. */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, type TextPlace } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
-import { CONNECTIONS, type ConnectionRow, settingsOf } from "./connection-row.ts";
+import { CONNECTIONS, type ConnectionRow, NEW_CONNECTION, settingsOf } from "./connection-row.ts";
 import type { Account, ConnectionSettings, DatabaseDriver } from "./driver.ts";
 import { HIDDEN } from "./drivers/connection-string.ts";
 import { driverOf } from "./drivers/index.ts";
@@ -22,11 +22,20 @@ export function isSameAccount(a: Account, b: Account): boolean {
 
 /** Returns `connection_url` without passwords. One that the driver cannot read is hidden as a whole. */
 export function shownUrl(row: ConnectionRow): string {
-  const shown = parsed(row, (driver, settings) => {
+  return redacted(row) ?? HIDDEN;
+}
+
+/** The public part of a `connection_url`, as the driver of the connection reads it. */
+export function publicUrl(url: string, { field }: TextPlace): string | undefined {
+  const details = { connection_url: url, username: field("username") ?? "" };
+  return redacted({ ...NEW_CONNECTION, plugin: field("plugin_name") ?? "", details });
+}
+
+function redacted(row: ConnectionRow): string | undefined {
+  return parsed(row, (driver, settings) => {
     driver.accountOf(settings);
     return driver.redact(settings.connectionUrl);
   });
-  return shown ?? HIDDEN;
 }
 
 function parsed<T>(

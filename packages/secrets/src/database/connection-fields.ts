@@ -1,12 +1,20 @@
 /** The fields of `config/:name` that concern the database: how they are taken from a request, stored and shown. */
-import { type FieldSchemas, type Fields, formatDuration, type JsonValue } from "@strongroom/logical";
-import { shownUrl } from "./connection-account.ts";
+import {
+  type FieldSchemas,
+  type Fields,
+  formatDuration,
+  type JsonValue,
+  publicPem,
+  publicText,
+} from "@strongroom/logical";
+import { publicUrl, shownUrl } from "./connection-account.ts";
 import type { ConnectionDetails, ConnectionRow } from "./connection-row.ts";
 import { DRIVERS } from "./drivers/index.ts";
 
 const COMMON = {
   connection_url: {
     type: "string",
+    secret: publicUrl,
     meaning: "trimmed",
     size: "medium",
     description: "The connection string of the database, with {{username}} and {{password}} in place of their values.",
@@ -38,18 +46,21 @@ const COMMON = {
   },
   tls_certificate: {
     type: "string",
+    secret: publicPem,
     size: "large",
     pem: ["certificate", "private key"],
     description: "The client certificate in PEM.",
   },
   private_key: {
     type: "string",
+    secret: true,
     size: "large",
     pem: ["certificate", "private key"],
     description: "The key of tls_certificate in PEM.",
   },
   tls_certificate_key: {
     type: "string",
+    secret: true,
     size: "large",
     pem: ["certificate", "private key"],
     description: "For MySQL and MongoDB: the client certificate and its key, in one PEM text.",
@@ -67,10 +78,6 @@ export const DETAIL_FIELDS: FieldSchemas = {
   ...COMMON,
 };
 
-const SECRET: ReadonlySet<string> = new Set(["private_key", "tls_certificate_key"]);
-/** These are secret if they contain a private key. */
-const BUNDLES: ReadonlySet<string> = new Set(["pem_bundle", "pem_json"]);
-
 /** The stored details with those that the request sets. */
 export function mergeDetails(before: ConnectionDetails, fields: Fields): ConnectionDetails {
   const given = Object.keys(DETAIL_FIELDS).filter((name) => fields.has(name));
@@ -82,15 +89,16 @@ export function mergeDetails(before: ConnectionDetails, fields: Fields): Connect
 
 /** What clients are shown: never a password or key. */
 export function shownDetails(row: ConnectionRow): { readonly [name: string]: JsonValue } {
-  const isSecret = (name: string, value: unknown): boolean =>
-    SECRET.has(name) || (BUNDLES.has(name) && /PRIVATE|private_key|\\u/.test(String(value)));
-  const shown = Object.entries(row.details).filter(
-    ([name, value]) => Object.hasOwn(DETAIL_FIELDS, name) && !isSecret(name, value),
-  );
+  const shown = (name: string, value: ConnectionDetails[string]): JsonValue | undefined => {
+    if (!Object.hasOwn(DETAIL_FIELDS, name)) return undefined;
+    if (name === "connection_url") return shownUrl(row);
+    if (name === "max_connection_lifetime") return formatDuration(Number(value));
+    return typeof value === "string" ? publicText(DETAIL_FIELDS[name], value) : value;
+  };
   return Object.fromEntries(
-    shown.map(([name, value]) => {
-      if (name === "connection_url") return [name, shownUrl(row)];
-      return [name, name === "max_connection_lifetime" ? formatDuration(Number(value)) : value];
+    Object.entries(row.details).flatMap(([name, value]) => {
+      const part = shown(name, value);
+      return part === undefined ? [] : [[name, part]];
     }),
   );
 }

@@ -32,6 +32,17 @@ interface RootRotation {
 
 export type ConnectionDetails = Readonly<Record<string, string | number | boolean>>;
 
+export const NEW_CONNECTION: ConnectionRow = {
+  plugin: "",
+  pluginVersion: "",
+  allowedRoles: [],
+  rootRotationStatements: [],
+  passwordPolicy: "",
+  details: {},
+  password: "",
+  revision: "",
+};
+
 export const CONNECTIONS: NamedRows<ConnectionRow> = new NamedRows({
   folder: "config/",
   noun: "connection",

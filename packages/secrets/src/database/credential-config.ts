@@ -20,6 +20,17 @@ const NUMBERS: ReadonlySet<string> = new Set(["key_bits", "signature_bits"]);
 
 export const PASSWORD: CredentialConfig = { type: "password", settings: {} };
 
+/** The settings of all kinds but the authority's key. */
+export const PUBLIC_SETTINGS: readonly string[] = [
+  "password_policy",
+  "key_bits",
+  "format",
+  "key_type",
+  "signature_bits",
+  "common_name_template",
+  "ca_cert",
+];
+
 /** Returns the settings with their defaults. Throws `LogicalError`. */
 const KINDS: Readonly<Record<CredentialType, (given: Settings) => Settings>> = {
   password: ({ password_policy = "", ...others }) => {
@@ -70,7 +81,7 @@ export function credentialConfig(type: string, given: Settings): CredentialConfi
 
 /** Returns the settings for a response, without the private key of the authority. */
 export function shownSettings({ settings }: CredentialConfig): { readonly [name: string]: JsonValue } {
-  const shown = Object.entries(settings).filter(([name]) => name !== "ca_private_key");
+  const shown = Object.entries(settings).filter(([name]) => PUBLIC_SETTINGS.includes(name));
   return Object.fromEntries(shown.map(([name, value]) => [name, NUMBERS.has(name) ? Number(value) : value]));
 }
 

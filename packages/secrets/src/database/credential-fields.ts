@@ -1,7 +1,14 @@
 /** `credential_type` and `credential_config`, which dynamic and static roles have in common. */
-import { type FieldSchemas, type Fields, type JsonValue, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  type JsonValue,
+  type PublicPart,
+  publicMembers,
+  refused,
+} from "@strongroom/logical";
 import type { ConnectionRow } from "./connection-row.ts";
-import { CREDENTIAL_TYPES, credentialConfig, shownSettings } from "./credential-config.ts";
+import { CREDENTIAL_TYPES, credentialConfig, PUBLIC_SETTINGS, shownSettings } from "./credential-config.ts";
 import { driverOf } from "./drivers/index.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
@@ -13,6 +20,7 @@ export const CREDENTIAL_TYPE = {
 
 export const CREDENTIAL_CONFIG = {
   type: "kv-pairs",
+  secret: publicMembers(PUBLIC_SETTINGS) as PublicPart,
   size: "large",
   description:
     "Settings of the kind. password: password_policy. rsa_private_key: key_bits. client_certificate: ca_cert, ca_private_key, key_type (rsa, ec or ed25519), key_bits, signature_bits, common_name_template.",

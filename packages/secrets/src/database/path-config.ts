@@ -20,7 +20,7 @@ import { makeUsername } from "../common/username-template.ts";
 import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
 import { DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
 import { CONNECTION_FORM } from "./connection-form.ts";
-import { CONNECTIONS, type ConnectionRow, settingsOf, writeConnection } from "./connection-row.ts";
+import { CONNECTIONS, type ConnectionRow, NEW_CONNECTION, settingsOf, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { driverOf, PLUGINS } from "./drivers/index.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
@@ -57,7 +57,12 @@ const FIELDS = {
     meaning: "trimmed-lower-case",
     description: "The password policy for new passwords (default: 20 letters, digits and hyphens).",
   },
-  password: { type: "string", size: "medium", description: "The password of username. It is never shown." },
+  password: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The password of username. It is never shown.",
+  },
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;
@@ -68,17 +73,6 @@ interface Prepared {
   /** Absent if the connection keeps its account. */
   readonly owners?: string;
 }
-
-const NEW: ConnectionRow = {
-  plugin: "",
-  pluginVersion: "",
-  allowedRoles: [],
-  rootRotationStatements: [],
-  passwordPolicy: "",
-  details: {},
-  password: "",
-  revision: "",
-};
 
 const PASSWORD_IN_URL =
   "connection_url contains a password. Write {{password}} there and give it in the field password, so that it can be rotated.";
@@ -116,7 +110,7 @@ function merge(
   fields: Given,
 ): ConnectionRow {
   const name = nameOf(fields);
-  const old = CONNECTIONS.read(storage, name) ?? NEW;
+  const old = CONNECTIONS.read(storage, name) ?? NEW_CONNECTION;
   const { rotation, ...kept } = old;
   const replacesPassword = (fields.get("password") ?? old.password) !== old.password;
   if (replacesPassword && (rotation?.busyUntilMs ?? 0) > nowMs) throw rotationBusyError();

@@ -17,6 +17,7 @@ const ROTATING = "the password is being rotated: read it again if the database r
 
 export const pathStaticCreds: PathDefinition = definePath({
   pattern: "static-creds/:name",
+  returnsSecrets: ["password", "rsa_private_key"],
   fields: { name: ROLE_NAME },
   operations: {
     read: {

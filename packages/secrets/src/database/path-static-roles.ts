@@ -81,6 +81,7 @@ const FIELDS = {
   },
   password: {
     type: "string",
+    secret: true,
     description: "The user's password, if the first rotation is skipped or the role is paused.",
   },
   paused: PAUSED_FIELD,

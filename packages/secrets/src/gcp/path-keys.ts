@@ -92,6 +92,7 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect)
   };
   return definePath({
     pattern,
+    returnsSecrets: ["private_key_data"],
     fields: FIELDS,
     emptyIsAbsent: true,
     operations: { read: { ...operation, writes: true }, update: operation },

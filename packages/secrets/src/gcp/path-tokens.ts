@@ -45,6 +45,7 @@ export function tokenPath(pattern: string, connect: Connect, source: TokenSource
   };
   return definePath({
     pattern,
+    returnsSecrets: ["token"],
     fields: NAME_FIELD,
     operations: { read: { ...operation, writes: true }, update: operation },
     synopsis: "Creates OAuth access tokens of Google Cloud.",

@@ -1,7 +1,7 @@
 /** `config` and `check`. */
 import { checkCaCert } from "@strongroom/cloud/engines";
 import { hostUrl } from "@strongroom/cloud/kubernetes";
-import { definePath, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { definePath, LogicalError, type PathDefinition, publicAddress, withWarnings } from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 
 export const pathConfig: PathDefinition = definePath({
@@ -9,6 +9,7 @@ export const pathConfig: PathDefinition = definePath({
   fields: {
     kubernetes_host: {
       type: "string",
+      secret: publicAddress,
       description: "The address of the API server (default: that of the node's pod).",
     },
     kubernetes_ca_cert: {
@@ -18,6 +19,7 @@ export const pathConfig: PathDefinition = definePath({
     },
     service_account_jwt: {
       type: "string",
+      secret: true,
       meaning: "trimmed",
       size: "medium",
       description: "The engine's token (default in the root namespace: the pod's). It is never shown.",

@@ -35,7 +35,12 @@ const fields = {
     description:
       'Options of the write. Set "cas" to the number of the current version, or to 0 to write only a new secret.',
   },
-  data: { type: "object", size: "body", description: "The contents of the secret: a JSON object, kept byte for byte." },
+  data: {
+    type: "object",
+    secret: true,
+    size: "body",
+    description: "The contents of the secret: a JSON object, kept byte for byte.",
+  },
 } as const satisfies FieldSchemas;
 
 /** Clients write `"data": null` for a secret without contents, and read it back. */

@@ -26,6 +26,7 @@ export const pathRestore: PathDefinition = definePath({
     path: PATH_FIELD,
     versions: {
       type: "object",
+      secret: true,
       size: "body",
       description:
         "The versions by number, without gaps: created_time, deletion_time and destroyed as in the secret's metadata, and data. A " +

@@ -13,6 +13,7 @@ import {
   listResponse,
   newWebhookSecret,
   type PathDefinition,
+  publicAddress,
   type RequestContext,
   readPemField,
   refused,
@@ -41,10 +42,12 @@ const fields = {
   },
   webhook_url: {
     type: "string",
+    secret: publicAddress,
     description: "An address that must accept each new value before it becomes a version. Empty removes the webhook.",
   },
   webhook_secret: {
     type: "string",
+    secret: true,
     description: "The secret that signs the calls, as whsec_BASE64 (default: a new one, which is returned once).",
   },
   webhook_ca_cert: {

@@ -11,6 +11,7 @@ import {
   type LogicalResponse,
   type PathDefinition,
   type PrepareContext,
+  publicPem,
   type RequestContext,
   refused,
   updatedSettings,
@@ -20,7 +21,10 @@ import { CONFIG, CONFIG_FIELDS, type ConfigRow, userAttribute } from "./config-r
 import { asRoot, findRootDn, RETIRED } from "./root-session.ts";
 import { rotate } from "./rotation.ts";
 
-const FIELDS = { ...CONFIG_FIELDS, bindpass: { type: "string", description: "The password of binddn." } } as const;
+const FIELDS = {
+  ...CONFIG_FIELDS,
+  bindpass: { type: "string", secret: true, description: "The password of binddn." },
+} as const;
 const LENGTH = { min: 8, max: 256 } as const;
 
 export const pathConfig: PathDefinition = definePath({
@@ -64,7 +68,15 @@ function read({ storage }: RequestContext): LogicalResponse {
   const { client_tls_key: _key, ...shown } = config;
   const { rotatedMs } = requireAccount(storage, ROOT);
   const rotation = rotatedMs !== undefined && { last_bind_password_rotation: formatTimestamp(rotatedMs) };
-  return { kind: "data", data: { ...shown, userattr: userAttribute(config), ...rotation } };
+  return {
+    kind: "data",
+    data: {
+      ...shown,
+      client_tls_cert: publicPem(shown.client_tls_cert) ?? "",
+      userattr: userAttribute(config),
+      ...rotation,
+    },
+  };
 }
 
 /** Returns the entry of a new binddn as the directory spells it, if roles or sets exist and the directory answers. */

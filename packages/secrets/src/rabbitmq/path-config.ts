@@ -8,6 +8,7 @@ import {
   LogicalError,
   type PathDefinition,
   PreparedStaleError,
+  publicAddress,
   type RequestContext,
 } from "@strongroom/logical";
 import { trimEnd } from "@strongroom/runtime";
@@ -18,10 +19,16 @@ import { verifyServer } from "./users.ts";
 const FIELDS = {
   connection_uri: {
     type: "string",
+    secret: publicAddress,
     description: "The address of the management plugin, such as https://rabbitmq.example:15671.",
   },
   username: { type: "string", description: "A user with the tag administrator." },
-  password: { type: "string", size: "medium", description: "The password of username. It is never shown." },
+  password: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The password of username. It is never shown.",
+  },
   verify_connection: {
     type: "bool",
     description: "Whether the settings are stored only if they work.",

@@ -8,7 +8,12 @@ import { parsePrivateKey } from "./private-key.ts";
 import { isSameKey, parsePublicKey, publicKeyOf, publicKeyText } from "./public-key.ts";
 
 export const KEY_FIELDS = {
-  private_key: { type: "string", size: "medium", description: "The private key to import, without a passphrase." },
+  private_key: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The private key to import, without a passphrase.",
+  },
   public_key: { type: "string", size: "medium", description: "The public key that belongs to it." },
   generate_signing_key: {
     type: "bool",

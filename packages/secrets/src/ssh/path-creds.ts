@@ -7,6 +7,7 @@ import { type OtpRole, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:role",
+  returnsSecrets: ["key"],
   fields: {
     role: ROLE,
     ip: { type: "string", meaning: "address", description: "The address of the host.", default: "" },

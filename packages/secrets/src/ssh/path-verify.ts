@@ -8,7 +8,7 @@ const ECHO = { request: "verify-echo-request", response: "verify-echo-response" 
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify",
   access: "login",
-  fields: { otp: { type: "string", description: "The one-time password.", default: "" } },
+  fields: { otp: { type: "string", secret: true, description: "The one-time password.", default: "" } },
   operations: {
     update: {
       summary: "Redeem a one-time password.",

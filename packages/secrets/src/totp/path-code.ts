@@ -16,7 +16,7 @@ export const pathCode: PathDefinition = definePath({
   pattern: "code/:name",
   fields: {
     name: { type: "string", description: "The name of the key." },
-    code: { type: "string", meaning: "trimmed", description: "The code to check." },
+    code: { type: "string", secret: true, meaning: "trimmed", description: "The code to check." },
   },
   operations: {
     read: {

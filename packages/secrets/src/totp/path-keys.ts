@@ -25,9 +25,10 @@ const FIELDS = {
     default: true,
   },
   key_size: { type: "int", description: "The length of a new key in bytes.", default: 20 },
-  key: { type: "string", description: "The key of another service, in base32." },
+  key: { type: "string", secret: true, description: "The key of another service, in base32." },
   url: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     description: "The otpauth:// URL of another service, in place of the key and its settings.",
   },
@@ -58,6 +59,7 @@ const MAX_TEXT = 1024;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  returnsSecrets: ["barcode"],
   form: {
     common: ["generate", "url", "key", "issuer", "account_name"],
     conditions: [

@@ -9,6 +9,7 @@ export const NAME = { type: "string", description: "The name of the key." } as c
 
 export const CONTEXT = {
   type: "string",
+  secret: true,
   meaning: canonicalBase64 as Meaning,
   size: "body",
   description: "The context in base64. Required for a key with derivation, where each context has a key of its own.",

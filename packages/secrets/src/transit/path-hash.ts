@@ -13,7 +13,7 @@ import { digestOf, HASH_NAMES, requireHash } from "./hashes.ts";
 import { encodingOf } from "./path-random.ts";
 
 const FIELDS = {
-  input: { type: "string", size: "body", description: "The data in base64." },
+  input: { type: "string", secret: true, size: "body", description: "The data in base64." },
   algorithm: {
     type: "string",
     choices: HASH_NAMES,

@@ -267,10 +267,18 @@ describe("the approvers", () => {
       "sys/mounts/new",
       {
         type: "kv",
-        options: { tier: "gold", db_password: "s3" },
+        options: { tier: "gold" },
         description: String.raw`PRIVATE KEY-----\n${"s3".repeat(9)}`,
       },
-      { type: "kv", options: { tier: "gold", db_password: "(hidden)" }, description: "PRIVATE KEY-----(hidden)" },
+      { type: "kv", options: { tier: "gold" }, description: "PRIVATE KEY-----(hidden)" },
+    ],
+    [
+      "sys/audit/siem",
+      {
+        type: "http",
+        options: { uri: "https://h/in?key=s3", headers: '{"Authorization":"Bearer s3"}', Headers: "s3" },
+      },
+      { type: "http", options: { uri: "https://h/in?key=(hidden)", headers: "(hidden)", Headers: "(hidden)" } },
     ],
     ["sys/namespaces/new", { seal: 'seal "pkcs11" { pin = "s3" }' }, { seal: "(hidden)" }],
     [

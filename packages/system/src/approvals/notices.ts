@@ -8,6 +8,7 @@ import {
   JsonRow,
   LogicalError,
   newWebhookSecret,
+  publicAddress,
   sendWebhook,
   type WebhookReceiver,
 } from "@strongroom/logical";
@@ -58,9 +59,15 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
     run: "transaction",
     reply: "envelope",
     fields: {
-      webhook_url: { type: "string", description: "The URL that receives the notices.", default: "" },
+      webhook_url: {
+        type: "string",
+        secret: publicAddress,
+        description: "The URL that receives the notices.",
+        default: "",
+      },
       webhook_secret: {
         type: "string",
+        secret: true,
         description: "The key of the signatures (default: the current one, or a new one).",
       },
       webhook_ca_cert: {

@@ -16,7 +16,7 @@ export function auditHashPath({
     reply: "top-level",
     fields: {
       path: { type: "string", description: "An audit device." },
-      input: { type: "string", size: "body", description: "The value to hash." },
+      input: { type: "string", secret: true, size: "body", description: "The value to hash." },
     },
     operations: {
       update: {

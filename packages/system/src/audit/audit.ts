@@ -1,9 +1,17 @@
 /** `sys/audit` and `sys/audit/:path`: the cluster's audit devices. */
 
-import { type DeviceConfig, DeviceOptionError, parseDevice } from "@strongroom/audit";
+import { type DeviceConfig, DeviceOptionError, PUBLIC_OPTIONS, parseDevice } from "@strongroom/audit";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
-import { type JsonMember, type JsonNode, type JsonValue, LogicalError, refused } from "@strongroom/logical";
+import {
+  type JsonMember,
+  type JsonNode,
+  type JsonValue,
+  LogicalError,
+  publicAddress,
+  refused,
+  type TextPlace,
+} from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
 
 const PATH = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
@@ -55,6 +63,7 @@ export function auditDevicePath({
       description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
       options: {
         type: "json",
+        secret: publicOption,
         size: "large",
         description: "Options of the type, such as file_path: an object of strings, numbers and booleans.",
       },
@@ -123,11 +132,19 @@ export function auditDevicePath({
   });
 }
 
-/** A device in Vault's format. The names of its HTTP headers are shown, but not their values, which can be secret. */
+/** A device in Vault's format, without its secret options. */
 function deviceBody({ path, type, description, options, local }: DeviceConfig): JsonValue {
-  const { headers, ...shown } = options;
-  const redacted = headers === undefined || headers === "" ? {} : { headers: "[redacted]" };
-  return { type, description, options: { ...shown, ...redacted }, local, path };
+  const shown = Object.entries(options).flatMap(([name, value]) => {
+    if (PUBLIC_OPTIONS.has(name)) return [[name, value]];
+    return value === "" ? [] : [[name, "[redacted]"]];
+  });
+  return { type, description, options: Object.fromEntries(shown), local, path };
+}
+
+function publicOption(text: string, { keys }: TextPlace): string | undefined {
+  const [name = ""] = keys;
+  if (keys.length !== 1 || !PUBLIC_OPTIONS.has(name)) return undefined;
+  return name === "uri" ? publicAddress(text) : text;
 }
 
 function deviceOf(

@@ -2,7 +2,7 @@
 import { isAbsolute } from "node:path";
 import type { Destination, ScheduleSettings } from "@strongroom/core/backup";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type Fields, type FormHints, invalid, isChoice } from "@strongroom/logical";
+import { type Fields, type FormHints, invalid, isChoice, type PublicPart, publicAddress } from "@strongroom/logical";
 
 export const SCHEDULE_FIELDS = {
   name: { type: "string", description: "The schedule's name.", default: "" },
@@ -18,7 +18,11 @@ export const SCHEDULE_FIELDS = {
     type: "string",
     description: "The bucket's region (default: AWS_REGION of the node, or us-east-1).",
   },
-  aws_s3_endpoint: { type: "string", description: "The address of the store, if it is not AWS." },
+  aws_s3_endpoint: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The address of the store, if it is not AWS.",
+  },
   aws_s3_disable_tls: { type: "bool", description: "Use HTTP for an endpoint without a scheme." },
   aws_s3_force_path_style: { type: "bool", description: "Name the bucket in the path, not in the host name." },
   aws_s3_ca_certificate: {
@@ -34,11 +38,13 @@ export const SCHEDULE_FIELDS = {
   },
   aws_secret_access_key: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     description: "The secret of the access key. It is never shown.",
   },
   aws_session_token: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     size: "medium",
     description: "The token of a temporary key. It is never shown.",

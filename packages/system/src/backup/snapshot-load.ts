@@ -2,7 +2,7 @@
 import { parseBackupName } from "@strongroom/backup";
 import type { LoadedSnapshot } from "@strongroom/core/backup";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { formatTimestamp, invalid, type LogicalResponse, listResponse } from "@strongroom/logical";
+import { formatTimestamp, invalid, type LogicalResponse, listResponse, publicAddress } from "@strongroom/logical";
 import { runTransaction } from "@strongroom/storage";
 import { ScheduleStore, storedBackupsPath } from "./schedule-store.ts";
 
@@ -94,7 +94,11 @@ function loadFromStorePath(services: Services): SystemPath {
     reply: "envelope",
     fields: {
       name: { type: "string", description: "The schedule's name.", default: "" },
-      url: { type: "string", description: "The address or name of a file of the schedule (default: the newest)." },
+      url: {
+        type: "string",
+        secret: publicAddress,
+        description: "The address or name of a file of the schedule (default: the newest).",
+      },
     },
     operations: {
       update: {

@@ -6,6 +6,7 @@ import {
   invalid,
   type LogicalResponse,
   parseDuration,
+  publicAddress,
   readPemField,
   refused,
 } from "@strongroom/logical";
@@ -47,7 +48,7 @@ const POLICY_FIELDS = {
 
 const OPEN_FIELDS = {
   ...POLICY_FIELDS,
-  address: { type: "string", description: "The https address of the old server.", default: "" },
+  address: { type: "string", secret: publicAddress, description: "The https address of the old server.", default: "" },
   ca_cert: {
     type: "string",
     size: "large",
@@ -55,7 +56,7 @@ const OPEN_FIELDS = {
     description: "The old server's CA in PEM.",
     default: "",
   },
-  token: { type: "string", description: "The bridge's token at the old server.", default: "" },
+  token: { type: "string", secret: true, description: "The bridge's token at the old server.", default: "" },
   until: {
     type: "string",
     meaning: "time",

@@ -31,7 +31,11 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
     run: "effect",
     reply: "plain",
     fields: {
-      key: { type: "json", description: "One current share, in hexadecimal or base64. It counts as the first one." },
+      key: {
+        type: "json",
+        secret: true,
+        description: "One current share, in hexadecimal or base64. It counts as the first one.",
+      },
       ...TOKEN_ENCODING_FIELDS,
     },
     operations: {

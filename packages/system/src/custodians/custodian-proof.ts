@@ -19,6 +19,7 @@ export function custodianProofPath(): SystemPath {
       commitment: { type: "string", description: "The share's public key, in hexadecimal." },
       signature: {
         type: "string",
+        secret: true,
         size: "medium",
         description: "The challenge signed with the share's key, in hexadecimal.",
       },

@@ -12,8 +12,8 @@ export function decodeTokenPath(): SystemPath {
     run: "effect",
     reply: "envelope",
     fields: {
-      encoded_token: { type: "string", description: "The encoded token, in base64." },
-      otp: { type: "string", description: "The one-time password with which it was generated." },
+      encoded_token: { type: "string", secret: true, description: "The encoded token, in base64." },
+      otp: { type: "string", secret: true, description: "The one-time password with which it was generated." },
     },
     operations: {
       update: {

@@ -14,7 +14,7 @@ export function generateRootUpdatePaths({ dependencies }: Pick<CoreServices, "de
       run: "effect",
       reply,
       fields: {
-        key: { type: "json", description: "One current share, in hexadecimal or base64." },
+        key: { type: "json", secret: true, description: "One current share, in hexadecimal or base64." },
         nonce: { type: "string", description: "The nonce of the generation." },
       },
       operations: {

@@ -8,6 +8,7 @@ import { parsePgpKey, type TokenEncoding } from "@strongroom/seal";
 
 interface TextField {
   readonly type: "string";
+  readonly secret?: true;
   readonly size?: "large";
   readonly description: string;
 }
@@ -16,6 +17,7 @@ interface TextField {
 export const TOKEN_ENCODING_FIELDS: { readonly otp: TextField; readonly pgp_key: TextField } = {
   otp: {
     type: "string",
+    secret: true,
     description: `A one-time password of ${SERVICE_TOKEN_CHARACTERS} characters. Without it and pgp_key the server generates one.`,
   },
   pgp_key: { type: "string", size: "large", description: "A public PGP key in base64, in place of otp." },

@@ -77,6 +77,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "mfa/method/totp/generate",
+      returnsSecrets: ["barcode", "url"],
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -96,6 +97,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/method/totp/admin-generate",
+      returnsSecrets: ["barcode", "url"],
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -12,8 +12,17 @@ export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mou
     run: "transaction",
     reply: "envelope",
     fields: {
-      mfa_request_id: { type: "string", description: "The id in the response to the login.", default: "" },
-      mfa_payload: { type: "object", description: "A map from the id or name of a method to a list with the code." },
+      mfa_request_id: {
+        type: "string",
+        secret: true,
+        description: "The id in the response to the login.",
+        default: "",
+      },
+      mfa_payload: {
+        type: "object",
+        secret: true,
+        description: "A map from the id or name of a method to a list with the code.",
+      },
     },
     operations: {
       update: {

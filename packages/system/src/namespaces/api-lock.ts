@@ -65,7 +65,10 @@ function unlockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: s
     access: "policy",
     run: "transaction",
     reply: "envelope",
-    fields: { ...PATH_FIELD, unlock_key: { type: "string", description: "The key from the lock.", default: "" } },
+    fields: {
+      ...PATH_FIELD,
+      unlock_key: { type: "string", secret: true, description: "The key from the lock.", default: "" },
+    },
     operations: {
       update: {
         summary: "Unlock a namespace.",

@@ -18,7 +18,7 @@ import { deliverShares } from "./new-shares.ts";
 type Services = Pick<CoreServices, "namespaceRekeys" | "namespaces" | "volatileSecrets">;
 
 const SHARE_FIELDS = {
-  key: { type: "json", description: "One share, in hexadecimal or base64." },
+  key: { type: "json", secret: true, description: "One share, in hexadecimal or base64." },
   nonce: { type: "string", description: "The nonce of the rekey, or of its verification." },
 } as const;
 

@@ -70,7 +70,7 @@ function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces"
     reply: "envelope",
     fields: {
       ...NAME_FIELD,
-      key: { type: "json", description: "One share, in hexadecimal or base64." },
+      key: { type: "json", secret: true, description: "One share, in hexadecimal or base64." },
       reset: { type: "bool", description: "Discard the shares that were submitted so far.", default: false },
     },
     operations: {

@@ -39,6 +39,7 @@ export function namespacePath(
       },
       seal: {
         type: "string",
+        secret: true,
         size: "medium",
         description: 'For a new namespace, a seal of its own: seal "shamir" { shares = 5, threshold = 3 }.',
         default: "",

@@ -26,6 +26,7 @@ export function capabilitiesPath(services: Services, systems: Systems): SystemPa
       ...PATHS_FIELDS,
       token: {
         type: "string",
+        secret: true,
         size: "medium",
         description: "The token to check (default: the one of this request).",
         default: "",
@@ -57,7 +58,10 @@ export function capabilitiesSelfPath(
     access: "policy",
     run: "transaction",
     reply: "top-level",
-    fields: { ...PATHS_FIELDS, token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    fields: {
+      ...PATHS_FIELDS,
+      token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." },
+    },
     operations: {
       update: {
         summary: "Show the capabilities of this request's token on paths.",

@@ -35,7 +35,12 @@ export function policiesExplainPath(
         description: `The operation to explain: one of ${OPERATIONS.join(", ")}.`,
         default: "read",
       },
-      parameters: { type: "object", size: "body", description: "The request's parameters, if rules restrict them." },
+      parameters: {
+        type: "object",
+        secret: true,
+        size: "body",
+        description: "The request's parameters, if rules restrict them.",
+      },
       wrap_ttl: { type: "duration", description: "The requested wrapping TTL." },
       sudo: {
         type: "bool",
@@ -44,6 +49,7 @@ export function policiesExplainPath(
       },
       token: {
         type: "string",
+        secret: true,
         size: "medium",
         description: "Another token than this request's: needs access to sys/capabilities.",
         default: "",

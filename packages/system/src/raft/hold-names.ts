@@ -100,7 +100,9 @@ function hashesPath({ dependencies }: Services): SystemPath {
     access: "sudo",
     run: "transaction",
     reply: "envelope",
-    fields: { inputs: { type: "string-slice", size: "body", description: `At most ${MAX_INPUTS} values.` } },
+    fields: {
+      inputs: { type: "string-slice", secret: true, size: "body", description: `At most ${MAX_INPUTS} values.` },
+    },
     operations: {
       update: {
         summary: "Compute the HMACs of several values.",

@@ -45,7 +45,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
         size: "medium",
         description: "X25519 key to encrypt the join token to, in base64.",
       },
-      mac: { type: "string", description: "Proof that the node has decrypted the secret, in base64." },
+      mac: { type: "string", secret: true, description: "Proof that the node has decrypted the secret, in base64." },
     },
     operations: {
       update: {

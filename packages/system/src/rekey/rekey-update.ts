@@ -12,7 +12,7 @@ export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependenc
       run: "effect",
       reply: family.reply,
       fields: {
-        key: { type: "json", description: "One current share, in hexadecimal or base64." },
+        key: { type: "json", secret: true, description: "One current share, in hexadecimal or base64." },
         nonce: { type: "string", description: "The nonce of the current rekey." },
       },
       operations: {

@@ -19,7 +19,7 @@ export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependenc
       run: "effect",
       reply,
       fields: {
-        key: { type: "json", description: "One new share, in hexadecimal or base64." },
+        key: { type: "json", secret: true, description: "One new share, in hexadecimal or base64." },
         nonce: { type: "string", description: "The verification nonce." },
       },
       operations: {

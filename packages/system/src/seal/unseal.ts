@@ -14,7 +14,7 @@ export function unsealPath({ dependencies }: Pick<CoreServices, "dependencies">)
     run: "effect",
     reply: "plain",
     fields: {
-      key: { type: "json", description: "One share, in hexadecimal or base64." },
+      key: { type: "json", secret: true, description: "One share, in hexadecimal or base64." },
       reset: { type: "bool", description: "Discard the shares submitted from this address.", default: false },
       migrate: {
         type: "bool",

@@ -3,7 +3,6 @@
 export type { BarrierViews } from "@strongroom/core/common";
 export { hasNarrowEpochs, NARROW_EPOCHS } from "@strongroom/core/common";
 export { PolicyStore } from "@strongroom/core/policies";
-export { isPublicName } from "../approvals/public-names.ts";
 export { withoutMount } from "../mounts/mount-change.ts";
 export { setClusterVersion } from "./cluster-version.ts";
 export { echoEngine } from "./echo-engine.ts";

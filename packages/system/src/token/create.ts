@@ -14,7 +14,7 @@ import { issueBound } from "./issue-bound.ts";
 type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "policies" | "tokens">;
 
 const FIELDS = {
-  id: { type: "string", description: "The token ID (default: random). Needs sudo.", default: "" },
+  id: { type: "string", secret: true, description: "The token ID (default: random). Needs sudo.", default: "" },
   role_name: { type: "string", description: "Ignored: the role is in the path." },
   policies: {
     type: "comma-string-slice",

@@ -27,7 +27,7 @@ export function tokenLookupSelfPath(services: Services): SystemPath {
     follows: "token",
     run: "transaction",
     reply: "envelope",
-    fields: { token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
     operations: {
       read: { summary: "Show the token of this request.", handler: lookup },
       update: { summary: "Show the token of this request.", handler: lookup },
@@ -60,6 +60,7 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
     fields: {
       token: {
         type: "string",
+        secret: true,
         size: "medium",
         description: "The token to look up (default: the one of this request).",
         default: "",

@@ -59,7 +59,7 @@ interface Prepared {
 export function tokenRenewSelfPath(services: Services): SystemPath {
   const schemas = {
     ...INCREMENT,
-    token: { type: "string", size: "medium", description: "This parameter is ignored." },
+    token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." },
   } as const;
   return defineSystemPath({
     pattern: "renew-self",
@@ -86,7 +86,7 @@ export function tokenRenewPath(
   const { store } = services.tokens;
   const schemas = {
     ...INCREMENT,
-    token: { type: "string", size: "medium", description: "The token to renew." },
+    token: { type: "string", secret: true, size: "medium", description: "The token to renew." },
   } as const;
   return defineSystemPath({
     pattern: "renew",

@@ -15,7 +15,7 @@ import { namespaceOfNamed } from "./named-token.ts";
 
 type Services = Pick<CoreServices, "leases" | "namespaces" | "tokens">;
 
-const TOKEN = { token: { type: "string", size: "medium", description: "The token to revoke." } } as const;
+const TOKEN = { token: { type: "string", secret: true, size: "medium", description: "The token to revoke." } } as const;
 const DONE = { kind: "empty" } as const;
 
 export function tokenRevokeSelfPath(services: Services): SystemPath {
@@ -26,7 +26,7 @@ export function tokenRevokeSelfPath(services: Services): SystemPath {
     run: "transaction",
     reply: "envelope",
     idempotent: true,
-    fields: { token: { type: "string", size: "medium", description: "This parameter is ignored." } },
+    fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
     operations: {
       update: {
         summary: "Revoke the token of this request.",

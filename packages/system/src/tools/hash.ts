@@ -15,7 +15,7 @@ const ALGORITHMS: ReadonlyMap<string, string> = new Map([
 ]);
 
 const BODY = {
-  input: { type: "string", size: "body", description: "The input in base64." },
+  input: { type: "string", secret: true, size: "body", description: "The input in base64." },
   algorithm: {
     type: "string",
     choices: [...ALGORITHMS.keys()],

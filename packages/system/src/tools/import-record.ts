@@ -58,7 +58,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
       reply: "envelope",
       fields: {
         part: { type: "string", description: "The name of the part." },
-        content: { type: "string", size: "body", description: "The text to store.", default: "" },
+        content: { type: "string", secret: true, size: "body", description: "The text to store.", default: "" },
       },
       operations: {
         update: {

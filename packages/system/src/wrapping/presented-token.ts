@@ -5,7 +5,12 @@ import { notAWrappingToken } from "@strongroom/core/wrapping";
 import { utf8 } from "@strongroom/runtime";
 
 export const TOKEN_FIELD = {
-  token: { type: "string", size: "medium", description: "The wrapping token (default: the one of this request)." },
+  token: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The wrapping token (default: the one of this request).",
+  },
 } as const;
 
 /** Returns the wrapping token from the body, or else the request's token. Throws `LogicalError` if there is neither. */

@@ -1,7 +1,6 @@
 /** Runs one operation of a mount. Nothing is sent when the page opens, because a read may issue a credential. */
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
-import { fieldWords } from "../../api/command-line.ts";
 import { isObject, type Json, type JsonObject, textOf } from "../../api/json.ts";
 import { useParameter } from "../../api/location.ts";
 import type { Query } from "../../api/paths.ts";
@@ -16,7 +15,7 @@ import { type Endpoint, filled } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
 import { Result } from "../../forms/result.tsx";
 import { bodyOf, durationText, type Edits, type Fields } from "../../forms/values.ts";
-import { writeCommand } from "../../forms/write.ts";
+import { formWords, writeCommand } from "../../forms/write.ts";
 import { RevokeLease } from "./leases.tsx";
 import { NameField } from "./name-field.tsx";
 import type { Runnable } from "./places.ts";
@@ -104,12 +103,20 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
           </p>
         </ActionDialog>
       )}
-      {run.isSuccess && <Outcome key={run.submittedAt} body={run.data} decodesText={takesText && isText} />}
+      {run.isSuccess && (
+        <Outcome key={run.submittedAt} body={run.data} secrets={endpoint.secrets} decodesText={takesText && isText} />
+      )}
     </>
   );
 }
 
-function Outcome({ body, decodesText }: { readonly body: Json; readonly decodesText: boolean }): ReactNode {
+interface OutcomeProps {
+  readonly body: Json;
+  readonly secrets: readonly string[];
+  readonly decodesText: boolean;
+}
+
+function Outcome({ body, secrets, decodesText }: OutcomeProps): ReactNode {
   const envelope: unknown = isObject(body) && "request_id" in body ? body : { data: body };
   const {
     data,
@@ -128,7 +135,7 @@ function Outcome({ body, decodesText }: { readonly body: Json; readonly decodesT
         <Notice tone="good">Done.</Notice>
       ) : (
         <Card title="Result" actions={leaseId && <RevokeLease id={leaseId} />}>
-          <Result data={shown} />
+          <Result data={shown} secrets={data ? secrets : ["client_token"]} />
           {leaseId && (
             <Notice>
               <p>
@@ -147,7 +154,7 @@ function Outcome({ body, decodesText }: { readonly body: Json; readonly decodesT
 function queryCommand(operation: Runnable, path: string, fields: Fields, edits: Edits): string[] {
   try {
     const given = Object.entries(queryOf(bodyOf(fields, edits))).filter(([, text]) => text !== "");
-    const pairs = fieldWords(Object.fromEntries(given) as JsonObject);
+    const pairs = formWords(Object.fromEntries(given) as JsonObject, fields);
     return operation === "list" ? ["list", ...pairs.map((pair) => `-${pair}`), path] : [operation, path, ...pairs];
   } catch {
     return [];

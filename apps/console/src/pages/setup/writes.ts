@@ -4,9 +4,6 @@ import { type Envelope, orMissing, read, remove, request } from "../../api/reque
 import type { Rules } from "../../api/rules.ts";
 import { type Body, type Finding, type Step, shell } from "./recipe.ts";
 
-/** The recipes put no password into these, although a user of the API may. */
-const ADDRESSES = ["url", "connection_url"];
-
 export class Writes {
   /** The steps that have been written, by their keys. */
   readonly #written = new Map<string, Step>();
@@ -61,9 +58,7 @@ export class Writes {
 
 export function commandOf({ command, path, body, secrets = {}, lookups = {} }: Step): string {
   if (command !== undefined) return command;
-  const plain = Object.entries(given(body)).flatMap(([name, value]) =>
-    ADDRESSES.includes(name) && typeof value === "string" ? [`${name}=${value}`] : fieldWords({ [name]: value }),
-  );
+  const plain = fieldWords(given(body));
   const asked = Object.entries(given(secrets)).flatMap(([name, value]) => secretWords({ [name]: value }));
   const words = [...plain, ...asked];
   const looked = Object.entries(lookups).map(

@@ -26,7 +26,12 @@ export function pathAuthUrl(providers: ProviderCache): PathDefinition {
     fields: {
       role: LOGIN_FIELDS.role,
       redirect_uri: { type: "string", description: "One of the role's allowed_redirect_uris.", default: "" },
-      client_nonce: { type: "string", description: "A secret that the client repeats to get its token.", default: "" },
+      client_nonce: {
+        type: "string",
+        secret: true,
+        description: "A secret that the client repeats to get its token.",
+        default: "",
+      },
     },
     access: "login",
     operations: {

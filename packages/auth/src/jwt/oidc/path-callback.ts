@@ -20,10 +20,22 @@ import { checkUnconfirmed, finishLogin, keepClaims } from "./outcome-row.ts";
 import { closingPage, confirmationPage } from "./pages.ts";
 
 const FIELDS = {
-  state: { type: "string", size: "medium", description: "The state that the provider returned.", default: "" },
-  code: { type: "string", size: "medium", description: "The provider's authorization code.", default: "" },
+  state: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The state that the provider returned.",
+    default: "",
+  },
+  code: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "The provider's authorization code.",
+    default: "",
+  },
   error: { type: "string", description: "The provider's error code.", default: "" },
-  client_nonce: { type: "string", description: "The client_nonce of oidc/auth_url.", default: "" },
+  client_nonce: { type: "string", secret: true, description: "The client_nonce of oidc/auth_url.", default: "" },
   confirmed: { type: "bool", description: "The confirmation page sets this when the user agrees.", default: false },
 } as const;
 

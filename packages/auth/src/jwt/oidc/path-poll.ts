@@ -11,8 +11,14 @@ export function pathPoll(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "oidc/poll",
     fields: {
-      state: { type: "string", size: "medium", description: "The state that oidc/auth_url returned.", default: "" },
-      client_nonce: { type: "string", description: "The client_nonce of oidc/auth_url.", default: "" },
+      state: {
+        type: "string",
+        secret: true,
+        size: "medium",
+        description: "The state that oidc/auth_url returned.",
+        default: "",
+      },
+      client_nonce: { type: "string", secret: true, description: "The client_nonce of oidc/auth_url.", default: "" },
     },
     access: "login",
     operations: {

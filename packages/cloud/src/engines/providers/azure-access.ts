@@ -1,5 +1,12 @@
 /** A mount's credentials of Azure, and the addresses of Entra ID, Resource Manager and Graph. */
-import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
+import {
+  type Fields,
+  invalidField,
+  type PublicPart,
+  publicAddress,
+  type SettingsOf,
+  updatedSettings,
+} from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { azureCloud } from "../../tokens/azure-clouds.ts";
@@ -14,6 +21,7 @@ export const AZURE_FIELDS = {
   client_id: { type: "string", description: "The client ID of the application or managed identity that calls Azure." },
   client_secret: {
     type: "string",
+    secret: true,
     description: "The application's secret (default in the root namespace: the node's credentials). It is never shown.",
   },
   environment: {
@@ -22,12 +30,21 @@ export const AZURE_FIELDS = {
     meaning: "upper-case",
     description: "AzurePublicCloud (default), AzureUSGovernmentCloud or AzureChinaCloud.",
   },
-  authority_host: { type: "string", description: "The address of Entra ID, if it is not that of the environment." },
+  authority_host: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The address of Entra ID, if it is not that of the environment.",
+  },
   resource_manager_endpoint: {
     type: "string",
+    secret: publicAddress as PublicPart,
     description: "The address of Resource Manager, if it is not that of the environment.",
   },
-  graph_endpoint: { type: "string", description: "The address of Graph, if it is not that of the environment." },
+  graph_endpoint: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The address of Graph, if it is not that of the environment.",
+  },
 } as const;
 
 export type AzureAccess = SettingsOf<typeof AZURE_FIELDS>;

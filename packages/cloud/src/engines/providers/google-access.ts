@@ -1,5 +1,12 @@
 /** A mount's credentials of Google Cloud, and the addresses of Google's APIs. */
-import { type Fields, invalidField, type SettingsOf, updatedSettings } from "@strongroom/logical";
+import {
+  type Fields,
+  invalidField,
+  type PublicPart,
+  publicAddress,
+  type SettingsOf,
+  updatedSettings,
+} from "@strongroom/logical";
 import { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "../../tokens/google-credentials.ts";
 import { parseObject } from "../../tokens/json-client.ts";
 import { textOf } from "./json-members.ts";
@@ -10,11 +17,13 @@ import { ProviderApi } from "./provider-api.ts";
 export const GOOGLE_FIELDS = {
   credentials: {
     type: "string",
+    secret: true,
     size: "medium",
     description: "The JSON key file of a service account (default in the root namespace: the node's credentials).",
   },
   custom_endpoint: {
     type: "kv-pairs",
+    secret: publicAddress as PublicPart,
     description: "Addresses in place of Google's public ones, by service, such as api, crm and iam.",
   },
 } as const;

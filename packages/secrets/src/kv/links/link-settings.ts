@@ -7,6 +7,8 @@ import {
   formatDuration,
   invalidField,
   type JsonValue,
+  type PublicPart,
+  publicAddress,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
@@ -42,7 +44,12 @@ export const LINK_FIELDS = {
   overwrite: { type: "bool", description: "Replaces the values of secrets that exist at the target already." },
   delete: { type: "bool", description: "Deletes softly what the link has written, once it is gone at the source." },
   adopt: { type: "bool", description: "Starts a stopped link again, with this token as its owner." },
-  endpoint: { type: "string", meaning: "trimmed", description: "The address of the vault. Required for Azure." },
+  endpoint: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    meaning: "trimmed",
+    description: "The address of the vault. Required for Azure.",
+  },
   use_node_credentials: {
     type: "bool",
     description: "Uses the leader's own cloud identity. Only in the root namespace.",
@@ -51,12 +58,14 @@ export const LINK_FIELDS = {
   access_key: { type: "string", meaning: "trimmed", description: "AWS: the ID of an access key." },
   secret_key: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     description: "AWS: the secret of the access key. It is never shown.",
   },
   project: { type: "string", meaning: "trimmed", description: "Google: the project." },
   credentials: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     size: "medium",
     description: "Google: the key file of a service account. It is never shown.",
@@ -69,12 +78,14 @@ export const LINK_FIELDS = {
   },
   client_secret: {
     type: "string",
+    secret: true,
     meaning: "trimmed",
     description: "Azure: the secret of the application. It is never shown.",
   },
   environment: { type: "string", meaning: "trimmed", description: "Azure: the cloud (default: AzurePublicCloud)." },
   authority_host: {
     type: "string",
+    secret: publicAddress as PublicPart,
     meaning: "trimmed",
     description: "Azure: the address that issues tokens, if it is not that of the cloud.",
   },

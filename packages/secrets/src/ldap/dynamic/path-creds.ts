@@ -17,6 +17,7 @@ import { planUser } from "./user-plan.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/*name",
+  returnsSecrets: ["password"],
   caseless: true,
   fields: NAME_FIELD,
   operations: { read: { summary: "Create a user in the directory.", writes: true, handler: create } },

@@ -24,6 +24,7 @@ const FIELDS = {
 
 export const pathCheckOut: PathDefinition = definePath({
   pattern: "library/*name/check-out",
+  returnsSecrets: ["password"],
   caseless: true,
   fields: FIELDS,
   operations: { update: { summary: "Check out an available account.", handler: checkOut } },

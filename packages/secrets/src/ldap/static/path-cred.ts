@@ -10,6 +10,7 @@ const ROTATING = "the password is being rotated: read it again if the directory 
 
 export const pathStaticCred: PathDefinition = definePath({
   pattern: "static-cred/*name",
+  returnsSecrets: ["password", "last_password"],
   caseless: true,
   fields: NAME_FIELD,
   operations: {

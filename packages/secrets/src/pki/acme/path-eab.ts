@@ -25,6 +25,7 @@ export const eabPaths: readonly PathDefinition[] = [
   ...DIRECTORY_PATTERNS.map((directory) =>
     definePath({
       pattern: directory + ENDPOINT,
+      returnsSecrets: ["key"],
       fields: capturesOf(directory),
       operations: { update: { summary: "Create a key for external account binding.", handler: create } },
       synopsis: "Creates keys for external account binding.",

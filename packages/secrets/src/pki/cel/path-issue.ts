@@ -39,6 +39,7 @@ interface Decision {
 export const celIssuePaths: readonly PathDefinition[] = [
   definePath({
     pattern: "cel/issue/:role",
+    returnsSecrets: ["private_key"],
     takesArbitraryInput: true,
     fields: FIELDS,
     operations: {

@@ -23,6 +23,7 @@ const FIELDS = {
 export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:role").map((pattern) =>
   definePath({
     pattern,
+    returnsSecrets: ["private_key"],
     form: { common: ["common_name", "alt_names", "ttl"] },
     emptyIsAbsent: true,
     fields: FIELDS,

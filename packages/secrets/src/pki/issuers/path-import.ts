@@ -5,6 +5,7 @@ import {
   type LogicalResponse,
   nextTurn,
   type PathDefinition,
+  publicPem,
   type RequestContext,
   readPemField,
 } from "@strongroom/logical";
@@ -25,7 +26,13 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
   return definePath({
     pattern,
     fields: {
-      [field]: { type: "string", size: "large", description: `${contents} in PEM, in any order.`, default: "" },
+      [field]: {
+        type: "string",
+        secret: publicPem,
+        size: "large",
+        description: `${contents} in PEM, in any order.`,
+        default: "",
+      },
     },
     operations: {
       update: {

@@ -14,6 +14,7 @@ export const intermediatePaths: readonly PathDefinition[] = [
 ].map((pattern) =>
   definePath({
     pattern,
+    returnsSecrets: ["private_key"],
     form: {
       common: ["common_name", "key_type", "key_ref"],
       conditions: [

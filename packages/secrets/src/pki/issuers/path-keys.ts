@@ -78,6 +78,7 @@ const pathKey = definePath({
 const generatePaths = ["internal", "exported", "kms"].map((type) =>
   definePath({
     pattern: `keys/generate/${type}`,
+    returnsSecrets: ["private_key"],
     emptyIsAbsent: true,
     fields: { ...CA_KEY_FIELDS, ...FORMAT_FIELDS },
     operations: {
@@ -101,7 +102,13 @@ const pathImportKey = definePath({
   pattern: "keys/import",
   fields: {
     key_name,
-    pem_bundle: { type: "string", size: "large", description: "One unencrypted private key in PEM.", default: "" },
+    pem_bundle: {
+      type: "string",
+      secret: true,
+      size: "large",
+      description: "One unencrypted private key in PEM.",
+      default: "",
+    },
   },
   operations: {
     update: {

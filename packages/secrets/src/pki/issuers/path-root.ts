@@ -36,6 +36,7 @@ export const rootPaths: readonly PathDefinition[] = [
   ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
     definePath({
       pattern: `${prefix}/:exported`,
+      returnsSecrets: ["private_key"],
       form: {
         required: ["common_name"],
         common: ["ttl", "issuer_name", "key_type", "key_ref"],

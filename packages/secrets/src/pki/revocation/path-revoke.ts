@@ -52,7 +52,13 @@ const pathRevokeWithKey = definePath({
   emptyIsAbsent: true,
   fields: {
     ...FIELDS,
-    private_key: { type: "string", size: "medium", description: "The certificate's private key in PEM.", default: "" },
+    private_key: {
+      type: "string",
+      secret: true,
+      size: "medium",
+      description: "The certificate's private key in PEM.",
+      default: "",
+    },
   },
   operations: {
     update: {

@@ -9,7 +9,7 @@ import { Encryption } from "./encryption.ts";
 
 const FIELDS = {
   name: NAME,
-  ciphertext: { type: "string", size: "body", description: "The ciphertext, as encryption returned it." },
+  ciphertext: { type: "string", secret: true, size: "body", description: "The ciphertext, as encryption returned it." },
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Ignored: the ciphertext holds its nonce." },
@@ -19,6 +19,7 @@ const FIELDS = {
 
 export const pathDecrypt: PathDefinition = definePath({
   pattern: "decrypt/:name",
+  returnsSecrets: ["plaintext"],
   form: { common: ["ciphertext"] },
   fields: FIELDS,
   operations: {

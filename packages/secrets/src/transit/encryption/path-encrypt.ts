@@ -25,7 +25,7 @@ const NO_KEY = "encryption key not found";
 
 const FIELDS = {
   name: NAME,
-  plaintext: { type: "string", size: "body", description: "The plaintext in base64; may be empty." },
+  plaintext: { type: "string", secret: true, size: "body", description: "The plaintext in base64; may be empty." },
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Refused: nonces are made here. Keys with convergent encryption ignore it." },

@@ -10,7 +10,7 @@ import { requireCiphertexts } from "./path-decrypt.ts";
 
 const FIELDS = {
   name: NAME,
-  ciphertext: { type: "string", size: "body", description: "The ciphertext, as encryption returned it." },
+  ciphertext: { type: "string", secret: true, size: "body", description: "The ciphertext, as encryption returned it." },
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Refused: nonces are made here." },

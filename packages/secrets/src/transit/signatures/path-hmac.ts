@@ -19,7 +19,7 @@ import { hmacHash, hmacText } from "./hmac.ts";
 
 const FIELDS = {
   name: NAME,
-  input: { type: "string", size: "body", description: "The data in base64." },
+  input: { type: "string", secret: true, size: "body", description: "The data in base64." },
   algorithm: {
     type: "string",
     choices: HASH_NAMES,

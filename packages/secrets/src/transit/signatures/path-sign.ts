@@ -16,7 +16,7 @@ import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
   name: NAME,
-  input: { type: "string", size: "body", description: "What to sign, in base64." },
+  input: { type: "string", secret: true, size: "body", description: "What to sign, in base64." },
   context: CONTEXT,
   key_version: KEY_VERSION,
   batch_input: BATCH_INPUT,

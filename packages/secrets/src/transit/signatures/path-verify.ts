@@ -19,9 +19,9 @@ import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
   name: NAME,
-  input: { type: "string", size: "body", description: "What was signed, in base64." },
-  signature: { type: "string", size: "medium", description: "The signature, as signing returned it." },
-  hmac: { type: "string", description: "The HMAC, in place of a signature." },
+  input: { type: "string", secret: true, size: "body", description: "What was signed, in base64." },
+  signature: { type: "string", secret: true, size: "medium", description: "The signature, as signing returned it." },
+  hmac: { type: "string", secret: true, description: "The HMAC, in place of a signature." },
   context: CONTEXT,
   batch_input: BATCH_INPUT,
   ...SIGNATURE_FIELDS,

@@ -27,7 +27,7 @@ import { decodeBackup } from "./decode-backup.ts";
 import { encodeBackup } from "./encode-backup.ts";
 
 const RESTORE_FIELDS = {
-  backup: { type: "string", size: "body", description: "The backup, as it was returned.", default: "" },
+  backup: { type: "string", secret: true, size: "body", description: "The backup, as it was returned.", default: "" },
   force: { type: "bool", description: "Whether to replace an existing key.", default: false },
 } as const satisfies FieldSchemas;
 
@@ -38,6 +38,7 @@ const RESTORE = {
 
 export const pathBackup: PathDefinition = definePath({
   pattern: "backup/:name",
+  returnsSecrets: ["backup"],
   fields: { name: NAME },
   operations: {
     read: {

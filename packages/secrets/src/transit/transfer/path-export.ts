@@ -37,6 +37,7 @@ const DESCRIPTION = {
 
 export const pathExport: PathDefinition = definePath({
   pattern: "export/:type/:name",
+  returnsSecrets: ["keys"],
   fields: FIELDS,
   operations: {
     read: {
@@ -49,6 +50,7 @@ export const pathExport: PathDefinition = definePath({
 
 export const pathExportVersion: PathDefinition = definePath({
   pattern: "export/:type/:name/:version",
+  returnsSecrets: ["keys"],
   fields: { ...FIELDS, version: { type: "string", description: "The version, or latest." } },
   operations: {
     read: {

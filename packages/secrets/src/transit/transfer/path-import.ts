@@ -26,6 +26,7 @@ const KEY_FIELDS = {
   name: NAME,
   ciphertext: {
     type: "string",
+    secret: true,
     size: "medium",
     description:
       "The wrapped key in base64: an AES-256 key, encrypted with RSA-OAEP for wrapping_key, then the key itself, wrapped with that AES key (RFC 5649).",

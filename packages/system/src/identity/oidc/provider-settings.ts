@@ -216,6 +216,7 @@ function clientPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/client/:name",
+      returnsSecrets: ["client_secret"],
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -61,25 +61,32 @@ const AUTHORIZE_FIELDS = {
   },
   nonce: { type: "string", description: "A value of the application, which is returned in the ID token.", default: "" },
   max_age: { type: "int", description: "Maximum age of the login in seconds." },
-  code_challenge: { type: "string", description: "The PKCE challenge (RFC 7636 §4.2).", default: "" },
+  code_challenge: { type: "string", secret: true, description: "The PKCE challenge (RFC 7636 §4.2).", default: "" },
   code_challenge_method: {
     type: "string",
     description: "The method of the PKCE challenge: S256 or plain.",
     default: "plain",
   },
-  request: { type: "string", size: "medium", description: "This parameter is not supported.", default: "" },
+  request: {
+    type: "string",
+    secret: true,
+    size: "medium",
+    description: "This parameter is not supported.",
+    default: "",
+  },
   request_uri: { type: "string", description: "This parameter is not supported.", default: "" },
 } as const satisfies FieldSchemas;
 
 const TOKEN_FIELDS = {
   name: NAME,
-  code: { type: "string", size: "medium", description: "The authorization code.", default: "" },
+  code: { type: "string", secret: true, size: "medium", description: "The authorization code.", default: "" },
   grant_type: { type: "string", description: "The grant type, which must be authorization_code.", default: "" },
   redirect_uri: { type: "string", description: "The redirect URI of the authorization request.", default: "" },
-  code_verifier: { type: "string", description: "The PKCE verifier (RFC 7636 §4.1).", default: "" },
+  code_verifier: { type: "string", secret: true, description: "The PKCE verifier (RFC 7636 §4.1).", default: "" },
   client_id: { type: "string", description: "The client ID, unless it is in the Authorization header.", default: "" },
   client_secret: {
     type: "string",
+    secret: true,
     description: "The client secret, unless it is in the Authorization header.",
     default: "",
   },

@@ -15,6 +15,7 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
   return [
     defineSystemPath({
       pattern: "oidc/token/:name",
+      returnsSecrets: ["token"],
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -61,7 +62,7 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
       run: "transaction",
       reply: "plain",
       fields: {
-        token: { type: "string", size: "medium", description: "The signed token.", default: "" },
+        token: { type: "string", secret: true, size: "medium", description: "The signed token.", default: "" },
         client_id: { type: "string", description: "Also require this audience.", default: "" },
       },
       operations: {

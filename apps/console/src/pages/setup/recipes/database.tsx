@@ -120,7 +120,7 @@ export const database: Recipe<Name> = {
         const query = queryString({ run: "read creds/{name}", name: role });
         const content = (
           <>
-            <Result data={user.data} />
+            <Result data={user.data} secrets={["password"]} />
             <p>
               The password is shown only now, and the user ends in {durationText(user.lease_duration)}. Applications
               need the capability read on <code>{path}</code>.

@@ -5,8 +5,12 @@ import { type Challenge, HOST, type MfaProvider, requestJson } from "./provider.
 
 const FIELDS = {
   api_hostname: { type: "string", description: "API host name of the Duo application." },
-  integration_key: { type: "string", description: "The integration key of the Duo application." },
-  secret_key: { type: "string", description: "The secret key of the Duo application. It is never shown." },
+  integration_key: { type: "string", secret: true, description: "The integration key of the Duo application." },
+  secret_key: {
+    type: "string",
+    secret: true,
+    description: "The secret key of the Duo application. It is never shown.",
+  },
   push_info: { type: "string", description: "URL-encoded pairs that the app shows with the message." },
   use_passcode: { type: "bool", description: "Tell clients to prompt for a passcode." },
 } as const;

@@ -1,13 +1,17 @@
 /** Okta's Factors API: a push message to Okta Verify. */
-import type { JsonNode, SettingsOf } from "@strongroom/logical";
+import { type JsonNode, type PublicPart, publicAddress, type SettingsOf } from "@strongroom/logical";
 import { sleep } from "@strongroom/runtime";
 import { HOST, type MfaProvider, providerFailure, requestJson } from "./provider.ts";
 
 const FIELDS = {
   org_name: { type: "string", description: "The organisation, as in its host name." },
-  base_url: { type: "string", description: "The domain after org_name (default: okta.com)." },
+  base_url: {
+    type: "string",
+    secret: publicAddress as PublicPart,
+    description: "The domain after org_name (default: okta.com).",
+  },
   production: { type: "bool", description: "False makes oktapreview.com the default domain.", default: true },
-  api_token: { type: "string", description: "An API token; never shown." },
+  api_token: { type: "string", secret: true, description: "An API token; never shown." },
   primary_email: { type: "bool", description: "Find users by their email address, not by their login." },
 } as const;
 

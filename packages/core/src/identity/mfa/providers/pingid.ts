@@ -7,6 +7,7 @@ import { type MfaProvider, providerFailure } from "./provider.ts";
 const FIELDS = {
   settings_file_base64: {
     type: "string",
+    secret: true,
     description: "PingID's properties file in base64; its keys are never shown.",
   },
 } as const;

@@ -26,6 +26,7 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
   connect_timeout: { type: "duration", description: "The wait for one host of Cassandra (default 5s)." },
   pem_bundle: {
     type: "string",
+    secret: unlessKey,
     size: "large",
     pem: ["certificate", "private key"],
     description:
@@ -33,6 +34,7 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
   },
   pem_json: {
     type: "string",
+    secret: unlessKey,
     size: "large",
     description: "The same as pem_bundle, as the JSON with which the PKI engine issues a certificate.",
   },
@@ -160,4 +162,9 @@ function pemOfJson(text: string): string {
   const data = (parsed["data"] ?? parsed) as typeof parsed;
   const texts = ["certificate", "private_key", "issuing_ca", "ca_chain"].flatMap((name) => data[name]);
   return texts.filter((each) => typeof each === "string").join("\n");
+}
+
+/** A bundle is secret if it has a private key, or an escape of JSON that could spell one. */
+function unlessKey(bundle: string): string | undefined {
+  return /PRIVATE|private_key|\\u/.test(bundle) ? undefined : bundle;
 }
