@@ -13,7 +13,7 @@ import type { FieldSchema, FieldSchemas, PublicPart, TextPlace } from "./field.t
 export const HIDDEN_VALUE = "(hidden)";
 
 const MAX_DEPTH = 8;
-const ADDRESS = /^(\s*[a-z][a-z0-9+.-]*:\/\/)([^/?#\\]*)([^?#]*)(?:([?#])(.*))?$/is;
+const ADDRESS = /^(\s*[a-z][a-z0-9+.-]*:\/\/)([^/?#\\]*)([/\\][^?#]*)?(?:([?#])(.*))?$/is;
 const NO_FIELDS: TextPlace["field"] = () => undefined;
 
 /** Returns a parameter of a request without its secrets. `field` looks up the fields that a `PublicPart` asks for. */
@@ -127,7 +127,7 @@ function pairsOf(input: FieldInput): ReadonlyMap<string, string> | undefined {
 }
 
 function addressWithoutSecrets(address: string): string | undefined {
-  const [, scheme, authority = "", path, mark = "", query] = ADDRESS.exec(address) ?? [];
+  const [, scheme, authority = "", path = "", mark = "", query] = ADDRESS.exec(address) ?? [];
   if (scheme === undefined || !URL.canParse(address)) return undefined;
   const hidden = (text: string, separator: string): string => text.slice(0, text.indexOf(separator) + 1) + HIDDEN_VALUE;
   const at = authority.lastIndexOf("@");
