@@ -6,16 +6,22 @@ import { WITHOUT_METADATA_SERVERS } from "./test/services/metadata-servers.ts";
 import { filesOf } from "./test/suites.ts";
 
 const conditions = ["source"];
+const suite = process.env["TEST_SUITE"];
+const cores = availableParallelism();
 
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
     isolate: false,
-    // By default vitest leaves a core idle, which is half of a small machine.
-    maxWorkers: Math.max(2, availableParallelism() - 1),
+    // Node runs the sources itself, as it does the product's. Vite's runner would turn each imported name into a getter.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+    // A worker's heap is mostly code that later files need again, so V8 may collect it less often.
+    execArgv: ["--heap-growing-percent=200", "--no-flush-bytecode", "--no-memory-reducer"],
+    // By default vitest leaves a core idle, which is half of a small machine. Tests with services mostly wait.
+    maxWorkers: suite === "services" ? Math.max(4, cores) : Math.max(2, cores - 1),
     sequence: { sequencer: LongFilesFirst },
-    ...filesOf(process.env["TEST_SUITE"]),
+    ...filesOf(suite),
     setupFiles: ["./test/before-each-file.ts"],
     env: { ...WITHOUT_METADATA_SERVERS, NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node") },
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.

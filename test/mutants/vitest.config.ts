@@ -23,7 +23,8 @@ const config: ViteUserConfig = defineConfig({
       configureVitest: ({ defineCacheKeyGenerator }) => defineCacheKeyGenerator(({ id }) => !edits.has(id) && ""),
     },
   ],
-  test: { ...ordinary.test, reporters: ["default"], bail: 1 },
+  // Only vite's runner calls the plug-in.
+  test: { ...ordinary.test, experimental: { viteModuleRunner: true }, reporters: ["default"], bail: 1 },
 });
 
 export default config;

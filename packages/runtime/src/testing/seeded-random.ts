@@ -35,6 +35,8 @@ export class SeededRandom implements Random, Entropy {
   }
 
   bytes(length: number): Uint8Array {
-    return Uint8Array.from({ length }, () => this.below(256));
+    const bytes = new Uint8Array(length);
+    for (let i = 0; i < bytes.length; i++) bytes[i] = this.below(256);
+    return bytes;
   }
 }

@@ -4,7 +4,6 @@ import type { Cancel, Timers } from "../timers.ts";
 
 interface Alarm {
   readonly atMs: number;
-  readonly order: number;
   readonly callback: () => void;
 }
 
@@ -14,8 +13,8 @@ interface Alarm {
 export class VirtualTime implements Clock, Timers {
   #nowMs = 0;
   #wallOffsetMs: number;
-  #order = 0;
-  #alarms: Alarm[] = [];
+  /** The next one to run is the last. */
+  readonly #alarms: Alarm[] = [];
 
   constructor(wallStartMs: number = Date.UTC(2030, 0, 1)) {
     this.#wallOffsetMs = wallStartMs;
@@ -35,10 +34,14 @@ export class VirtualTime implements Clock, Timers {
   }
 
   after(delayMs: number, callback: () => void): Cancel {
-    const alarm = { atMs: this.#nowMs + Math.max(0, delayMs), order: this.#order++, callback };
-    this.#alarms.push(alarm);
+    const alarm = { atMs: this.#nowMs + Math.max(0, delayMs), callback };
+    const alarms = this.#alarms;
+    let at = alarms.length;
+    for (; at > 0 && (alarms[at - 1] as Alarm).atMs <= alarm.atMs; at--) alarms[at] = alarms[at - 1] as Alarm;
+    alarms[at] = alarm;
     return () => {
-      this.#alarms = this.#alarms.filter((other) => other !== alarm);
+      const found = alarms.lastIndexOf(alarm);
+      if (found >= 0) alarms.splice(found, 1);
     };
   }
 
@@ -65,8 +68,9 @@ export class VirtualTime implements Clock, Timers {
 
   /** Advances to the next callback and runs it. Returns false, and stays, if none is due by the monotonic time `endMs`. */
   step(endMs: number): boolean {
-    const next = this.#next(endMs);
-    if (next === undefined) return false;
+    const next = this.#alarms.at(-1);
+    if (next === undefined || next.atMs > endMs) return false;
+    this.#alarms.pop();
     this.#nowMs = Math.max(this.#nowMs, next.atMs);
     next.callback();
     return true;
@@ -77,16 +81,5 @@ export class VirtualTime implements Clock, Timers {
     const pending = Symbol("pending");
     while ((await Promise.race([work, nextTurn(pending)])) === pending) this.advance(1);
     return work;
-  }
-
-  #next(endMs: number): Alarm | undefined {
-    let first: Alarm | undefined;
-    for (const alarm of this.#alarms) {
-      if (alarm.atMs > endMs) continue;
-      if (first === undefined || alarm.atMs < first.atMs || (alarm.atMs === first.atMs && alarm.order < first.order))
-        first = alarm;
-    }
-    if (first !== undefined) this.#alarms = this.#alarms.filter((alarm) => alarm !== first);
-    return first;
   }
 }

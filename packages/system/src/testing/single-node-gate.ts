@@ -11,6 +11,7 @@ import {
   type Clock,
   copyBytes,
   type Entropy,
+  equalBytes,
   present,
   type SecretBytes,
   silentLogger,
@@ -87,10 +88,13 @@ export class SingleNodeGate implements SealGate {
       entropy: parts.entropy,
       logger: silentLogger,
     });
+    let refreshed: Uint8Array = new Uint8Array(0);
     this.#store.onInvalidation(() => {
       const record = this.#row(KEYRING_KEY);
-      if (record === undefined || this.#barrier.sealed) return;
-      if (this.#nextRootKey === undefined) this.#barrier.refresh(record);
+      if (record === undefined || this.#barrier.sealed || this.#nextRootKey !== undefined) return;
+      if (equalBytes(record, refreshed)) return;
+      this.#barrier.refresh(record);
+      refreshed = record;
     });
   }
 
