@@ -24,6 +24,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   barrier: ["runtime", "storage"],
   seal: ["runtime", "network", "storage", "cloud"],
   logical: ["runtime", "x509", "network", "storage"],
+  catalogue: ["logical"],
   cloud: ["runtime", "x509", "network", "logical"],
   backup: ["runtime", "network", "cloud"],
   hcl: ["runtime"],

@@ -1,9 +1,15 @@
-/** `npm run generate:reference`: writes the generated pages of `docs/reference`. Fails if a name has no description. */
+/**
+ * `npm run generate:reference`: writes the generated pages of `docs/reference`, and the catalogue for clients. Fails if a name
+ * has no description.
+ */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { BACKENDS } from "@strongroom/server/testing";
+import { catalogueOf, catalogueSource } from "./catalogue.ts";
 import { reference } from "./reference.ts";
 import { ROOT } from "./sources.ts";
 
+writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource(await catalogueOf(BACKENDS)));
 const { pages, missing } = await reference();
 const folder = join(ROOT, "docs/reference");
 // These folders have only generated pages, some of which may no longer exist.

@@ -38,7 +38,7 @@ export interface LoginRequest {
   readonly approvals: Approvals | undefined;
 }
 
-export interface LoggedIn {
+interface LoggedIn {
   readonly auth: AuthInfo;
   readonly warnings: readonly string[];
 }
