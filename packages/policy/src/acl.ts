@@ -98,6 +98,11 @@ export class CompiledAcl implements Acl {
     this.#narrowing = narrowing;
   }
 
+  /** The rules that a request must satisfy besides `rules`; see `NarrowingRules`. */
+  get narrowingRules(): readonly MergedRule[] {
+    return this.#narrowing?.rules ?? [];
+  }
+
   check(query: AclQuery): Decision {
     return this.#decide(query, (rule, granted) => {
       if (!rule.restrictsParameters) return granted;
@@ -130,7 +135,7 @@ export class CompiledAcl implements Acl {
           JSON.stringify([pattern.key, mask, parameters.required.toSorted(), min, max, ...gates]),
         )
         .sort();
-    return JSON.stringify([this.root, lines(this.rules), lines(this.#narrowing?.rules ?? [])]);
+    return JSON.stringify([this.root, lines(this.rules), lines(this.narrowingRules)]);
   }
 
   reaches(mountPath: string): boolean {

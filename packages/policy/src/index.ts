@@ -13,6 +13,7 @@ export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
 export { describeFactors, gateOf } from "./gate.ts";
+export { grantsNoMore, replacementGrantsNoMore } from "./grants-no-more.ts";
 export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";

@@ -59,4 +59,5 @@ export { Cohort, NEXT_STAGE } from "./stages.ts";
 export { decodeText, TextEncodingError } from "./text.ts";
 export type { Cancel, Timers } from "./timers.ts";
 export { trimAround, trimEnd } from "./trim.ts";
+export { type Verdict, verdictOf } from "./verdict.ts";
 export { BUILD_DATE, VERSION } from "./version.ts";

@@ -136,6 +136,7 @@ function withOpenTemplates(policy: Policy, { templates }: Templates): Policy {
   return { ...policy, rules };
 }
 
-function bodyOf({ path, gained, lost, conditionsChanged }: AclChange): object {
-  return { path, gained, lost, conditions_changed: conditionsChanged };
+function bodyOf({ path, gained, lost, conditionsChanged, weakened }: AclChange): object {
+  const weaker = weakened.filter(({ isCertain }) => isCertain).map(({ condition }) => condition);
+  return { path, gained, lost, conditions_changed: conditionsChanged, ...(weaker.length > 0 && { weakened: weaker }) };
 }

@@ -241,6 +241,13 @@ describe("sys/policies/who-can", () => {
 });
 
 describe("sys/policies/diff", () => {
+  it("names a condition that is lost", async () => {
+    await write("sys/policies/acl/shop", { policy: rule("shop/a", ["update"], 'required_parameters = ["x"]\n') });
+    await write("auth/token/roles/shop", { allowed_policies: "shop" });
+    const [role] = await holders("diff", { name: "shop", policy: rule("shop/a", ["update"]) });
+    expect(role?.changes).toMatchObject([{ path: "shop/a", weakened: ["required_parameters"] }]);
+  });
+
   it("shows changed conditions and templates of a role, and writes nothing", async () => {
     const before = rule("shop/a", ["update"]);
     await write("sys/policies/acl/shop", { policy: before });

@@ -13,6 +13,7 @@ interface Changed extends Holder {
     readonly gained: readonly string[];
     readonly lost: readonly string[];
     readonly conditions_changed: boolean;
+    readonly weakened?: readonly string[];
   }[];
 }
 
@@ -64,11 +65,11 @@ With -from in place of FILE, it shows the lines that differ between two versions
 function text(holders: readonly Changed[]): string {
   if (holders.length === 0) return "No entity, group, token, login role, link or webhook gains or loses access.\n";
   const rows = inOrder(holders).flatMap((holder) =>
-    holder.changes.map(({ path, gained, lost, conditions_changed }) => {
+    holder.changes.map(({ path, gained, lost, conditions_changed, weakened }) => {
       const parts = [
         ...(gained.length > 0 ? [`gains ${gained.join(", ")}`] : []),
         ...(lost.length > 0 ? [`loses ${lost.join(", ")}`] : []),
-        ...(conditions_changed ? ["other conditions"] : []),
+        ...(weakened ? [`weakens ${weakened.join(", ")}`] : conditions_changed ? ["other conditions"] : []),
       ];
       return [...holderCells(holder), path, parts.join("; ")];
     }),

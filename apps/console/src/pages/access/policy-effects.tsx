@@ -16,6 +16,7 @@ interface Holder extends NamedHolder {
     readonly gained: readonly string[];
     readonly lost: readonly string[];
     readonly conditions_changed: boolean;
+    readonly weakened?: readonly string[];
   }[];
 }
 
@@ -77,11 +78,12 @@ export function Effects({ name, text }: { readonly name: string; readonly text: 
                     </>
                   ),
                   Path: ({ path }) => <code>{path}</code>,
-                  Change: ({ gained, lost, conditions_changed: hasConditions }) => (
+                  Change: ({ gained, lost, conditions_changed: hasConditions, weakened }) => (
                     <div className="row">
                       {gained.length > 0 && <Badge tone="good">gains {gained.join(", ")}</Badge>}
                       {lost.length > 0 && <Badge tone="bad">loses {lost.join(", ")}</Badge>}
-                      {hasConditions && <Badge tone="warn">other conditions</Badge>}
+                      {weakened && <Badge tone="warn">weakens {weakened.join(", ")}</Badge>}
+                      {hasConditions && !weakened && <Badge tone="warn">other conditions</Badge>}
                     </div>
                   ),
                 }}
