@@ -160,6 +160,8 @@ describe("the settings of gcp", () => {
     expect(await read("role/web")).toHaveProperty("bound_labels", { a: "3", c: "x:y" });
     await expect(write("role/web/labels", { add: "plain" })).rejects.toThrow("KEY:VALUE");
     await expect(write("role/web", { type: "iam" })).rejects.toThrow("cannot be changed");
+    for (const type of [undefined, "gke"])
+      await expect(write("role/iam", { ...IAM, type })).rejects.toThrow("type must be iam or gce");
     await write("role/iam", IAM);
     await expect(write("role/iam/service-accounts", { remove: WEB })).rejects.toThrow("at least one service account");
     await expect(write("role/iam", { bound_zones: "a" })).rejects.toThrow("only a role of type gce");

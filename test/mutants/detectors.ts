@@ -1,11 +1,9 @@
 /** The detectors of mutants: commands that run in a child process which loads the mutant. */
 
 import { spawnSync } from "node:child_process";
-import { fileURLToPath } from "node:url";
-import type { Mutant, SimulationName } from "./mutant.ts";
-import { MUTANT_VARIABLE } from "./mutants.ts";
-
-export const ROOT: string = fileURLToPath(new URL("../..", import.meta.url)).replace(/\/$/, "");
+import { MUTANT_VARIABLE, type Mutant, type SimulationName } from "./mutant.ts";
+import { ROOT, RunError } from "./repository.ts";
+import { runTests } from "./test-run.ts";
 
 /** A detector's result: it noticed something, nothing, or ran out of time. */
 interface Verdict {
@@ -15,19 +13,13 @@ interface Verdict {
   readonly what: string;
 }
 
-/** A detector that neither passed nor failed properly: the mutant does not load, or the run has a bug. */
-export class DetectorBroken extends Error {
-  override readonly name = "DetectorBroken";
-}
-
 export interface Detector {
   readonly name: string;
   readonly kind: "transcripts" | "tests" | "simulation";
-  run(mutant: Mutant | undefined, limitMs: number): Verdict;
+  run(mutant: Mutant | undefined, limitMs: number): Promise<Verdict>;
 }
 
 const NODE = [process.execPath, "--conditions=source", "--import", `${ROOT}/test/mutants/load-hook.ts`];
-const VITEST = [process.execPath, `${ROOT}/node_modules/vitest/vitest.mjs`, "run"];
 
 const SIMULATION_NOTICED = 3;
 
@@ -65,13 +57,18 @@ function transcripts(): Detector {
 }
 
 function unitTests(files: readonly string[]): Detector {
-  const command = [...VITEST, "--config", `${ROOT}/test/mutants/vitest.config.ts`, ...files];
-  return detector("tests", "tests", command, ({ status, output }) => {
-    if (status === 0) return undefined;
-    // A file that does not load has no failed test.
-    if (!/^\s*Tests\s.*\bfailed\b/m.test(output)) return "broken";
-    return { what: /^ FAIL\s+(?:\S+ > )?(.*)$/m.exec(output)?.[1] ?? "a test" };
-  });
+  const run = async (mutant: Mutant | undefined, limitMs: number): Promise<Verdict> => {
+    const endMs = performance.now() + limitMs;
+    const failure = await runTests({
+      files,
+      mutant: mutant?.name,
+      limitMs: () => Math.max(1, endMs - performance.now()),
+    });
+    if (failure?.kind === "error") throw broken("tests", mutant, `${failure.file}: ${failure.what}`);
+    const noticed = failure?.kind === "test";
+    return { noticed, timedOut: failure?.kind === "hang", what: noticed ? failure.what : "" };
+  };
+  return { name: "tests", kind: "tests", run };
 }
 
 function simulator(name: SimulationName): Detector {
@@ -93,7 +90,7 @@ function detector(
   command: readonly string[],
   read: (ended: Ended) => { readonly what: string } | "broken" | undefined,
 ): Detector {
-  const run = (mutant: Mutant | undefined, limitMs: number): Verdict => {
+  const run = async (mutant: Mutant | undefined, limitMs: number): Promise<Verdict> => {
     const { STRONGROOM_SEED: _, ...env } = process.env;
     const [program = "", ...args] = command;
     const ended = spawnSync(program, args, {
@@ -107,10 +104,13 @@ function detector(
     const output = `${ended.stdout}${ended.stderr}`;
     if (ended.signal === "SIGKILL") return { noticed: false, timedOut: true, what: "" };
     const found = read({ status: ended.status, output });
-    if (found === "broken") {
-      throw new DetectorBroken(`${name} broke${mutant === undefined ? "" : ` on mutant ${mutant.name}`}:\n${output}`);
-    }
+    if (found === "broken") throw broken(name, mutant, output);
     return { noticed: found !== undefined, timedOut: false, what: found?.what ?? "" };
   };
   return { name, kind, run };
+}
+
+/** The error for a detector that neither passed nor failed properly: the mutant does not load, or the run has a bug. */
+function broken(name: string, mutant: Mutant | undefined, output: string): RunError {
+  return new RunError(`${name} broke${mutant === undefined ? "" : ` on mutant ${mutant.name}`}:\n${output}`);
 }

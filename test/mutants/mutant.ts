@@ -3,6 +3,12 @@
  * find and its replacement, and reaches the code only while a mutation run loads it.
  */
 
+/** Names the mutant that a process must load. */
+export const MUTANT_VARIABLE = "STRONGROOM_MUTANT";
+
+/** Holds the active faults as JSON, a list of `[file, probe]`. If it is set, the sources get their probes. */
+export const FAULTS_VARIABLE = "STRONGROOM_FAULTS";
+
 interface Edit {
   /** Relative to the repository's root. */
   readonly file: string;

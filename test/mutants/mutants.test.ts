@@ -1,11 +1,11 @@
 import { execFileSync } from "node:child_process";
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
-import { filesOf } from "../suites.ts";
-import { detectorsOf, ROOT, testFiltersOf } from "./detectors.ts";
-import { editsOf, MutantMismatch, mutate } from "./mutant.ts";
-import { MUTANT_VARIABLE, MUTANTS } from "./mutants.ts";
+import { detectorsOf, testFiltersOf } from "./detectors.ts";
+import { editsOf, MUTANT_VARIABLE, MutantMismatch, mutate } from "./mutant.ts";
+import { MUTANTS } from "./mutants.ts";
+import { quickTests, ROOT } from "./repository.ts";
 
 const LOAD_HOOK = fileURLToPath(new URL("load-hook.ts", import.meta.url));
 
@@ -16,8 +16,7 @@ describe("the mutants", () => {
   });
 
   it("name only test files that npm test runs", () => {
-    const { include, exclude } = filesOf("quick");
-    const files = globSync(include, { cwd: ROOT, exclude });
+    const files = quickTests();
     const filters = [...new Set(MUTANTS.flatMap(testFiltersOf))];
     expect(filters.filter((filter) => !files.some((file) => file.startsWith(filter)))).toEqual([]);
   });
@@ -59,10 +58,10 @@ describe("the detectors", () => {
     ["simulation", "vote-given-to-all", /^seed \d+: /],
   ] as const)(
     "of the kind %s notice a mutant",
-    (kind, name, what) => {
+    async (kind, name, what) => {
       const mutant = MUTANTS.find((one) => one.name === name);
       const detector = mutant === undefined ? undefined : detectorsOf(mutant).find((one) => one.kind === kind);
-      expect(detector?.run(mutant, LIMIT_MS)).toEqual({
+      expect(await detector?.run(mutant, LIMIT_MS)).toEqual({
         noticed: true,
         timedOut: false,
         what: expect.stringMatching(what),
@@ -73,11 +72,11 @@ describe("the detectors", () => {
 
   it(
     "pass without a mutant, and have noticed nothing when their time is up",
-    () => {
+    async () => {
       const mutant = MUTANTS.find(({ name }) => name === "half-quarantines");
       const [tests] = mutant === undefined ? [] : detectorsOf(mutant);
-      expect(tests?.run(undefined, LIMIT_MS)).toMatchObject({ noticed: false, timedOut: false });
-      expect(tests?.run(mutant, 1)).toMatchObject({ noticed: false, timedOut: true });
+      expect(await tests?.run(undefined, LIMIT_MS)).toMatchObject({ noticed: false, timedOut: false });
+      expect(await tests?.run(mutant, 1)).toMatchObject({ noticed: false, timedOut: true });
     },
     LIMIT_MS,
   );

@@ -10,7 +10,7 @@ import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
-import type { Mutant } from "./mutant.ts";
+import { MUTANT_VARIABLE, type Mutant } from "./mutant.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
 import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
@@ -45,5 +45,3 @@ export function chosenMutant(): Mutant | undefined {
   if (mutant === undefined) throw new Error(`there is no mutant ${name}`);
   return mutant;
 }
-
-export const MUTANT_VARIABLE = "STRONGROOM_MUTANT";

@@ -1,84 +1,72 @@
-/**
- * `npm run mutants -- [--only NAME|PATH]…`: proves that the tests can fail. Each mutant is loaded in child processes and
- * runs against its detectors, cheapest first: transcripts, tests, a simulation. It is killed if one of them notices it;
- * a simulation that it names must also notice it alone. The run fails if a mutant survives or no longer fits the code,
- * or if a detector fails without a mutant.
- */
+/** `npm run mutants`: shows whether the tests notice wrong lines, chosen ones or ones drawn at random. */
 
-import { readFileSync } from "node:fs";
+import { randomInt } from "node:crypto";
+import { existsSync } from "node:fs";
+import { relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { DetectorBroken, detectorsFor, detectorsOf, ROOT } from "./detectors.ts";
-import { editsOf, type Mutant, MutantMismatch, mutate } from "./mutant.ts";
-import { MUTANTS } from "./mutants.ts";
+import { chosenMutants, tryMutants } from "./chosen.ts";
+import { faultsAt, faultsIn, shuffled } from "./draw.ts";
+import { tryFaults } from "./drawn.ts";
+import { MutantMismatch } from "./mutant.ts";
+import { ROOT, RunError, UsageError } from "./repository.ts";
 
-const LIMIT_MS = 60_000;
-/** Without a mutant all seeds pass and all tests run. */
-const CONTENT_LIMIT_MS = 300_000;
+const USAGE = `usage: npm run mutants -- [--only NAME|PATH]...
+       npm run mutants -- --random N [--seed S] [--since COMMIT] [FOLDER...]
+       npm run mutants -- --only FILE:LINE[:COLUMN]...
 
-interface Outcome {
-  readonly mutant: Mutant;
-  /** The detectors that noticed it, in order. */
-  readonly killers: readonly string[];
-  readonly missed: readonly string[];
-}
+Without options, tries all the chosen mutants of test/mutants. No source changes on disk.
 
-function main(): number {
-  const { values } = parseArgs({ options: { only: { type: "string", multiple: true } } });
-  const only = values.only;
-  const unknown = only?.find((name) => !MUTANTS.some((mutant) => isSelected(mutant, name)));
-  if (unknown !== undefined) {
-    print(`there is no mutant ${unknown}; there are: ${MUTANTS.map(({ name }) => name).join(" ")}`);
-    return 2;
+  --only NAME|PATH  Tries the chosen mutant with this name, or those in this file or folder.
+  --only FILE:LINE  Tries the faults that a draw can make in this line. With :COLUMN, tries one of them.
+  --random N        Draws N faults that compile, and runs the quick tests that reach them.
+  --seed S          The same seed and sources give the same draw (default: a random one).
+  --since COMMIT    Draws from the lines that have changed since this commit, uncommitted ones too.
+  FOLDER            Draws from this folder or file (default: all packages and apps).
+
+Exits with 0 if the tests noticed every fault, with 1 if not, and with 2 for a wrong command line.`;
+
+async function main(): Promise<boolean> {
+  const { values, positionals } = parsed();
+  const { only = [], random, seed = String(randomInt(1_000_000_000)), since } = values;
+  if (values.help) {
+    print(USAGE);
+    return true;
   }
-  const chosen = MUTANTS.filter((mutant) => only?.some((name) => isSelected(mutant, name)) ?? true);
-  for (const edit of chosen.flatMap(editsOf)) mutate(readFileSync(`${ROOT}/${edit.file}`, "utf8"), edit);
-  if (!contentWithoutMutant(chosen)) return 1;
-  const outcomes = chosen.map(examine);
-  const survived = outcomes.filter(({ killers, missed }) => killers.length === 0 || missed.length > 0);
-  const simulated = outcomes.filter(({ mutant, missed }) => mutant.simulation !== undefined && missed.length === 0);
-  print(`${simulated.length} of them by a simulation alone: ${simulated.map(({ mutant }) => mutant.name).join(", ")}`);
-  for (const { mutant, missed } of survived) {
-    print(`survived: ${mutant.name}: ${mutant.breaks}${missed.length > 0 ? ` (not noticed by ${missed.join()})` : ""}`);
-  }
-  print(`mutants: ${outcomes.length - survived.length} killed, ${survived.length} survived`);
-  return survived.length === 0 ? 0 : 1;
-}
-
-/** `--only` takes the name of a mutant, or a file or folder of sources. */
-function isSelected({ name, file }: Mutant, given: string): boolean {
-  return name === given || `${file}/`.startsWith(given.endsWith("/") ? given : `${given}/`);
-}
-
-/** A detector that fails without a mutant proves nothing. */
-function contentWithoutMutant(chosen: readonly Mutant[]): boolean {
-  for (const detector of detectorsFor(chosen)) {
-    const verdict = detector.run(undefined, CONTENT_LIMIT_MS);
-    if (!verdict.noticed && !verdict.timedOut) continue;
-    print(`${detector.name} is not content without a mutant: ${verdict.timedOut ? "too slow" : verdict.what}`);
-    return false;
-  }
-  return true;
-}
-
-function examine(mutant: Mutant): Outcome {
-  const start = performance.now();
-  const killers: string[] = [];
-  const missed: string[] = [];
-  const told: string[] = [];
-  for (const detector of detectorsOf(mutant)) {
-    const required = detector.kind === "simulation" && mutant.simulation !== undefined;
-    if (killers.length > 0 && !required) continue;
-    const began = performance.now();
-    const verdict = detector.run(mutant, LIMIT_MS - (began - start));
-    if (verdict.noticed) {
-      killers.push(detector.name);
-      told.push(`${detector.name} ${((performance.now() - began) / 1000).toFixed(1)} s (${verdict.what})`);
-    } else if (required) {
-      missed.push(`${detector.name}${verdict.timedOut ? ", which took too long" : ""}`);
+  if (random === undefined) {
+    if (positionals.length > 0 || since !== undefined || values.seed !== undefined) {
+      throw new UsageError("folders, --seed and --since need --random N");
     }
+    const places = only.filter((given) => given.includes(":"));
+    if (places.length === 0) return tryMutants(chosenMutants(only), print);
+    if (places.length < only.length) throw new UsageError("give --only either chosen mutants or lines, not both");
+    const faults = places.flatMap((place) => faultsAt(place.replace(/^[^:]*/, fromRoot)));
+    const distinct = [...new Map(faults.map((fault) => [`${fault.file} ${fault.probe}`, fault])).values()];
+    return tryFaults(distinct, distinct.length, print);
   }
-  print(`${killers.length > 0 && missed.length === 0 ? "killed  " : "SURVIVED"} ${mutant.name}: ${told.join("; ")}`);
-  return { mutant, killers, missed };
+  if (only.length > 0) throw new UsageError("give either --random or --only");
+  if (!/^[1-9]\d{0,2}$/.test(random)) throw new UsageError("--random takes a whole number from 1 to 999");
+  if (!/^\d{1,9}$/.test(seed)) throw new UsageError("--seed takes a whole number of at most nine digits");
+  const faults = faultsIn(positionals.map(fromRoot), since);
+  print(`drawing up to ${random} of ${faults.length} possible faults with --seed ${seed}`);
+  return tryFaults(shuffled(faults, Number(seed)), Number(random), print);
+}
+
+function parsed() {
+  const text = { type: "string" } as const;
+  const help = { type: "boolean", short: "h" } as const;
+  const options = { only: { ...text, multiple: true }, random: text, seed: text, since: text, help } as const;
+  try {
+    return parseArgs({ options, allowPositionals: true });
+  } catch (cause) {
+    throw new UsageError((cause as Error).message, { cause });
+  }
+}
+
+/** Takes a path from the directory in which npm was called, or else from the root. */
+function fromRoot(path: string): string {
+  const found = [process.env["INIT_CWD"] ?? ".", ROOT].map((base) => resolve(base, path)).find(existsSync);
+  if (path === "" || found === undefined) throw new UsageError(`there is no file or folder "${path}"`);
+  return relative(ROOT, found);
 }
 
 function print(line: string): void {
@@ -86,10 +74,10 @@ function print(line: string): void {
 }
 
 try {
-  process.exitCode = main();
+  process.exitCode = (await main()) ? 0 : 1;
 } catch (error) {
-  const misused = error instanceof TypeError && "code" in error && String(error.code).startsWith("ERR_PARSE_ARGS");
-  if (!misused && !(error instanceof DetectorBroken) && !(error instanceof MutantMismatch)) throw error;
-  print(error.message);
-  process.exitCode = misused ? 2 : 1;
+  if (!(error instanceof UsageError || error instanceof RunError || error instanceof MutantMismatch)) throw error;
+  const isUsage = error instanceof UsageError;
+  process.stderr.write(`${error.message}\n${isUsage ? "npm run mutants -- --help describes the options.\n" : ""}`);
+  process.exitCode = isUsage ? 2 : 1;
 }

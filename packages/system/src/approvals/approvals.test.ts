@@ -310,6 +310,13 @@ describe("the approvers", () => {
     expect(lists.map(({ requests }) => requests.length)).toEqual([2, 3, 0]);
   });
 
+  it("keep a request in their list until they have approved it themselves", async () => {
+    await world.policy("own", gated("secret/data/*", 2));
+    const { accessor: id } = await hold();
+    await world.send("bob", AUTHORIZE, id);
+    expect([await listed("bob"), await listed("cat")]).toMatchObject([{ requests: [] }, { requests: [{ id }] }]);
+  });
+
   it("have their steps counted", async () => {
     const { accessor } = await approved();
     await world.send("bob", AUTHORIZE, accessor);
