@@ -47,6 +47,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   manual: [],
   kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [
+    "catalogue",
     "transfer",
     "leaks",
     "kubernetes",

@@ -4,11 +4,67 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const APPROVALS = "packages/system/src/approvals/approvals.test.ts";
 const ACCESS = "packages/system/src/approvals/access.test.ts";
+const SHARED = "packages/system/src/approvals/shared-gates.test.ts";
 const unit = (name: string, test = APPROVALS) => ({ file: `packages/system/src/approvals/${name}.ts`, test });
 
 export const APPROVAL_MUTANTS: readonly Mutant[] = [
   ...mutantsOf({ file: "packages/policy/src/acl.ts", test: "packages/policy/src/gate.test.ts" }, [
     ["gate-ignored", "a gated rule is an open one", "query.pastGates !== true", "false"],
+  ]),
+  ...mutantsOf({ file: "packages/policy/src/acl.ts", test: SHARED }, [
+    [
+      "wildcard-meets-no-gate",
+      "a folder passes the gate of a secret in it",
+      'if (scope.kind === "exact") return',
+      "if (scope) return",
+    ],
+    [
+      "any-rule-exempts",
+      "a rule for other paths too lifts a shared gate",
+      "narrower.some((key) => rule.matches(key))",
+      "narrower.length > 0",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/pipeline/permit.ts", test: SHARED }, [
+    ["twin-passes-gate", "another path with the same effect passes a gate", "[own, acl.gateOn(effect)]", "[own]"],
+    [
+      "standing-access-held",
+      "approvers are asked for a webhook that a gate stops",
+      "({ standing }) => standing",
+      "() => false",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/pipeline/gate.ts", test: SHARED }, [
+    [
+      "hopeless-request-held",
+      "approvers are asked for what the handler refuses",
+      "if (asksPolicies && ",
+      "if (false && ",
+    ],
+  ]),
+  ...mutantsOf(
+    { file: "packages/core/src/policies/permission.ts", test: "packages/core/src/policies/permission.test.ts" },
+    [
+      [
+        "approval-opens-any-path",
+        "an approval opens the gates of other objects",
+        "isTouched && includesGate",
+        "includesGate",
+      ],
+      [
+        "approval-opens-any-gate",
+        "an approval opens a stricter gate",
+        " && includesGate(approval.gate, decision.reason.gate)",
+      ],
+    ],
+  ),
+  ...mutantsOf(unit("kept-gates", SHARED), [
+    [
+      "child-keeps-twin",
+      "a child token has the twin of a gated path",
+      "if (lost.length === 0) return;",
+      "if (lost) return;",
+    ],
   ]),
   ...mutantsOf(unit("held-requests"), [
     [

@@ -1,6 +1,6 @@
 /** The catalogue for clients, from the declarations that also serve the requests. */
 import type { BackendEntry, Catalogue, RouteEntry } from "@strongroom/catalogue";
-import type { BackendFactory, Operation, PathDefinition } from "@strongroom/logical";
+import { type BackendFactory, type Operation, type PathDefinition, staticEffectOf } from "@strongroom/logical";
 import { TestNode } from "@strongroom/system/testing";
 
 export async function catalogueOf(factories: readonly BackendFactory[]): Promise<Catalogue> {
@@ -49,6 +49,16 @@ function backendEntries(factory: BackendFactory): BackendEntry[] {
   });
 }
 
-function routeEntry({ pattern, operations }: PathDefinition): RouteEntry {
-  return { pattern, operations: Object.keys(operations) as Operation[] };
+function routeEntry(route: PathDefinition): RouteEntry {
+  const { pattern, object } = route;
+  const operations = Object.keys(route.operations) as Operation[];
+  const effects = operations
+    .map((operation) => [operation, staticEffectOf(route, operation)] as const)
+    .filter(([, effect]) => effect.class !== "none" || Object.keys(effect).length > 1);
+  return {
+    pattern,
+    operations,
+    ...(object && { object }),
+    ...(effects.length > 0 && { effects: Object.fromEntries(effects) }),
+  };
 }

@@ -120,6 +120,11 @@ export class RouteTable {
     }
   }
 
+  /** Lets time pass for a request to `path` that waits for the leader's work, which this node does not do. */
+  awaited<T>(path: string, request: Promise<T>): Promise<T> {
+    return path.startsWith("sys/") ? this.#time.advanceUntil(request) : request;
+  }
+
   close(): Promise<void> {
     return this.node.core.close();
   }

@@ -1,5 +1,5 @@
 /** The entries of the catalogue. Each member is that of the same name in the backend's declaration. */
-import type { Operation } from "@strongroom/logical";
+import type { EffectClass, ObjectKind, Operation, StaticEffect } from "@strongroom/logical";
 
 export type Catalogue = readonly BackendEntry[];
 
@@ -18,4 +18,7 @@ export interface BackendEntry {
 export interface RouteEntry {
   readonly pattern: string;
   readonly operations: readonly Operation[];
+  readonly object?: ObjectKind;
+  /** The effect of each operation. One that changes nothing and shares no gate has no entry. */
+  readonly effects?: Readonly<Partial<Record<Operation, StaticEffect & { readonly class: EffectClass }>>>;
 }

@@ -1,4 +1,4 @@
-import type { BackendEntry, Catalogue } from "./entries.ts";
+import type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
 
 interface Mount extends Pick<BackendEntry, "category" | "type"> {
   readonly options?: Readonly<Record<string, unknown>> | null | undefined;
@@ -11,4 +11,26 @@ export function backendOf(catalogue: Catalogue, { category, type, options }: Mou
   const fits = (entry: BackendEntry): boolean =>
     Object.entries(entry.options ?? {}).every(([name, value]) => options?.[name] === value);
   return ofType.findLast(fits) ?? ofCategory.find(({ aliases }) => aliases?.includes(type));
+}
+
+/** Returns the route that serves a path below its mount. As in the server, a literal wins over a name, and that over a rest. */
+export function routeOf({ routes }: BackendEntry, path: string): RouteEntry | undefined {
+  const segments = path.split("/");
+  const matching = routes.filter(({ pattern }) => matches(pattern.split("/"), segments));
+  return matching.toSorted((a, b) => (rankOf(a) > rankOf(b) ? -1 : 1))[0];
+}
+
+function matches(steps: readonly string[], segments: readonly string[]): boolean {
+  const restAt = steps.findIndex((step) => step.startsWith("*"));
+  const head = restAt < 0 ? steps : steps.slice(0, restAt);
+  if (!head.every((step, i) => (step.startsWith(":") ? Boolean(segments[i]) : step === segments[i]))) return false;
+  if (restAt < 0) return segments.length === steps.length;
+  const ending = steps.slice(restAt + 1).join("/");
+  return ending === "" || segments.slice(restAt).join("/").endsWith(`/${ending}`);
+}
+
+/** A digit for each step. The end of a pattern ranks between a rest and a literal. */
+function rankOf({ pattern }: RouteEntry): string {
+  const digits = pattern.split("/").map((step) => (step.startsWith("*") ? 0 : step.startsWith(":") ? 2 : 3));
+  return `${digits.join("")}1`;
 }

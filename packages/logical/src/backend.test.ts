@@ -5,6 +5,7 @@ import { helpFor, openApiPaths } from "./help.ts";
 
 const path: PathDefinition = {
   pattern: "keys/:name",
+  object: { noun: "key" },
   fields: {
     name: { type: "string", description: "The key's name." },
     size: { type: "int", description: "Bits.", default: 256 },
@@ -23,6 +24,8 @@ function backend(...paths: readonly PathDefinition[]): Backend {
 
 describe("defineBackend", () => {
   it.each<[string, PathDefinition]>([
+    ["a write without an effect", { ...path, object: undefined, operations: { delete: path.operations.read } }],
+    ["a twin that is no route", { ...path, effect: { sameAs: "key/:name" } }],
     ["a capture without a field", { ...path, pattern: "keys/:other" }],
     [
       "a create without an existence check",

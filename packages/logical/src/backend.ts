@@ -14,6 +14,7 @@ import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { Operation } from "./operation.ts";
+import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
 import type { LogicalResponse } from "./response.ts";
@@ -24,6 +25,8 @@ import type { LogicalStorage } from "./storage.ts";
 export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   /** One line for help and OpenAPI. */
   readonly summary: string;
+  /** Replaces the `effect` of the path. */
+  readonly effect?: DeclaredEffect<S>;
   /** Runs before the transaction, once for each attempt. The handler receives the result as `context.prepared`. */
   prepare?(context: PrepareContext, request: LogicalRequest, fields: Fields<S>): Promise<unknown>;
   /** `prepare` runs only after the handler has thrown `PreparedStaleError`, for an operation that rarely needs it. */
@@ -62,6 +65,10 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   /** Captures are fields too, of type `string`. */
   readonly fields: S;
   readonly form?: FormHints;
+  /** Set on the one route that reads and writes such objects as a whole. Its writes then need no `effect`. */
+  readonly object?: ObjectKind;
+  /** What the operations do. Its class is that of the writes; a read has the class `none` unless it `writes`. */
+  readonly effect?: DeclaredEffect<S>;
   readonly operations: Readonly<Partial<Record<Operation, OperationDefinition<S>>>>;
   readonly synopsis: string;
   readonly description: string;
@@ -254,7 +261,8 @@ export function definePath<const S extends FieldSchemas>(path: PathDefinition<S>
 export type BackendDefinition = Omit<Backend, "route">;
 
 /**
- * Compiles the paths. A duplicate pattern, a capture without a field or a `create` without an existence check is a bug.
+ * Compiles the paths. A duplicate pattern, a capture without a field, a `create` without an existence check or a write
+ * without an effect is a bug.
  */
 export function defineBackend(definition: BackendDefinition): Backend {
   for (const path of definition.paths) {
@@ -274,6 +282,8 @@ export function defineBackend(definition: BackendDefinition): Backend {
       `"${pattern}" has one of create and existence without the other`,
     );
   }
+  const fault = faultOfEffects(definition.paths);
+  assert(fault === undefined, `${definition.type}: ${fault}`);
   const router = new NamedRouter<PathDefinition>(definition.paths);
   return { ...definition, route: (path) => router.route(path) };
 }

@@ -19,6 +19,7 @@ function echo(type: FieldType): Backend {
     paths: [
       definePath({
         pattern: "echo/:name",
+        effect: "setting",
         fields,
         operations: { read: handler, create: handler, update: handler, patch: handler },
         existence: (_context, request) => request.path === "echo/there",

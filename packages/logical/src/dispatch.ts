@@ -113,10 +113,18 @@ function checkPatchType(contentType: string | undefined): void {
   }
 }
 
+/** The part of a request that its fields come from. */
+export type FieldInputs = Pick<LogicalRequest, "operation" | "body" | "query">;
+
+/** Converts the fields of a request that may never run. Throws `LogicalError` invalid_field. */
+export function fieldsOf(match: RouteMatch<PathDefinition>, request: FieldInputs): Fields {
+  return collectFields(match, request).fields;
+}
+
 /** Reads, lists and deletes use the query, writes the body. A capture wins over both. */
 function collectFields(
   match: RouteMatch<PathDefinition>,
-  request: LogicalRequest,
+  request: FieldInputs,
 ): { readonly fields: Fields; readonly warnings: readonly string[] } {
   const { route, captures } = match;
   const values = new Map<string, FieldTypes[FieldType]>(captures);
@@ -186,7 +194,7 @@ function nameList(names: string[]): string {
   return `[${texts.join(" ")}${names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ""}]`;
 }
 
-function inputs({ operation, body, query }: LogicalRequest): Iterable<readonly [string, FieldInput]> {
+function inputs({ operation, body, query }: FieldInputs): Iterable<readonly [string, FieldInput]> {
   if (operation !== "create" && operation !== "update" && operation !== "patch") return query;
   const members: (readonly [string, FieldInput])[] = [];
   for (const { key, value } of body?.members() ?? []) members.push([key, value]);

@@ -6,6 +6,7 @@ import type { FieldSchema, FieldType } from "./field.ts";
 import { fieldsHelp } from "./field-help.ts";
 import { isMultiline, splitsAtCommas } from "./form.ts";
 import { OPERATIONS, type Operation } from "./operation.ts";
+import { staticEffectOf } from "./operation-effect.ts";
 import type { MountInfo } from "./request.ts";
 import { captureNames } from "./router.ts";
 
@@ -114,6 +115,7 @@ function openApiItem(path: PathDefinition, access: PathAccess): ReadonlyMap<stri
   const item = new Map<string, JsonValue>([["description", path.synopsis]]);
   if (parameters.length > 0) item.set("parameters", parameters);
   if (path.existence !== undefined) item.set("x-vault-createSupported", true);
+  if (path.object !== undefined) item.set("x-strongroom-object", { ...path.object });
   if (path.rewrite !== undefined) item.set("x-strongroom-rewrite", path.rewrite);
   if (path.returnsSecrets !== undefined) item.set("x-strongroom-returns-secrets", path.returnsSecrets);
   if (path.form !== undefined) {
@@ -126,8 +128,9 @@ function openApiItem(path: PathDefinition, access: PathAccess): ReadonlyMap<stri
     const definition = path.operations[operation];
     const verb = VERBS[operation];
     // OpenAPI has one GET for read and list, and one POST for update and create: the first that exists describes both.
-    if (definition !== undefined && !item.has(verb))
-      item.set(verb, openApiOperation(path, operation, definition.summary));
+    if (definition === undefined || item.has(verb)) continue;
+    const effect = { ...staticEffectOf(path, operation) };
+    item.set(verb, { ...openApiOperation(path, operation, definition.summary), "x-strongroom-effect": effect });
   }
   return item;
 }
@@ -141,7 +144,7 @@ const VERBS: Readonly<Record<Operation, string>> = {
   delete: "delete",
 };
 
-function openApiOperation(path: PathDefinition, operation: Operation, summary: string): JsonValue {
+function openApiOperation(path: PathDefinition, operation: Operation, summary: string): Record<string, JsonValue> {
   const captures = new Set(captureNames(path.pattern));
   const fields = Object.entries(path.fields).filter(([name]) => !captures.has(name));
   const writes = operation === "create" || operation === "update" || operation === "patch";

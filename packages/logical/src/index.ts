@@ -66,7 +66,7 @@ export type {
 } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
-export { callOf, countsAsAbsent, dispatch, resolveOperation, runCall } from "./dispatch.ts";
+export { callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
 export { invalid, invalidField, type RefusalSubcode, refused, refusedField } from "./errors.ts";
@@ -115,6 +115,17 @@ export { nextTurn } from "./next-turn.ts";
 export { objectFields } from "./object-fields.ts";
 export type { Operation } from "./operation.ts";
 export { OPERATIONS } from "./operation.ts";
+export type {
+  DeclaredEffect,
+  EffectClass,
+  ObjectKind,
+  ObjectName,
+  OperationEffect,
+  StaticEffect,
+  Touch,
+  TouchContext,
+} from "./operation-effect.ts";
+export { effectOf, NEW_NAME, pathOfName, relatedRoutes, staticEffectOf } from "./operation-effect.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";

@@ -4,15 +4,25 @@
  * policies are unchanged.
  */
 
-import { type Spelling, spellingBelow } from "@strongroom/logical";
-import type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
+import { respelled, type Spelling, spellingBelow } from "@strongroom/logical";
+import { commonPath } from "./common-paths.ts";
+import type {
+  Acl,
+  AclOperation,
+  AclQuery,
+  Decision,
+  DecisionReason,
+  EffectPath,
+  RequestParameters,
+} from "./decision.ts";
 import { MixedRootPolicyError } from "./errors.ts";
-import { gateOf } from "./gate.ts";
+import { gateOf, joinedGate } from "./gate.ts";
 import type { ListFilter } from "./list-filter.ts";
 import { CAPABILITY_BIT, type CapabilityMask, capabilitiesOf, type MergedRule } from "./merged-rule.ts";
 import { NarrowingRules } from "./narrowing-rules.ts";
 import { refuseParameters } from "./parameters.ts";
-import type { Capability, PathRule, Policy } from "./policy.ts";
+import { parsePattern } from "./path-pattern.ts";
+import type { Capability, Gate, PathRule, Policy } from "./policy.ts";
 import { mergeRules, RuleSet } from "./rule-set.ts";
 import { renderLiterally, renderTemplate } from "./template.ts";
 import type { TemplateContext } from "./template-context.ts";
@@ -84,6 +94,8 @@ export class CompiledAcl implements Acl {
   readonly root: boolean;
   /** All rules, one per pattern. */
   readonly rules: readonly MergedRule[];
+  /** The rules that have a gate. */
+  readonly gated: readonly MergedRule[];
   readonly #rules: RuleSet;
   readonly #narrowing: NarrowingRules | undefined;
   readonly #prefix: string;
@@ -96,6 +108,7 @@ export class CompiledAcl implements Acl {
     this.rules = rules === "root" ? [] : rules;
     this.#rules = new RuleSet(this.rules);
     this.#narrowing = narrowing;
+    this.gated = [...this.rules, ...(narrowing?.rules ?? [])].filter(({ gates }) => gates !== undefined);
   }
 
   /** The rules that a request must satisfy besides `rules`; see `NarrowingRules`. */
@@ -167,10 +180,10 @@ export class CompiledAcl implements Acl {
     return this.deciding(asked).flatMap(({ listFilter }) => listFilter ?? []);
   }
 
-  /** The rules that decide. All of them must grant the request. */
-  deciding(asked: AskedPath): readonly MergedRule[] {
+  /** The rules that decide. All of them must grant the request. `prefix` leads from the policies to the path. */
+  deciding(asked: AskedPath, prefix: string = this.#prefix): readonly MergedRule[] {
     const { operation } = asked;
-    const { spelling, written, canonical } = this.#pathsOf(asked);
+    const { spelling, written, canonical } = this.#pathsOf(asked, prefix);
     const rules = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
     let found = rules.deciding(written, operation);
     if (canonical !== written) {
@@ -182,23 +195,56 @@ export class CompiledAcl implements Acl {
     return [...this.#narrowing.deciding([written, canonical], operation, spelling), ...found];
   }
 
+  /** Joins the gates on the paths of an effect. A rule that does not grant the operation there has no say. */
+  gateOn(effect: readonly EffectPath[]): Gate | undefined {
+    const gates = effect.flatMap(({ exemptAt, ...asked }) => {
+      const needed = NEEDED[asked.operation];
+      const narrower = exemptAt === undefined ? [] : this.deciding(exemptAt, "").map(({ pattern }) => pattern.key);
+      const isExempt = (rule: MergedRule): boolean =>
+        !narrower.includes(rule.pattern.key) && narrower.some((key) => rule.matches(key));
+      return this.#pathsWithin(asked).map((each) => {
+        const rules = this.deciding(each, "").filter((rule) => rule.gates && rule.grants(needed) && !isExempt(rule));
+        return gateOf(rules, needed);
+      });
+    });
+    return joinedGate(gates);
+  }
+
   /** All matching rules, including those that do not apply. */
   matching(asked: AskedPath): readonly MergedRule[] {
-    const { spelling, written, canonical } = this.#pathsOf(asked);
+    const { spelling, written, canonical } = this.#pathsOf(asked, this.#prefix);
     const { rules } = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
     const paths = [written, canonical].flatMap((each) => (each.endsWith("/") ? [each, each.slice(0, -1)] : each));
     return rules.filter((rule) => paths.some((each) => rule.matches(each)));
   }
 
+  /** Returns a path, and if it has wildcards, what it has in common with each gate. */
+  #pathsWithin(asked: EffectPath): readonly AskedPath[] {
+    const { canonicalPath = asked.path, spelling, operation } = asked;
+    const scope = parsePattern(canonicalPath);
+    if (scope.kind === "exact") return [asked];
+    const paths = this.gated.flatMap(({ pattern }) => {
+      const common = commonPath(scope, spelling ? parsePattern(respelled(spelling, pattern.key)) : pattern);
+      if (common === undefined) return [];
+      // Another rule may win on the shortest path only.
+      return scope.glob && pattern.glob ? [common, `${common}/*`] : common;
+    });
+    return [asked, ...paths.map((path) => ({ path, spelling, operation }))];
+  }
+
+  #withShared(gate: Gate, { effect }: AclQuery): Gate {
+    return joinedGate([gate, effect && this.gateOn(effect)]) ?? gate;
+  }
+
   /** The paths as the policies name them. If the rules are respelled too, only a trailing slash tells the two apart. */
-  #pathsOf({ path, canonicalPath = path, spelling }: AskedPath): Paths {
-    const canonical = this.#prefix + withoutLeadingSlashes(canonicalPath);
+  #pathsOf({ path, canonicalPath = path, spelling }: AskedPath, prefix: string): Paths {
+    const canonical = prefix + withoutLeadingSlashes(canonicalPath);
     if (spelling === undefined) {
-      const written = path === canonicalPath ? canonical : this.#prefix + withoutLeadingSlashes(path);
+      const written = path === canonicalPath ? canonical : prefix + withoutLeadingSlashes(path);
       return { written, canonical, spelling };
     }
     const written = path.endsWith("/") && !canonical.endsWith("/") ? `${canonical}/` : canonical;
-    return { written, canonical, spelling: spellingBelow(this.#prefix, spelling) };
+    return { written, canonical, spelling: spellingBelow(prefix, spelling) };
   }
 
   #decide(query: AclQuery, granted: (rule: MergedRule, decision: Decision) => Decision): Decision {
@@ -216,8 +262,10 @@ export class CompiledAcl implements Acl {
     if (decision.outcome !== "denied" && query.pastGates !== true) {
       for (const rule of rules) {
         const gate = rule.gates && gateOf(rules, needed);
-        if (gate !== undefined) return denied(decision, { type: "approval", gate });
+        if (gate !== undefined) return denied(decision, { type: "approval", gate: this.#withShared(gate, query) });
       }
+      const gate = query.effect && this.gateOn(query.effect);
+      if (gate !== undefined) return denied(decision, { type: "approval", gate, isShared: true });
     }
     const lacksSudo = decision.sudo && rules.length > 1 && !rules.every((rule) => rule.grants("sudo"));
     return lacksSudo ? { ...decision, sudo: false } : decision;

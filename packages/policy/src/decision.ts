@@ -22,10 +22,19 @@ export interface AclQuery {
   readonly parameters?: RequestParameters;
   /** Ignores gates. Without it a gated request is denied, so a caller that knows nothing of gates refuses it. */
   readonly pastGates?: true;
+  /** The other requests with the same effect, whose gates apply too. */
+  readonly effect?: readonly EffectPath[];
   /** The endpoint's fields. Without them, parameters are compared only as they were written. */
   readonly route?: DeclaredFields | undefined;
   /** The values of the endpoint's fields that are in the path. */
   readonly captures?: ReadonlyMap<string, string> | undefined;
+}
+
+/** A request whose gates another request meets. Its paths begin at the namespace of the policies, and may have wildcards. */
+export interface EffectPath extends Pick<AclQuery, "path" | "canonicalPath" | "spelling"> {
+  readonly operation: Operation;
+  /** A gate does not apply if a narrower rule takes this path out of it, as `secret/data/dev/*` does with `secret/*`. */
+  readonly exemptAt?: Omit<EffectPath, "exemptAt">;
 }
 
 export type DeclaredFields = Pick<PathDefinition, "fields" | "emptyIsAbsent">;
@@ -62,7 +71,7 @@ export type DecisionReason =
   | { readonly type: "explicit-deny" }
   | { readonly type: "missing-capability"; readonly capability: Capability }
   | { readonly type: "wrapping"; readonly minTtlSeconds: number; readonly maxTtlSeconds: number }
-  | { readonly type: "approval"; readonly gate: Gate }
+  | { readonly type: "approval"; readonly gate: Gate; readonly isShared?: true }
   | { readonly type: "parameters-unread" }
   | { readonly type: "parameter-missing"; readonly parameter: string }
   | { readonly type: "parameter-denied"; readonly parameter: string }

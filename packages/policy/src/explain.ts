@@ -112,7 +112,7 @@ function describe(what: string, rule: string, reason: DecisionReason): string {
       return `${what} is denied: ${rule} requires a wrapped response${least}${most}`;
     }
     case "approval":
-      return `${what} is allowed only with approval: ${rule} requires ${describeFactors(reason.gate.factors)}`;
+      return `${what} is allowed only with approval: ${reason.isShared ? "a rule for another path with the same effect" : rule} requires ${describeFactors(reason.gate.factors)}`;
     case "parameters-unread":
       return `${what} depends on its parameters, which ${rule} restricts`;
     case "parameter-missing":

@@ -18,6 +18,16 @@ export function gateOf(
   return factors.size === 0 ? undefined : { ttlSeconds, factors: [...factors.values()] };
 }
 
+/** Combines gates that `gateOf` has returned. */
+export function joinedGate(gates: readonly (Gate | undefined)[]): Gate | undefined {
+  return gateOf([{ gates: gates.filter((gate) => gate !== undefined) }], "update");
+}
+
+/** True if the approvals for `gate` include those for `other`. */
+export function includesGate(gate: Gate | undefined, other: Gate): boolean {
+  return joinedGate([gate, other])?.factors.length === gate?.factors.length;
+}
+
 /** Returns a text such as `2 approvals from the group "security" and 1 approval from the group "dba" or "ops"`. */
 export function describeFactors(factors: readonly Factor[]): string {
   return factors

@@ -7,12 +7,20 @@ export { type AclChange, aclChanges } from "./acl-changes.ts";
 export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in-policies.ts";
 export { commonPath, Patterns, widestPattern } from "./common-paths.ts";
 export { deadRuleWarnings } from "./dead-rules.ts";
-export type { Acl, AclOperation, AclQuery, Decision, DecisionReason, RequestParameters } from "./decision.ts";
+export type {
+  Acl,
+  AclOperation,
+  AclQuery,
+  Decision,
+  DecisionReason,
+  EffectPath,
+  RequestParameters,
+} from "./decision.ts";
 export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
 export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
-export { describeFactors, gateOf } from "./gate.ts";
+export { describeFactors, gateOf, includesGate, joinedGate } from "./gate.ts";
 export { grantsNoMore, replacementGrantsNoMore } from "./grants-no-more.ts";
 export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";

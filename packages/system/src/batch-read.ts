@@ -44,6 +44,7 @@ interface Read {
 export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependencies" | "handle">): SystemPath {
   return defineSystemPath({
     pattern: "batch-read",
+    effect: "none",
     access: "authenticated",
     follows: "token",
     run: "effect",

@@ -19,6 +19,7 @@ const MAX_WRITES = 500;
 export function batchWritePath(): SystemPath {
   return defineSystemPath({
     pattern: "batch-write",
+    effect: "session",
     access: "authenticated",
     follows: "token",
     run: "transaction",

@@ -42,6 +42,7 @@ export function openApiPath(
   };
   return defineSystemPath({
     pattern: "internal/specs/openapi",
+    effect: "none",
     access: "login",
     run: "transaction",
     reply: "plain",

@@ -52,6 +52,10 @@ function listPath({ namespaces, standing }: Services): SystemPath {
 function changePath({ namespaces }: Services, verb: string, summary: string, change: Change): SystemPath {
   return defineSystemPath({
     pattern: `standing/${verb}`,
+    effect: {
+      class: "lock",
+      touches: (_context, fields) => [{ operation: verb === "delete" ? "delete" : "update", path: fields.get("path") }],
+    },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

@@ -333,7 +333,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
     systemBackend(
       "auth/token/",
       TOKEN_MOUNT,
-      [...TOKEN_PATHS.map((make) => make(services)).map(namespaced), tokenTidyPath()],
+      [...TOKEN_PATHS.map((make) => make({ ...services, systems: () => backends })).map(namespaced), tokenTidyPath()],
       "Tokens.",
     ),
     systemBackend(

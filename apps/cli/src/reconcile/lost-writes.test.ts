@@ -1,8 +1,11 @@
 import { describe, expect, it } from "vitest";
 import { lostWriteOf } from "./lost-writes.ts";
 
-function kindOf(path: string): string | undefined {
-  const request = { operation: "update", path, mount_point: path.slice(0, path.indexOf("/") + 1) };
+/** Each mount is named for its type. */
+function kindOf(line: string): string | undefined {
+  const [path = "", operation = "update"] = line.split(" ");
+  const [mount_point = "", mount_type = ""] = /^(?:auth\/)?([^/]+)\//.exec(path) ?? [];
+  const request = { operation, path, mount_point, mount_type };
   return lostWriteOf({ time: "2027-01-31T12:00:00.000Z", type: "response", request })?.kind;
 }
 
@@ -19,6 +22,9 @@ describe("lostWriteOf", () => {
     "sys/rollouts/take",
     "sys/storage/raft/snapshot-auto/snapshot-load/hourly",
     "sys/websocket-ticket",
+    "transit/encrypt/app",
+    "auth/oidc/login",
+    "auth/ldap/login/ann",
   ])("leaves out %s, which no operator needs to repeat", (path) => {
     expect(kindOf(path)).toBeUndefined();
   });
@@ -26,6 +32,18 @@ describe("lostWriteOf", () => {
   it.each([
     ["sys/bridge/close", "withdrawn"],
     ["identity/oidc/provider/token", "access"],
+    ["gcp/roleset/app/rotate-key", "password"],
+    ["database/rotate-root/db", "password"],
+    ["kv/rotate/app", "password"],
+    ["kv/destroy/app", "deletion"],
+    ["kv/app", "write"],
+    ["transit/encrypt/app create", "write"],
+    ["pki/issuer/first/issue/web", "credential"],
+    ["sys/mounts/secret/tune", "write"],
+    ["sys/policy/admin delete", "withdrawn"],
+    ["sys/namespaces/api-lock/lock/team", "withdrawn"],
+    ["transit/newer-route", "access"],
+    ["newer-engine/encrypt/app", "access"],
     ["sys/bridge/open", "write"],
     ["sys/rollouts/resume", "write"],
     ["sys/storage/raft/snapshot-auto/config/hourly", "write"],

@@ -1,4 +1,6 @@
 /** Sorts the writes that a restore has undone, and that cannot be repeated, by what is at stake. */
+import { type BackendEntry, CATALOGUE, routeOf } from "@strongroom/catalogue";
+import type { EffectClass, Operation } from "@strongroom/logical";
 import { isWrite, type Place, placeOf, type RequestRecord, type Task } from "./recorded-request.ts";
 
 /** The kinds of tasks, the most urgent first. */
@@ -19,77 +21,76 @@ export interface LostWrite extends Task {
   readonly isCheckable: boolean;
 }
 
-/** Requests with the method of a write that change nothing, or nothing that outlasts a login. */
-const HARMLESS_OF_SYSTEM: readonly RegExp[] = [
-  /^sys\/(?:tools|wrapping|capabilities|audit-hash|audit-search|batch-|decode-token|import-record$|mfa\/validate)/,
-  /^sys\/(?:leases\/(?:lookup|renew|revoke|tidy)|renew|revoke|policies\/(?:explain|diff|validate|who-can))/,
-  /^sys\/(?:seal$|unseal|step-down|loggers|config\/reload|plugins\/reload|bridge\/(?:policy|sync))/,
-  /^sys\/(?:events|websocket-ticket|consumer-reports|rollouts\/(?:join|take|finish))/,
-  /^sys\/storage\/raft\/(?:hold|(?:snapshot-auto\/)?snapshot-load)/,
-  /^identity\/(?:lookup|oidc\/introspect|oidc\/provider\/[^/]+\/(?:authorize|token|userinfo)$)/,
-  /^auth\/token\/(?:lookup|renew|revoke|tidy)|^cubbyhole\//,
-];
-const HARMLESS: Readonly<Record<string, RegExp>> = {
-  transit: /^(?:encrypt|decrypt|rewrap|sign|verify|hmac|datakey|random|hash)(?:\/|$)/,
-  pki: /^(?:ocsp|revoke)|(?:^|\/)acme\//,
-  approle: /\/secret-id(?:-accessor)?\/lookup$/,
-  ssh: /^(?:verify|lookup)$/,
-  totp: /^code\//,
+type Loss = readonly [kind: string, remedy: string];
+
+const LOST: Loss = ["write", "The write is lost: make it again"];
+const BACK: Loss = ["deletion", "It is back: delete it again"];
+const LEASED: Loss = ["credential", "Its credentials have no lease here: remove them in their system"];
+const UNKNOWN: Loss = ["access", "This command does not know what the request does: see whether to repeat it"];
+
+/** Undefined if nothing is to be done. A revocation that has ended anything is repeated, and does not get here. */
+const LOSSES: Readonly<Record<EffectClass, Loss | undefined>> = {
+  none: undefined,
+  session: undefined,
+  revocation: undefined,
+  lock: ["withdrawn", "What it has closed is open again: repeat the request"],
+  access: ["access", "The change may have withdrawn access: make it again"],
+  "root-rotation": ["password", "The stored credential is dead: replace it in that system and in the engine"],
+  rotation: ["password", "Clients get a dead password or a replaced value: rotate it again"],
+  certificate: ["credential", "Its certificates are valid, but not stored here: a revocation needs their files"],
+  deletion: BACK,
+  credential: ["write", "Its credentials are unknown here: issue new ones"],
+  key: LOST,
+  secret: LOST,
+  setting: LOST,
 };
-const LOGIN = /^(?:login(?:\/|$)|oidc\/(?:auth_url|callback)$)/;
-/** The paths that say who may do what. */
-const ACCESS = /^(?:auth\/|identity\/|sys\/(?:polic|auth\/|namespaces\/|quotas\/|audit\/|standing|rekey|rotate))/;
-const CREATES_CREDENTIAL = /^auth\/token\/create|\/(?:custom-)?secret-id$/;
 
 /** Returns the task for a request that has changed something, or has given out a credential of another system. */
 export function lostWriteOf(record: RequestRecord): LostWrite | undefined {
   const place = placeOf(record);
-  const { namespace, path, type, inMount } = place;
-  const isLeased = record.response?.secret?.lease_id !== undefined && type !== "kv";
-  const isHarmless =
-    HARMLESS_OF_SYSTEM.some((each) => each.test(path)) ||
-    HARMLESS[type]?.test(inMount) ||
-    (path.startsWith("auth/") && LOGIN.test(inMount));
-  if (isHarmless || !(isLeased || isWrite(record))) return undefined;
-  const deletes = record.request?.operation === "delete";
-  const [kind, remedy] = isLeased
-    ? ["credential", "Its credentials have no lease here: remove them in their system"]
-    : judged(place, deletes);
+  const hasLease = record.response?.secret?.lease_id !== undefined;
+  if (!hasLease && !isWrite(record)) return undefined;
+  const operation = record.request?.operation === "recover" ? "update" : (record.request?.operation as Operation);
+  const deletes = operation === "delete";
+  const classes = classesOf(place, operation);
+  const losses = classes.flatMap((each) => {
+    const loss = lossOf(each, deletes, hasLease);
+    return loss === undefined ? [] : [loss];
+  });
+  const [loss] = classes.length === 0 ? [hasLease ? LEASED : UNKNOWN] : losses.toSorted(byUrgency);
+  if (loss === undefined) return undefined;
   const client = record.auth?.display_name;
   const doubt = record.type === "response" && record.error === undefined ? "" : " (its outcome is unknown)";
-  const isCheckable = deletes && (type !== "kv" || inMount.startsWith("metadata/"));
   return {
-    kind,
-    path: namespace + path,
+    kind: loss[0],
+    path: place.namespace + place.path,
     time: record.time,
-    remedy: `${remedy}${client ? `. Last by ${client}` : ""}${doubt}`,
-    isCheckable,
+    remedy: `${loss[1]}${client ? `. Last by ${client}` : ""}${doubt}`,
+    // The deletion of a stored value may only have hidden one version of it.
+    isCheckable: deletes && classes.some((each) => each !== "secret" && each !== "none"),
   };
 }
 
-function judged({ path, type, inMount }: Place, deletes: boolean): readonly [kind: string, remedy: string] {
-  if (path.startsWith("sys/namespaces/api-lock/lock")) return ["withdrawn", "The namespace was locked: lock it again"];
-  if (path === "sys/bridge/close")
-    return ["withdrawn", "The old server decides on logins again: close the bridge again"];
-  if (CREATES_CREDENTIAL.test(path) && type !== "kv")
-    return ["write", "Its credentials are unknown here: issue new ones"];
-  if (ACCESS.test(path)) {
-    return deletes
-      ? ["withdrawn", "It is back: delete it again"]
-      : ["access", "The change may have withdrawn access: make it again"];
-  }
-  if (type !== "kv" && /^(?:config\/)?rotate-root(?:\/|$)/.test(inMount)) {
-    return ["password", "The stored credential is dead: set a new one in that system and in the engine's settings"];
-  }
-  if (type !== "kv" && inMount.startsWith("rotate-role/")) {
-    return ["password", "The static role hands out a dead password: write to this path to rotate it"];
-  }
-  if (type === "kv" && inMount.startsWith("rotate/"))
-    return ["password", "The secret has a replaced value: rotate it again"];
-  if (type === "pki" && /(?:^|\/)(?:issue|sign|sign-verbatim)(?:\/|$)/.test(inMount)) {
-    return ["credential", "Its certificates are not stored here: revoke takes them as files"];
-  }
-  if (deletes || (type === "kv" && /^(?:delete|destroy)\//.test(inMount)))
-    return ["deletion", "It is back: delete it again"];
-  return ["write", "The write is lost: make it again"];
+/** A record does not show the options of its mount, so each variant of its type gives a class. */
+function classesOf({ path, type, inMount }: Place, operation: Operation): readonly EffectClass[] {
+  const system = CATALOGUE.find((each) => each.category === "system" && path.startsWith(each.type));
+  const category = path.startsWith("auth/") ? "auth" : "secret";
+  const isOfType = (each: BackendEntry): boolean => each.type === type || each.aliases?.includes(type) === true;
+  const backends = system ? [system] : CATALOGUE.filter((each) => each.category === category && isOfType(each));
+  return backends.flatMap((backend) => {
+    const route = routeOf(backend, system ? path.slice(system.type.length) : inMount);
+    return route?.operations.includes(operation) ? (route.effects?.[operation]?.class ?? "none") : [];
+  });
+}
+
+function lossOf(effect: EffectClass, deletes: boolean, hasLease: boolean): Loss | undefined {
+  const loss = LOSSES[effect];
+  if (loss === undefined) return undefined;
+  if (hasLease) return LEASED;
+  if (!deletes) return loss;
+  return effect === "access" ? ["withdrawn", BACK[1]] : BACK;
+}
+
+function byUrgency([a]: Loss, [b]: Loss): number {
+  return TASK_KINDS.indexOf(a) - TASK_KINDS.indexOf(b);
 }

@@ -83,6 +83,7 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
   };
   return definePath({
     pattern: `role/:role_name/${name}`,
+    effect: { class: "access", partOf: "role/:role_name" },
     caseless: true,
     fields: declared as RoleFieldSchemas,
     operations: {
@@ -113,6 +114,7 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
 
 export const pathLocalSecretIds: PathDefinition = definePath({
   pattern: "role/:role_name/local-secret-ids",
+  effect: { partOf: "role/:role_name" },
   caseless: true,
   fields: { role_name: ROLE_NAME },
   operations: {

@@ -25,6 +25,7 @@ import { randomUuid } from "./uuid.ts";
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",
+  object: { noun: "role", list: "role", grantsLogins: true },
   form: { common: ["token_policies", "token_ttl", "token_max_ttl", "secret_id_ttl", "secret_id_num_uses"] },
   caseless: true,
   fields: { ...ROLE_FIELDS, imported_from: IMPORTED_FROM },
@@ -65,6 +66,7 @@ export const pathRoleId: PathDefinition = definePath({
     read: ROLES.readOperation("Show the role ID.", roleName, (role) => ({ role_id: role.roleId })),
     update: {
       summary: "Set the role ID.",
+      effect: { class: "access", partOf: "role/:role_name" },
       handler: (context, _request, fields) => {
         const name = roleName(fields);
         const before = ROLES.read(context.storage, name);

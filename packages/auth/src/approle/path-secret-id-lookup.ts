@@ -46,6 +46,7 @@ interface Found {
 export const secretIdPaths: readonly PathDefinition[] = [
   definePath({
     pattern: "role/:role_name/secret-id/lookup",
+    effect: "none",
     caseless: true,
     fields: BY_ID,
     operations: {
@@ -62,6 +63,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "role/:role_name/secret-id/destroy",
+    effect: { class: "revocation", as: "delete" },
     caseless: true,
     fields: BY_ID,
     operations: {
@@ -79,6 +81,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "role/:role_name/secret-id-accessor/lookup",
+    effect: { class: "none", sameAs: "role/:role_name/secret-id/lookup" },
     caseless: true,
     fields: BY_ACCESSOR,
     operations: {
@@ -98,6 +101,7 @@ export const secretIdPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "role/:role_name/secret-id-accessor/destroy",
+    effect: { class: "revocation", sameAs: "role/:role_name/secret-id/destroy", as: "delete" },
     caseless: true,
     fields: BY_ACCESSOR,
     operations: {

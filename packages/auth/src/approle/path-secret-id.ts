@@ -50,6 +50,7 @@ const MAX_SECRET_ID = 4096;
 
 export const pathSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/secret-id",
+  effect: "credential",
   returnsSecrets: ["secret_id"],
   form: { common: ["ttl", "num_uses"] },
   caseless: true,
@@ -73,6 +74,7 @@ export const pathSecretId: PathDefinition = definePath({
 
 export const pathCustomSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/custom-secret-id",
+  effect: { class: "credential", sameAs: "role/:role_name/secret-id" },
   form: { required: ["secret_id"], common: ["ttl", "num_uses"] },
   caseless: true,
   fields: CUSTOM_FIELDS,

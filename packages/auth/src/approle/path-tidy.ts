@@ -15,6 +15,7 @@ interface Row {
 
 export const pathTidy: PathDefinition = definePath({
   pattern: "tidy/secret-id",
+  effect: "session",
   fields: {},
   operations: {
     update: {

@@ -44,6 +44,8 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfigClient: PathDefinition = definePath({
   pattern: "config/client",
+  object: { noun: "client settings" },
+  effect: "access",
   fields: FIELDS,
   operations: {
     create: write,

@@ -15,6 +15,8 @@ const EC2_ALIASES = ["role_id", "instance_id", "image_id"];
 
 export const pathConfigIdentity: PathDefinition = definePath({
   pattern: "config/identity",
+  object: { noun: "identity settings" },
+  effect: "access",
   fields: {
     iam_alias: {
       type: "string",

@@ -28,6 +28,8 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfigSts: PathDefinition = definePath({
   pattern: "config/sts/:account_id",
+  object: { noun: "STS role", list: "config/sts" },
+  effect: "access",
   fields: FIELDS,
   operations: {
     create: write,

@@ -71,6 +71,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role",
+  object: { noun: "role", list: "role", grantsLogins: true },
   form: { required: ["bound_iam_principal_arn"], common: ["token_policies", "token_ttl", "token_max_ttl"] },
   caseless: true,
   fields: FIELDS,
@@ -93,7 +94,7 @@ export const pathRole: PathDefinition = definePath({
 });
 
 export const pathRoleLists: readonly PathDefinition[] = ["role", "roles"].map((pattern) =>
-  ROLES.listPath(pattern, { paged: true }),
+  ROLES.listPath(pattern, { paged: true, sameAs: "role" }),
 );
 
 function roleName(fields: RoleFields): string {

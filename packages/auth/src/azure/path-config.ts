@@ -30,6 +30,8 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  object: { noun: "settings" },
+  effect: "access",
   form: { required: ["tenant_id", "resource"], common: ["client_id", "client_secret"] },
   fields: FIELDS,
   operations: {

@@ -37,6 +37,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  object: { noun: "role", list: "role", grantsLogins: true },
   form: {
     common: [
       "bound_service_principal_ids",

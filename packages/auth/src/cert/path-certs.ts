@@ -29,6 +29,7 @@ const FIELDS = {
 
 export const pathCerts: PathDefinition = definePath({
   pattern: "certs/:name",
+  object: { noun: "role", list: "certs", grantsLogins: true },
   form: {
     required: ["certificate"],
     common: ["allowed_common_names", "allowed_dns_sans", "token_policies", "token_ttl", "token_max_ttl"],

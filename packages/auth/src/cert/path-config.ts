@@ -27,6 +27,8 @@ export function readConfig(storage: RowReader): CertConfig {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  object: { noun: "settings" },
+  effect: "access",
   fields: FIELDS,
   operations: {
     read: { summary: "Show the settings.", handler: ({ storage }) => ({ kind: "data", data: readConfig(storage) }) },

@@ -20,6 +20,8 @@ const FIELDS = {
 
 export const pathCrls: PathDefinition = definePath({
   pattern: "crls/:name",
+  object: { noun: "revocation list", list: "crls" },
+  effect: "access",
   rewrite: "never",
   caseless: true,
   fields: FIELDS,

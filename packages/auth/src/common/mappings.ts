@@ -144,6 +144,7 @@ function pathMapping(kind: MappingKind): PathDefinition {
   };
   return definePath<Schemas>({
     pattern: `${noun}s/*name`,
+    object: { noun, list: `${noun}s`, grantsLogins: true },
     rewrite: "whole",
     caseless: true,
     keepsSpelling: true,

@@ -9,9 +9,11 @@ const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 export function pathRoleId<Member extends string, Row extends Readonly<Record<Member, string>>>(
   roles: NamedRows<Row>,
   member: Member,
+  rolePattern: "role/:name" | "role/:role",
 ): PathDefinition {
   return definePath({
     pattern: "role/:name/role-id",
+    effect: { class: "access", also: rolePattern, names: (_context, fields) => [{ role: fields.get("name") }] },
     caseless: true,
     // The ID selects an entity, and with it the policies of that entity and of its groups.
     sudo: true,

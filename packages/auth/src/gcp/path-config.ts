@@ -5,6 +5,8 @@ import { CONFIG, configOf, GCE_FACTS, type GcpConfig, IAM_FACTS, IDENTITY_FIELDS
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  object: { noun: "settings" },
+  effect: "access",
   fields: { ...GOOGLE_FIELDS, ...IDENTITY_FIELDS },
   operations: {
     read: {

@@ -77,9 +77,10 @@ const write: OperationDefinition<typeof FIELDS> = {
 };
 
 export const rolePaths: readonly PathDefinition[] = [
-  ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true })),
+  ...["role", "roles"].map((pattern) => ROLES.listPath(pattern, { paged: true, sameAs: "role" })),
   definePath({
     pattern: "role/:name",
+    object: { noun: "role", list: "role", grantsLogins: true },
     form: {
       required: ["type"],
       common: [
@@ -113,7 +114,7 @@ export const rolePaths: readonly PathDefinition[] = [
     synopsis: "Manage a role.",
     description: "A service account or an instance that meets all bounds gets a token with the role's settings.",
   }),
-  pathRoleId(ROLES, "role_id"),
+  pathRoleId(ROLES, "role_id", "role/:name"),
   pathEdit("service-accounts", "bound_service_accounts"),
   pathEdit("labels", "bound_labels"),
 ];
@@ -127,6 +128,7 @@ function pathEdit(segment: string, setting: "bound_labels" | "bound_service_acco
   const keyOf = (entry: string): string => (setting === "bound_labels" && labelOf(entry)[0]) || entry;
   return definePath({
     pattern: `role/:name/${segment}`,
+    effect: { class: "access", partOf: "role/:name" },
     caseless: true,
     fields: {
       ...NAME_FIELD,

@@ -19,6 +19,7 @@ type Change = { readonly before: GithubConfig | undefined; readonly after: Githu
 export function pathConfig(github: Github): PathDefinition {
   return definePath({
     pattern: CONFIG.path,
+    object: { noun: "settings", grantsLogins: true },
     form: { required: ["organization"], common: ["base_url", "token_policies", "token_ttl", "token_max_ttl"] },
     emptyIsAbsent: "duration",
     fields: {

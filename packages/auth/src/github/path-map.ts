@@ -9,6 +9,7 @@ export function mapPaths(noun: "team" | "user", kind: MappingKind): readonly Pat
   const nameOf = (given: string | undefined): string => checkExternalName(given, "name").toLowerCase();
   const mapping = definePath({
     pattern: `${pattern}/:key`,
+    object: { noun, list: pattern, grantsLogins: true },
     rewrite: "whole",
     caseless: true,
     fields: {

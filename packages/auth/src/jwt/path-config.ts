@@ -35,6 +35,8 @@ const FIELDS = {
 export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "config",
+    object: { noun: "settings" },
+    effect: "access",
     form: {
       common: [
         "oidc_discovery_url",

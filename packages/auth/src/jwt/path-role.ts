@@ -32,6 +32,7 @@ const FIELDS = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  object: { noun: "role", list: "role", grantsLogins: true },
   form: {
     required: ["user_claim"],
     common: [

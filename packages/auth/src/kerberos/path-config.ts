@@ -5,6 +5,7 @@ import { CONFIG, KERBEROS_FIELDS } from "./rows.ts";
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  object: { noun: "settings", grantsLogins: true },
   fields: KERBEROS_FIELDS,
   operations: {
     read: {

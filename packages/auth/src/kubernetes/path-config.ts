@@ -53,6 +53,8 @@ const FIELDS = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  object: { noun: "settings" },
+  effect: "access",
   form: { required: ["kubernetes_host"], common: ["kubernetes_ca_cert", "token_reviewer_jwt"] },
   fields: FIELDS,
   operations: {

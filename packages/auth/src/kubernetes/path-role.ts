@@ -58,6 +58,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:name",
+  object: { noun: "role", list: "role", grantsLogins: true },
   form: {
     required: ["bound_service_account_names"],
     common: ["bound_service_account_namespaces", "audience", "token_policies", "token_ttl", "token_max_ttl"],

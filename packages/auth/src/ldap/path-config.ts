@@ -15,6 +15,7 @@ const DEFAULTS: LdapConfig = { settings: defaultSettings(LDAP_FIELDS), token: DE
 export function pathLdapConfig(row: SingleRow<LdapConfig>): PathDefinition {
   return definePath({
     pattern: row.path,
+    object: { noun: row.path === "config" ? "settings" : "directory settings", grantsLogins: true },
     form: {
       common: [
         "url",

@@ -59,6 +59,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  object: { noun: "settings", grantsLogins: true },
   form: { required: ["org_name"], common: ["base_url", "api_token", "token_policies", "token_ttl", "token_max_ttl"] },
   emptyIsAbsent: "duration",
   fields: FIELDS,

@@ -26,6 +26,7 @@ const FIELDS = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
+  object: { noun: "settings", grantsLogins: true },
   form: { required: ["host", "secret"], common: ["port", "token_policies", "token_ttl", "token_max_ttl"] },
   fields: FIELDS,
   operations: {

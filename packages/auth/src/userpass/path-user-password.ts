@@ -25,6 +25,7 @@ const PASSWORD_FIELDS = {
 
 export const pathUserPassword: PathDefinition = definePath({
   pattern: "users/:username/password",
+  effect: { class: "access", partOf: "users/:username" },
   form: { common: ["password"] },
   caseless: true,
   fields: PASSWORD_FIELDS,
@@ -62,6 +63,7 @@ const POLICY_FIELDS = {
 
 export const pathUserPolicies: PathDefinition = definePath({
   pattern: "users/:username/policies",
+  effect: { class: "access", partOf: "users/:username" },
   form: { common: ["token_policies"] },
   caseless: true,
   fields: POLICY_FIELDS,

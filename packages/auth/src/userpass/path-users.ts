@@ -25,6 +25,7 @@ const FIELDS = {
 
 export const pathUsers: PathDefinition = definePath({
   pattern: "users/:username",
+  object: { noun: "user", list: "users", grantsLogins: true },
   form: { common: ["password", "token_policies", "token_ttl", "token_max_ttl"] },
   caseless: true,
   fields: FIELDS,

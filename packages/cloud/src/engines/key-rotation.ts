@@ -25,9 +25,11 @@ const CREATION_WINDOW_MS = 5 * 60_000;
 type Rotating = AwsConnection & { readonly rotation: KeyRotation };
 type KeyOwner = Pick<KeyRotation, "userName" | "otherKeys"> & Pick<AwsConnection, "accessKey">;
 
-export function pathRotateRoot(rows: ConnectionRows): PathDefinition {
+/** `configPattern` is the route that writes the key. */
+export function pathRotateRoot(rows: ConnectionRows, configPattern: string): PathDefinition {
   return definePath({
     pattern: "config/rotate-root",
+    effect: { class: "root-rotation", also: configPattern },
     fields: {},
     operations: {
       update: {

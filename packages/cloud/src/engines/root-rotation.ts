@@ -73,6 +73,7 @@ export class RootRotation<Config extends RotationState> {
     const { pattern, field } = credential;
     this.path = definePath({
       pattern,
+      effect: { class: "root-rotation", also: "config" },
       fields: {},
       operations: {
         update: {

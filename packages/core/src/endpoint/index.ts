@@ -1,6 +1,7 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export type { AuditDevicesView, CoreDependencies } from "./dependencies.ts";
+export { effectPathsOf, type TouchedPath } from "./effect-paths.ts";
 export type { Endpoints } from "./endpoints.ts";
 export type { GatedRequest, Gatekeeper, LeaseBound, Requester } from "./gatekeeper.ts";
 export type { CoreServices } from "./services.ts";
@@ -12,6 +13,7 @@ export {
   type SystemBackend,
   type SystemOperation,
   type SystemPath,
+  type SystemTouchContext,
 } from "./system-path.ts";
 export { aclPathOf, type Target, takesPolicy, targetOf } from "./target.ts";
 export { withoutTrailingSlash } from "./trailing-slash.ts";

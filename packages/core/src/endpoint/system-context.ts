@@ -7,6 +7,7 @@ import type { Account } from "../budgets/pool.ts";
 import { type Namespace, ownerId } from "../common/namespace.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
+import type { Approval } from "../policies/permission.ts";
 import {
   type AuthInfo,
   type CoreRequest,
@@ -42,6 +43,8 @@ export class SystemContext implements RequestContext {
   forwarded: CoreRequest | undefined;
   /** Set if the policy hides keys from this list. The pipeline removes them, whether or not the handler does. */
   showsKey: ((key: string) => boolean) | undefined;
+  /** Set if the request has passed a gate. */
+  approval: Approval | undefined;
   #sudo = false;
   #auth: AuthInfo | undefined;
   #wrap: WrapInfo | undefined;
@@ -167,7 +170,7 @@ const noTrail = (): never => {
 const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");
 };
-const NO_STORAGE: LogicalStorage = {
+export const NO_STORAGE: LogicalStorage = {
   get: noStorage,
   decoded: noStorage,
   put: noStorage,

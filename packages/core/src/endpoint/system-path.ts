@@ -5,6 +5,7 @@
  */
 import {
   type Backend,
+  type DeclaredEffect,
   definePath,
   type FieldSchemas,
   type Fields,
@@ -15,7 +16,9 @@ import {
   type OperationDefinition,
   type PathAccess,
   type PathDefinition,
+  type TouchContext,
 } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import type { OpenCeremony } from "../request/request.ts";
 import type { ReplyForm } from "../request/result.ts";
 import { SystemContext } from "./system-context.ts";
@@ -77,9 +80,16 @@ export interface SystemPath extends SystemAccess {
 /** What a handler gets that runs without a transaction. */
 type EffectContext = Omit<SystemContext, "transaction">;
 
+/** What the functions of a declared effect get. */
+export interface SystemTouchContext extends TouchContext {
+  readonly transaction: Transaction;
+}
+
 export interface SystemOperation<S extends FieldSchemas, Context> {
   /** One line for help and OpenAPI. */
   readonly summary: string;
+  /** Replaces the `effect` of the path. */
+  readonly effect?: DeclaredEffect<S, SystemTouchContext>;
   /** A read whose handler may write. */
   readonly writes?: true;
   /** A list whose handler also serves scans; see `isScan`. */
@@ -99,9 +109,11 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   extends SystemAccess,
     Pick<
       PathDefinition<S>,
-      "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput" | "returnsSecrets"
+      "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput" | "returnsSecrets" | "object"
     >,
     Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form"> {
+  /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
+  readonly effect?: DeclaredEffect<S, SystemTouchContext>;
   readonly run: R;
   readonly operations: Readonly<
     Partial<Record<Operation, SystemOperation<S, R extends "effect" ? EffectContext : SystemContext>>>
@@ -114,7 +126,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
 export function defineSystemPath<const S extends FieldSchemas, const R extends Run>(
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
-  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets } = definition;
+  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect } = definition;
   const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
@@ -122,6 +134,8 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     fields,
     synopsis,
     description,
+    ...(object && { object }),
+    ...(effect && { effect }),
     ...(form && { form }),
     ...(names && { names }),
     ...(caseless && { caseless }),
@@ -142,6 +156,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
 function forRouter<S extends FieldSchemas>(operation: SystemOperation<S, SystemContext>): OperationDefinition<S> {
   return {
     summary: operation.summary,
+    ...(operation.effect && { effect: operation.effect }),
     ...(operation.scans && { scans: operation.scans }),
     ...(operation.writes && { writes: operation.writes }),
     ...(operation.preparesOnDemand && { preparesOnDemand: true }),

@@ -64,6 +64,9 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   if (permit.kind === "gated") {
     const held = atGate(attempt, resolved, permit);
     if (held !== undefined) return held;
+  } else if (state.approval !== undefined) {
+    // An earlier attempt saw other policies.
+    Object.assign(state, { approval: undefined, isRehearsal: false });
   }
   await NEXT_STAGE;
   state.trail.request(services.auditTable.settings(tx), state.changes);

@@ -24,13 +24,13 @@ interface Asked {
 export class Authorization {
   /** Set if the rules for the path allow the request only with approval. */
   readonly gate: Gate | undefined;
-  readonly #acl: CompiledAcl;
+  readonly acl: CompiledAcl;
   readonly #query: AclQuery;
   readonly #decision: Decision;
 
   private constructor(acl: CompiledAcl, query: AclQuery, decision: Decision, gate: Gate | undefined) {
     this.gate = gate;
-    this.#acl = acl;
+    this.acl = acl;
     this.#query = query;
     this.#decision = decision;
   }
@@ -70,13 +70,13 @@ export class Authorization {
     folder: string,
     resolve: (path: string) => ReturnType<typeof aclPathOf>,
   ): ((key: string) => boolean) | undefined {
-    return keyFilter(this.#acl, this.#query, folder, resolve);
+    return keyFilter(this.acl, this.#query, folder, resolve);
   }
 
   /** Checks the body of a write or the query of a read. Throws `PermissionDeniedError`. */
   checkParameters(parameters: JsonObject | CoreRequest["query"] | undefined): void {
     if (this.#decision.outcome !== "parameters") return;
-    if (this.#acl.checkParameters(this.#query, parameters).outcome !== "allowed") throw deniedByPolicy();
+    if (this.acl.checkParameters(this.#query, parameters).outcome !== "allowed") throw deniedByPolicy();
   }
 }
 

@@ -27,6 +27,7 @@ class Directory {
     let made = 0;
     const users = definePath({
       pattern: "users/:kind",
+      effect: "setting",
       fields: { kind: { type: "string", description: "The kind of user." } },
       operations: {
         read: {

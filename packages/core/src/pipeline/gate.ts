@@ -1,10 +1,13 @@
-/** The stage for a request that a rule with `control_group` has stopped (ADR 65). */
+/** The stage for a request that a gate on its path or on its effect has stopped (ADR 65). */
+import { callOf, effectOf } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
+import { SystemContext } from "../endpoint/system-context.ts";
 import { approvalRequired } from "../request/errors.ts";
-import { admit, noHandler } from "./admit.ts";
-import { MUST_WRITE, type Outcome } from "./outcome.ts";
+import { type Admitted, admit, noHandler } from "./admit.ts";
+import { callHandler, prepare, unmetNeed } from "./handler.ts";
+import { MUST_WRITE, type Outcome, type Restart } from "./outcome.ts";
 import type { Gated } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
 import type { Resolved } from "./resolve.ts";
@@ -16,7 +19,7 @@ const GATE_HEADER = "strongroom-gate";
  * Holds a new request if its client can wait. Returns undefined for an approved one, which passes. Throws
  * `PermissionDeniedError` for any other.
  */
-export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Outcome | undefined {
+export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Outcome | Promise<Outcome> | undefined {
   const { services, state, tx, mode } = attempt;
   const { request, once } = state;
   const { gate, asked } = permit;
@@ -25,17 +28,33 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) throw noHandler(request.path);
   const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked };
+  state.approval = permit;
+  if (admitted.context instanceof SystemContext) admitted.context.approval = permit;
   if (request.approved !== undefined) {
     services.gatekeeper.pass(gated, request.approved);
     return undefined;
   }
+  if (attempt.preparing) return prepare(attempt, admitted);
   if (mode === "read") return MUST_WRITE;
   state.trail.request(services.auditTable.settings(tx), true);
   const stored = once?.stored(tx);
   if (stored !== undefined) return { kind: "answer", result: stored };
+  const route = admitted.target.match?.route;
+  const asksPolicies = route?.operations[asked.operation] && effectOf(route, asked.operation).asksPolicies;
+  if (asksPolicies && state.isRehearsal !== false) return rehearse(attempt, admitted);
   const held = services.gatekeeper.hold(gated);
   once?.store(tx, held.result);
   return { kind: "answer", ...held };
+}
+
+/** Runs the handler as if the request were approved, so that no approver is asked for what it would refuse. */
+async function rehearse(attempt: Attempt, admitted: Admitted): Promise<Restart> {
+  const call = callOf(admitted.target.match, admitted.asked);
+  const need = unmetNeed(attempt, call);
+  if (need !== undefined) return need;
+  attempt.state.isRehearsal = true;
+  await callHandler(attempt, admitted, call);
+  return { kind: "restart", reason: "rehearsed" };
 }
 
 /** Ends an approved request in the command that runs it. Of two concurrent runs, one therefore commits. */

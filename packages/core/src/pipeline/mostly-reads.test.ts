@@ -16,6 +16,7 @@ function engine(
     paths: [
       definePath({
         pattern: "compute",
+        effect: "setting",
         fields: { store: { type: "bool", description: "Whether to write.", default: false } },
         operations: {
           update: {

@@ -6,6 +6,7 @@ import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount, type Mounts } from "../mounts/mounts.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
 import type { Mode } from "../token/token-store.ts";
+import type { RequestState } from "./request-state.ts";
 
 /** `loadAcl` returns the token's policies. */
 export function otherPaths(
@@ -13,7 +14,7 @@ export function otherPaths(
   tx: Transaction,
   mode: Mode,
   loadAcl: () => CompiledAcl,
-  recordRead: OtherPaths["recordRead"],
+  state: Pick<RequestState, "approval" | "isRehearsal" | "trail">,
 ): OtherPaths {
   let loaded: CompiledAcl | undefined;
   const acl = (): CompiledAcl => {
@@ -21,9 +22,9 @@ export function otherPaths(
     return loaded;
   };
   return {
-    recordRead,
+    recordRead: (path) => (state.isRehearsal ? undefined : state.trail.read(path)),
     mountWith: (uuid) => mounts.finder(tx)(uuid),
-    permission: (path, capability) => permissionIn(acl(), path, capability),
+    permission: (path, capability) => permissionIn(acl(), path, capability, state.approval),
     shows: (folder, entry) => shows(acl(), folder, entry),
     mountAt(path) {
       const mount = findMount(mounts.table(tx, mode), path);

@@ -52,6 +52,7 @@ export type Restart = { readonly kind: "restart"; readonly fromState?: true } & 
   | { readonly reason: "must-prepare" }
   | { readonly reason: "prepared"; readonly value: unknown }
   | { readonly reason: "preparation-stale" }
+  | { readonly reason: "rehearsed" }
   | { readonly reason: "moved"; readonly place: NamespacedPath }
   | { readonly reason: "needs-second-factor"; readonly question: MfaQuestion }
   | { readonly reason: "needs-key"; readonly error: unknown }

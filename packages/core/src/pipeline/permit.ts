@@ -1,7 +1,12 @@
 /** The stage that checks a request against its token's policies: the path, and then the parameters. */
 import { DEFAULT_JSON_LIMITS, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
-import type { Gate } from "@strongroom/policy";
+import { describeFactors, joinedGate } from "@strongroom/policy";
+import { present } from "@strongroom/runtime";
+import { enclosingOwner } from "../common/namespace.ts";
+import { effectPathsOf } from "../endpoint/effect-paths.ts";
 import { aclPathOf, type Target, takesPolicy, targetOf } from "../endpoint/target.ts";
+import type { Approval } from "../policies/permission.ts";
+import { PermissionDeniedError } from "../request/errors.ts";
 import { Authorization } from "./authorize.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import type { Resolved } from "./resolve.ts";
@@ -15,9 +20,8 @@ interface Allowed {
 }
 
 /** The policies allow the request once it is approved. */
-export interface Gated extends Allowed {
+export interface Gated extends Allowed, Approval {
   readonly kind: "gated";
-  readonly gate: Gate;
 }
 
 export type Permit = Gated | (Allowed & { readonly kind: "permitted" });
@@ -49,10 +53,32 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: R
   trail.grantedBy = authorization?.grantedBy ?? [];
   const allowed = { ...asked, operation, body };
   const sudo = authorization?.sudo ?? false;
-  const gate = authorization?.gate;
-  return gate === undefined
+  const hasGates = authorization !== undefined && authorization.acl.gated.length > 0;
+  const needed = hasGates ? neededApproval(attempt, authorization, allowed) : undefined;
+  return needed === undefined
     ? { kind: "permitted", asked: allowed, sudo, showsKey }
-    : { kind: "gated", asked: allowed, sudo, showsKey, gate };
+    : { kind: "gated", asked: allowed, sudo, showsKey, ...needed };
+}
+
+/** Joins the gates on all paths with the request's effect. Throws `PermissionDeniedError` if no approval would help. */
+function neededApproval(
+  { services, systems, tx, state: { namespace }, target, bearer }: Attempt,
+  { acl, gate: own }: Authorization,
+  request: LogicalRequest,
+): Approval | undefined {
+  const home = present(bearer && enclosingOwner(namespace, bearer.entry), "the policies reach the namespace");
+  const { operation } = request;
+  const effect = target
+    ? effectPathsOf({ services, systems, tx, home }, { namespace, target, operation, request })
+    : [];
+  for (const touched of effect.filter(({ standing }) => standing)) {
+    const gate = acl.gateOn([touched]);
+    if (gate === undefined) continue;
+    const need = `${touched.operation} on ${JSON.stringify(touched.path)} needs ${describeFactors(gate.factors)}`;
+    throw new PermissionDeniedError(`permission denied: standing access cannot wait at a gate, and ${need}`);
+  }
+  const gate = joinedGate([own, acl.gateOn(effect)]);
+  return gate && { gate, effect, prefix: namespace.path.slice(home.path.length) };
 }
 
 function keyFilter(

@@ -44,6 +44,7 @@ class Method {
   factory(): BackendFactory {
     const login = definePath({
       pattern: "login",
+      effect: "setting",
       fields: {},
       access: "login",
       operations: {
@@ -72,6 +73,7 @@ class Method {
     });
     const rarely = definePath({
       pattern: "rarely",
+      effect: "setting",
       fields: {},
       operations: {
         update: {
@@ -90,6 +92,7 @@ class Method {
     });
     const config = definePath({
       pattern: "config",
+      effect: "setting",
       fields: {},
       sudo: true,
       operations: {
@@ -109,6 +112,7 @@ class Method {
     });
     const note = definePath({
       pattern: "note",
+      effect: "setting",
       fields: {},
       operations: {
         read: {

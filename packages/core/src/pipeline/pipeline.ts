@@ -177,6 +177,9 @@ export class Pipeline {
           state.prepared = undefined;
           state.stale = true;
           break;
+        case "rehearsed":
+          state.isRehearsal = false;
+          break;
         case "needs-second-factor":
           await state.trail.written();
           state.approvals = [...(state.approvals ?? []), await end.question.ask(state.request, dependencies)];

@@ -7,6 +7,7 @@ import type { SystemBackend } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
 import type { Approvals } from "../identity/mfa/approvals.ts";
+import type { Approval } from "../policies/permission.ts";
 import type { CoreResult } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
 import type { Mode } from "../token/token-store.ts";
@@ -29,6 +30,10 @@ export interface RequestState extends RoutedRequest {
   stale: boolean;
   /** Set once an MFA service has decided on the login. */
   approvals?: Approvals;
+  /** Set while the request is past a gate. */
+  approval?: Approval | undefined;
+  /** True while the handler of a request runs that is not approved yet, and false afterwards; see `asksPolicies`. */
+  isRehearsal?: boolean;
   /** The last rate limit that has counted the request. */
   charged?: { readonly limitName: string; refusal?: Error };
   /** The writes of a batch that any run has reached. */

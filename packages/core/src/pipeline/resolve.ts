@@ -90,7 +90,7 @@ function engineContext(
       tx,
       mode,
       () => policies.aclOf(tx, present(entry, "a login involves no other paths"), mode),
-      (path) => state.trail.read(path),
+      state,
     ),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },

@@ -165,6 +165,7 @@ describe("an idempotency key", () => {
   it("does not replace a header that the endpoint authenticates by", async () => {
     const login = definePath({
       pattern: "enter",
+      effect: "setting",
       access: "login",
       requestHeaders: ["authorization"],
       fields: {},

@@ -1,4 +1,5 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
+export { checkApproved } from "./permission.ts";
 export { isOversized } from "./policy-size.ts";
 export { PolicyStore, selectorsOf } from "./policy-store.ts";

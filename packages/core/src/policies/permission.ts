@@ -1,16 +1,49 @@
 /** The questions to an ACL that handlers, jobs and the pipeline share. */
 import type { OtherPaths } from "@strongroom/logical";
-import type { Acl, AclQuery, CompiledAcl } from "@strongroom/policy";
+import {
+  type Acl,
+  type AclQuery,
+  type CompiledAcl,
+  type Decision,
+  type EffectPath,
+  type Gate,
+  includesGate,
+  matchesPattern,
+  parsePattern,
+} from "@strongroom/policy";
+
+/** What the approvers of a request have agreed to. */
+export interface Approval {
+  readonly gate: Gate;
+  readonly effect: readonly EffectPath[];
+  /** Leads from the namespace of the policies to that of the request. */
+  readonly prefix: string;
+}
+
+/** Decides a handler's own question. An approval opens only the gates that it has passed, on the paths of its effect. */
+export function checkApproved(acl: Acl, query: AclQuery, approval: Approval | undefined): Decision {
+  const decision = acl.check(query);
+  if (approval === undefined || decision.reason.type !== "approval") return decision;
+  const asked = approval.prefix + query.path;
+  const isTouched = approval.effect.some(
+    ({ path, canonicalPath = path, operation }) =>
+      operation === query.operation && matchesPattern(parsePattern(canonicalPath), asked),
+  );
+  const isCovered = isTouched && includesGate(approval.gate, decision.reason.gate);
+  return isCovered ? acl.check({ ...query, pastGates: true }) : decision;
+}
 
 /** Whether an ACL grants a capability on a path, to a handler that cannot show it the parameters of a request. */
 export function permissionIn(
   acl: Acl,
-  ...[path, capability]: Parameters<OtherPaths["permission"]>
+  path: string,
+  capability: Parameters<OtherPaths["permission"]>[1],
+  approval?: Approval,
 ): ReturnType<OtherPaths["permission"]> {
   const granted = acl.capabilities(path);
   if (granted.includes("root")) return "always";
   if (!granted.includes(capability)) return "never";
-  return capability === "sudo" || acl.check({ path, operation: capability }).outcome === "allowed"
+  return capability === "sudo" || checkApproved(acl, { path, operation: capability }, approval).outcome === "allowed"
     ? "always"
     : "sometimes";
 }

@@ -12,6 +12,8 @@ export const PAGE_FIELDS = {
 export interface ListStyle {
   /** The endpoint takes `PAGE_FIELDS`. */
   readonly paged?: true;
+  /** Another pattern of the same list. */
+  readonly sameAs?: string;
   /** Percent-encodes a name in the way that the rows are named. The list shows the names decoded. */
   readonly encode?: (name: string) => string;
 }
@@ -25,9 +27,10 @@ export function pageOf(fields: Fields<typeof PAGE_FIELDS>): Required<ListOptions
 export function listPath(
   list: { readonly pattern: string; readonly folder: string; readonly what: string } & ListStyle,
 ): PathDefinition {
-  const { pattern, folder, what, paged, encode } = list;
+  const { pattern, folder, what, paged, encode, sameAs } = list;
   return definePath({
     pattern,
+    ...(sameAs && { effect: { sameAs } }),
     fields: (paged ? PAGE_FIELDS : {}) as typeof PAGE_FIELDS,
     operations: {
       list: {

@@ -21,6 +21,7 @@ async function failures(handler: Handler, sample: Partial<SampleRequest> = {}): 
     paths: [
       definePath({
         pattern: "things/:name",
+        effect: "setting",
         fields,
         operations: { read: operation, update: operation },
         synopsis: "s",

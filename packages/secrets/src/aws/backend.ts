@@ -12,7 +12,15 @@ export const awsFactory: BackendFactory = { type: "aws", category: "secret", cre
 const aws: Backend = defineBackend({
   type: "aws",
   help: "This backend creates access keys of AWS for clients.",
-  paths: [pathRoot, pathRotateRoot(CONNECTION_ROWS), pathLease, pathRoleList, pathRoles, pathCreds, pathSts],
+  paths: [
+    pathRoot,
+    pathRotateRoot(CONNECTION_ROWS, pathRoot.pattern),
+    pathLease,
+    pathRoleList,
+    pathRoles,
+    pathCreds,
+    pathSts,
+  ],
   renew: renewUser,
   revoke: revokeUser,
   jobs: [rotationRecovery(CONNECTION_ROWS, "config/root"), RETIRED.job],

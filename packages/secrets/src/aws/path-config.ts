@@ -6,6 +6,7 @@ import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
   pattern: "config/root",
+  object: { noun: "root settings" },
   form: { common: ["access_key", "secret_key", "region"] },
   fields: {
     ...CONNECTION_FIELDS,
@@ -41,6 +42,7 @@ export const pathRoot: PathDefinition = definePath({
 
 export const pathLease: PathDefinition = definePath({
   pattern: "config/lease",
+  object: { noun: "lease settings" },
   rewrite: "whole",
   fields: {
     lease: { type: "duration", description: "The lifetime of an IAM user; 0 for the mount's." },

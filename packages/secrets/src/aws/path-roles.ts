@@ -58,6 +58,7 @@ const TYPES_OF_SETTINGS: readonly (readonly [keyof RoleRow, readonly CredentialT
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  object: { noun: "role", list: "roles" },
   form: {
     required: ["credential_type"],
     common: ["role_arns", "policy_arns", "policy_document", "default_sts_ttl"],

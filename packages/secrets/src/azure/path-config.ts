@@ -30,6 +30,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 export function pathConfig(): PathDefinition {
   return definePath({
     pattern: "config",
+    object: { noun: "settings" },
     form: { common: ["tenant_id", "subscription_id", "client_id", "client_secret"] },
     fields: FIELDS,
     existence: ({ storage }) => CONFIG.read(storage) !== undefined,

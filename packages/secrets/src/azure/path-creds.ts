@@ -32,6 +32,7 @@ const TEN_YEARS_SECONDS = 3650 * 86_400;
 export function pathCreds(connect: Connect): PathDefinition {
   return definePath({
     pattern: "creds/:name",
+    effect: "credential",
     returnsSecrets: ["client_secret"],
     caseless: true,
     fields: { name: { type: "string", description: "The name of the role." } },

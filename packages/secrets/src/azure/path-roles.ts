@@ -63,6 +63,7 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
   };
   return definePath({
     pattern: "roles/:name",
+    object: { noun: "role", list: "roles" },
     form: { common: ["azure_roles", "application_object_id", "ttl", "max_ttl"] },
     caseless: true,
     fields: FIELDS,

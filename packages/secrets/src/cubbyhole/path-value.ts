@@ -17,6 +17,7 @@ const fields = {
 
 export const pathValue: PathDefinition = definePath({
   pattern: "*path",
+  effect: "session",
   fields,
   takesArbitraryInput: true,
   existence: (context, _request, given) => context.storage.get(named(given.get("path"))) !== undefined,

@@ -85,6 +85,7 @@ export function pathConfig(connections: Connections): PathDefinition {
   };
   return definePath({
     pattern: "config/:name",
+    object: { noun: "connection", list: "config" },
     form: CONNECTION_FORM,
     fields: FIELDS,
     existence: CONNECTIONS.existence(nameOf),

@@ -5,6 +5,7 @@ import { CONNECTION_NAME, nameOf } from "./fields.ts";
 
 export const pathReset: PathDefinition = definePath({
   pattern: "reset/:name",
+  effect: { class: "session", also: "config/:name" },
   fields: { name: CONNECTION_NAME },
   operations: {
     update: {
@@ -22,6 +23,7 @@ export const pathReset: PathDefinition = definePath({
 
 export const pathReload: PathDefinition = definePath({
   pattern: "reload/:plugin_name",
+  effect: { class: "session", also: "config/:name" },
   fields: { plugin_name: { type: "string", description: "The kind of database, such as postgresql-database-plugin." } },
   operations: {
     update: {

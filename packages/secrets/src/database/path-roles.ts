@@ -71,6 +71,7 @@ const write = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  object: { noun: "role", list: "roles" },
   form: { required: ["db_name"], common: ["creation_statements", "default_ttl", "max_ttl"] },
   fields: FIELDS,
   existence: ROLES.existence(nameOf),

@@ -10,6 +10,7 @@ import { rotateRoot } from "./root-rotation.ts";
 export function pathRotateRoot(connections: Connections): PathDefinition {
   return definePath({
     pattern: "rotate-root/:name",
+    effect: { class: "root-rotation", also: "config/:name" },
     fields: { name: CONNECTION_NAME },
     operations: {
       update: {

@@ -43,6 +43,7 @@ export const pathStaticCreds: PathDefinition = definePath({
 export function pathRotateRole(connections: Connections): PathDefinition {
   return definePath({
     pattern: "rotate-role/:name",
+    effect: { class: "rotation", also: "static-roles/:name" },
     fields: { name: ROLE_NAME },
     operations: {
       update: {

@@ -130,6 +130,7 @@ export function pathStaticRoles(connections: Connections): PathDefinition {
   } as const;
   return definePath({
     pattern: "static-roles/:name",
+    object: { noun: "static role", list: "static-roles" },
     form: { required: ["db_name", "username"], common: ["rotation_period", "rotation_schedule", "alternate_username"] },
     fields: FIELDS,
     existence: STATIC_ROLES.existence(nameOf),

@@ -6,6 +6,7 @@ import { CONFIG, configOf, RETIRED } from "./config-row.ts";
 export function pathConfig(): PathDefinition {
   return definePath({
     pattern: "config",
+    object: { noun: "settings" },
     fields: {
       ...GOOGLE_FIELDS,
       ttl: { type: "duration", description: "The lifetime of a leased key; 0 for the mount's." },

@@ -55,9 +55,10 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
   };
   return [
     IMPERSONATIONS.listPath("impersonated-account"),
-    IMPERSONATIONS.listPath("impersonated-accounts"),
+    IMPERSONATIONS.listPath("impersonated-accounts", { sameAs: "impersonated-account" }),
     definePath({
       pattern: "impersonated-account/:name",
+      object: { noun: "impersonated account", list: "impersonated-account" },
       fields: FIELDS,
       emptyIsAbsent: "duration",
       existence: IMPERSONATIONS.existence(nameOf),

@@ -92,6 +92,7 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect)
   };
   return definePath({
     pattern,
+    effect: { class: "credential", ...(pattern === "key/:name" && { sameAs: "roleset/:name/key" }) },
     returnsSecrets: ["private_key_data"],
     fields: FIELDS,
     emptyIsAbsent: true,

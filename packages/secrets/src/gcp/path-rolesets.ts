@@ -46,9 +46,10 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
   };
   return [
     ROLESETS.listPath("roleset"),
-    ROLESETS.listPath("rolesets"),
+    ROLESETS.listPath("rolesets", { sameAs: "roleset" }),
     definePath({
       pattern: "roleset/:name",
+      object: { noun: "roleset", list: "roleset" },
       fields: FIELDS,
       existence: ROLESETS.existence(nameOf),
       operations: {
@@ -75,6 +76,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
     }),
     definePath({
       pattern: "roleset/:name/rotate",
+      effect: { class: "root-rotation", also: "roleset/:name" },
       fields: NAME_FIELD,
       operations: {
         update: {
@@ -87,6 +89,7 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
     }),
     definePath({
       pattern: "roleset/:name/rotate-key",
+      effect: { class: "root-rotation", also: "roleset/:name" },
       fields: NAME_FIELD,
       operations: {
         update: {

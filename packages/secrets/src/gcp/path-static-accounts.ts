@@ -21,9 +21,10 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
   };
   return [
     STATIC_ACCOUNTS.listPath("static-account"),
-    STATIC_ACCOUNTS.listPath("static-accounts"),
+    STATIC_ACCOUNTS.listPath("static-accounts", { sameAs: "static-account" }),
     definePath({
       pattern: "static-account/:name",
+      object: { noun: "static account", list: "static-account" },
       fields: FIELDS,
       existence: STATIC_ACCOUNTS.existence(nameOf),
       operations: {
@@ -47,6 +48,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
     }),
     definePath({
       pattern: "static-account/:name/rotate-key",
+      effect: { class: "root-rotation", also: "static-account/:name" },
       fields: NAME_FIELD,
       operations: {
         update: {

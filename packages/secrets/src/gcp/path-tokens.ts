@@ -45,6 +45,7 @@ export function tokenPath(pattern: string, connect: Connect, source: TokenSource
   };
   return definePath({
     pattern,
+    effect: { class: "credential", ...(pattern === "token/:name" && { sameAs: "roleset/:name/token" }) },
     returnsSecrets: ["token"],
     fields: NAME_FIELD,
     operations: { read: { ...operation, writes: true }, update: operation },

@@ -6,6 +6,7 @@ import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  object: { noun: "settings" },
   fields: {
     kubernetes_host: {
       type: "string",

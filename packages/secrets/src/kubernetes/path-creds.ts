@@ -60,6 +60,7 @@ interface TokenOrder {
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  effect: "credential",
   returnsSecrets: ["service_account_token"],
   form: { common: ["kubernetes_namespace", "ttl"] },
   caseless: true,

@@ -69,6 +69,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  object: { noun: "role", list: "roles" },
   form: {
     common: [
       "allowed_kubernetes_namespaces",

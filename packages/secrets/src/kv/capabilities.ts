@@ -1,5 +1,5 @@
 /** Checks a token's capabilities on the paths that a copy, a move or a restore stands for. */
-import { LogicalError, type OtherPaths } from "@strongroom/logical";
+import { LogicalError, type MountInfo, type Operation, type OtherPaths, type Touch } from "@strongroom/logical";
 
 /** The path of one endpoint of a secret. */
 export interface EndpointPath {
@@ -26,6 +26,16 @@ export function isWithheld(others: OtherPaths, capability: Capability, { folder,
 export function requireCapability(others: OtherPaths, capability: Capability, path: EndpointPath): void {
   if (isGranted(others, capability, path)) return;
   throw denied(`this token needs the capability "${capability}" on ${shown(path)}`);
+}
+
+/** Declares an operation on one endpoint of a secret. `name` may end in `*`. */
+export function touch(mount: MountInfo, operation: Operation, section: string, name: string): Touch {
+  return { operation, path: `${mount.path}${section}/${name}` };
+}
+
+/** Declares that a secret is written with its settings. */
+export function creation(mount: MountInfo, name: string): readonly Touch[] {
+  return ["data", "metadata"].map((section) => touch(mount, "create", section, name));
 }
 
 /** Quotes the path for an error. */

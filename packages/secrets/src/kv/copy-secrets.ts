@@ -1,6 +1,7 @@
 /** Copies secrets with their versions and settings to paths that are free, in one transaction. */
 import {
   LogicalError,
+  type MountInfo,
   nextTurn,
   type OtherPaths,
   type RequestContext,
@@ -165,6 +166,12 @@ class CommandSize {
 /** Returns the versioned KV mount that serves a path. Throws `LogicalError` if there is none. */
 export function versionedMountAt(others: OtherPaths, path: string): NonNullable<ReturnType<OtherPaths["mountAt"]>> {
   const found = others.mountAt(path);
-  if (found?.mount.type === "kv" && found.mount.options.get("version") === "2") return found;
+  requireVersioned(found?.mount, path);
+  return present(found, "a mount was found");
+}
+
+/** Returns the mount that serves `path`. Throws `LogicalError` unless it keeps versions. */
+export function requireVersioned(mount: MountInfo | undefined, path: string): MountInfo {
+  if (mount?.type === "kv" && mount.options.get("version") === "2") return mount;
   throw refused(`there is no KV engine with versions at "${path}"`);
 }

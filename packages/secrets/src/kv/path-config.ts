@@ -6,6 +6,7 @@ import { checkMaxVersions } from "./retention.ts";
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  object: { noun: "settings" },
   fields: {
     max_versions: {
       type: "int",

@@ -1,4 +1,5 @@
 /** `copy/<path>` and `move/<path>`: copies or moves a secret, or all secrets of a folder, without showing their values. */
+
 import {
   checkBodyPath,
   definePath,
@@ -8,10 +9,13 @@ import {
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
+  type Touch,
+  type TouchContext,
   withWarnings,
 } from "@strongroom/logical";
 import { present, trimAround } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
+import { creation, touch } from "./capabilities.ts";
 import { requireList, requireShown } from "./copy-access.ts";
 import { copySecrets, type Transfer, versionedMountAt } from "./copy-secrets.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -48,6 +52,13 @@ function endpointOf<S extends typeof OPTIONS>(
   pathOf: (given: Fields<S>) => string,
 ): Omit<PathDefinition<S>, "pattern" | "fields"> {
   return {
+    effect: {
+      class: "secret",
+      sameAs: `${kind}/*path`,
+      asksPolicies: true,
+      names: (_context, given) => [{ path: sourceOf(pathOf(given), given as Fields<typeof OPTIONS>) }],
+      touches: (context, given) => touchesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
+    },
     batchable: true,
     operations: {
       update: {
@@ -72,6 +83,31 @@ function endpointOf<S extends typeof OPTIONS>(
       "metadata/ of the source, and a folder needs list. A token that may not read the source needs sudo on this path. " +
       "Grant that only where you would grant read.",
   };
+}
+
+/** Returns the name of the source, or a pattern for the secrets of its folder. */
+function sourceOf(path: string, given: Fields<typeof OPTIONS>): string {
+  return given.get("recursive") === true ? `${folderOf(path)}*` : path;
+}
+
+/** Returns the same steps by hand. Deleted versions go along too. */
+function touchesOf(
+  { mount, mountAt }: TouchContext,
+  kind: Transfer["kind"],
+  path: string,
+  given: Fields<typeof OPTIONS>,
+): readonly Touch[] {
+  const isFolder = given.get("recursive") === true;
+  const source = sourceOf(path, given);
+  const destination = trimAround(given.get("destination") ?? "", "/");
+  const target = mountAt(destination);
+  return [
+    ...["data", "metadata"].map((section) => touch(mount, "read", section, source)),
+    touch(mount, "update", "undelete", source),
+    ...(isFolder ? [touch(mount, "list", "metadata", source)] : []),
+    ...(kind === "move" ? [touch(mount, "delete", "metadata", source)] : []),
+    ...(target ? creation(target, `${destination}${isFolder ? "/*" : ""}`.slice(target.path.length)) : []),
+  ];
 }
 
 /** The new name of each secret. Throws `LogicalError`. */

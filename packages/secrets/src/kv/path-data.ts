@@ -50,6 +50,8 @@ type DataFields = Fields<typeof fields>;
 
 export const pathData: PathDefinition = definePath({
   pattern: "data/*path",
+  object: { noun: "secret", list: "metadata/*path" },
+  effect: "secret",
   fields,
   operations: {
     read: { summary: "Read a version of the secret, the current one by default.", handler: (c, _r, f) => read(c, f) },

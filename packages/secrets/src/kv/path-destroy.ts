@@ -8,6 +8,7 @@ import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 
 export const pathDestroy: PathDefinition = definePath({
   pattern: "destroy/*path",
+  effect: { class: "deletion", sameAs: "data/*path", as: "delete" },
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
   operations: {
     update: {

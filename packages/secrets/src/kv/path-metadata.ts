@@ -51,6 +51,7 @@ type MetadataFields = Fields<typeof fields>;
 
 export const pathMetadata: PathDefinition = definePath({
   pattern: "metadata/*path",
+  effect: { class: "setting", also: "data/*path" },
   fields,
   operations: {
     read: { summary: "Read a secret's metadata and the times of its versions.", handler: (c, _r, f) => read(c, f) },
@@ -58,7 +59,11 @@ export const pathMetadata: PathDefinition = definePath({
     create: { summary: "Make a secret's metadata, without a version.", handler: (c, _r, f) => write(c, f) },
     update: { summary: "Change what is given of a secret's metadata.", handler: (c, _r, f) => write(c, f) },
     patch: { summary: "Change a secret's metadata; null removes.", handler: (c, _r, f) => patch(c, f) },
-    delete: { summary: "Remove a secret with all its versions, for good.", handler: (c, _r, f) => remove(c, f) },
+    delete: {
+      summary: "Remove a secret with all its versions, for good.",
+      effect: { class: "deletion", sameAs: "data/*path" },
+      handler: (c, _r, f) => remove(c, f),
+    },
   },
   snapshots: {},
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,

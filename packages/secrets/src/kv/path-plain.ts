@@ -21,6 +21,8 @@ import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 
 export const pathPlain: PathDefinition = definePath({
   pattern: "*path",
+  object: { noun: "secret", list: "*path" },
+  effect: "secret",
   fields: { path: PATH_FIELD },
   takesArbitraryInput: true,
   batchable: true,

@@ -1,4 +1,5 @@
 /** `restore/<path>`: writes a secret that another server had, with the numbers and times of its versions. */
+
 import {
   definePath,
   invalid,
@@ -9,7 +10,7 @@ import {
   refused,
   withWarnings,
 } from "@strongroom/logical";
-import { requireCapability } from "./capabilities.ts";
+import { creation, requireCapability, touch } from "./capabilities.ts";
 import { announce } from "./changes.ts";
 import { replaceCustomMetadata } from "./custom-metadata.ts";
 import { newKeyMetadata } from "./key-metadata.ts";
@@ -20,6 +21,14 @@ import { limitWarnings, type StoredVersion, storeVersions } from "./store-versio
 
 export const pathRestore: PathDefinition = definePath({
   pattern: "restore/*path",
+  effect: {
+    class: "secret",
+    asksPolicies: true,
+    touches: ({ mount }, given) => {
+      const key = secretKey(given);
+      return given.get("continues") ? [touch(mount, "update", "data", key)] : creation(mount, key);
+    },
+  },
   sudo: true,
   batchable: true,
   fields: {

@@ -8,6 +8,7 @@ import { PATH_FIELD, secretKey } from "./secret-key.ts";
 
 export const pathRotate: PathDefinition = definePath({
   pattern: "rotate/*path",
+  effect: { class: "rotation", also: "data/*path", asksPolicies: true },
   fields: { path: PATH_FIELD },
   operations: {
     update: {

@@ -1,4 +1,5 @@
 /** `rotation/<path>`: the schedule on which a secret rotates itself, or its due date. */
+
 import {
   checkWebhookSecret,
   checkWebhookUrl,
@@ -12,14 +13,18 @@ import {
   type LogicalResponse,
   listResponse,
   newWebhookSecret,
+  type Operation,
   type PathDefinition,
   publicAddress,
   type RequestContext,
   readPemField,
   refused,
+  type Touch,
+  type TouchContext,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { hasVersion8, hasVersion9 } from "../common/version.ts";
+import { touch } from "./capabilities.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
 import { mandateIn, shownOwner } from "./ownership.ts";
@@ -68,6 +73,8 @@ const UNENCRYPTED = "The webhook does not use https, so new values cross the net
 
 export const pathRotation: PathDefinition = definePath({
   pattern: "rotation/*path",
+  object: { noun: "rotation", list: "rotation/*path" },
+  effect: { asksPolicies: true, touches: touchesOf },
   form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,
   operations: {
@@ -81,6 +88,16 @@ export const pathRotation: PathDefinition = definePath({
     "A change needs update or patch on data/ of the secret. If the rotation has or gets a webhook, it also needs read " +
     "there, and sudo there or on this path. The token then owns the webhook, which stops when that owner loses its access.",
 });
+
+/** A webhook gets the secret's values, and stops at a gate. */
+function touchesOf({ storage, mount }: TouchContext, given: Given, operation: Operation): readonly Touch[] {
+  if (operation === "read" || operation === "list") return [];
+  const name = secretKey(given);
+  const before = ROTATIONS.read(storage, name)?.webhook;
+  const standing = operation === "update" && Boolean(given.get("webhook_url") ?? before);
+  const steps = standing || before !== undefined ? (["update", "read"] as const) : (["update"] as const);
+  return steps.map((step) => ({ ...touch(mount, step, "data", name), standing }));
+}
 
 function read(context: RequestContext, given: Given): LogicalResponse {
   const name = readableKey(given);

@@ -8,6 +8,7 @@ import { namedVersions, VERSIONS_FIELD } from "./version-fields.ts";
 
 export const pathUndelete: PathDefinition = definePath({
   pattern: "undelete/*path",
+  effect: { class: "secret", also: "data/*path" },
   fields: { path: PATH_FIELD, versions: VERSIONS_FIELD },
   operations: {
     update: {

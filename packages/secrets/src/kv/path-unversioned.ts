@@ -14,6 +14,7 @@ const ROOTS: ReadonlySet<string> = new Set(["data", "delete", "destroy", "metada
 
 export const pathUnversioned: PathDefinition = definePath({
   pattern: "*path",
+  effect: "none",
   fields: { path: { type: "string", description: "Any path that is none of the others." } },
   operations: {
     read: { summary: "Not found.", handler: (_c, request) => advise(request.path, "read") },

@@ -29,6 +29,7 @@ const LENGTH = { min: 8, max: 256 } as const;
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
+  object: { noun: "settings" },
   form: { required: ["binddn", "bindpass"], common: ["url", "userdn", "schema", "starttls", "certificate"] },
   fields: FIELDS,
   operations: {
@@ -51,6 +52,7 @@ export const pathConfig: PathDefinition = definePath({
 
 export const pathRotateRoot: PathDefinition = definePath({
   pattern: "rotate-root",
+  effect: { class: "root-rotation", also: "config" },
   fields: {},
   operations: {
     update: {

@@ -64,6 +64,8 @@ export class SettingsRow<S extends FieldSchemas> {
       ({ kind: "data", data: (path.shown?.(settings) ?? settings) as Record<string, JsonValue> }) as const;
     return definePath({
       pattern: this.path,
+      object: { noun: path.noun.replace(/^the /, "") },
+      effect: { sharesRows: "a change marks the CRLs for publication" },
       emptyIsAbsent: "duration",
       fields: this.#schemas,
       operations: {

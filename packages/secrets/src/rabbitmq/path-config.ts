@@ -56,6 +56,7 @@ const FIELDS = {
 
 export const pathConnection: PathDefinition = definePath({
   pattern: "config/connection",
+  object: { noun: "connection" },
   form: { required: ["connection_uri", "username", "password"] },
   fields: FIELDS,
   operations: {
@@ -85,6 +86,7 @@ export const pathConnection: PathDefinition = definePath({
 
 export const pathLease: PathDefinition = definePath({
   pattern: "config/lease",
+  object: { noun: "lease settings" },
   rewrite: "whole",
   fields: {
     ttl: { type: "duration", description: "The lifetime of a user; 0 for the mount's.", default: 0 },

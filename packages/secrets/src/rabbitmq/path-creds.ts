@@ -27,6 +27,7 @@ const PASSWORD_LENGTH = 36;
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  effect: "credential",
   returnsSecrets: ["password"],
   fields: { name: { type: "string", description: "The name of the role." } },
   operations: {

@@ -36,6 +36,7 @@ const FIELDS = {
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:name",
+  object: { noun: "role", list: "roles" },
   rewrite: "whole",
   fields: FIELDS,
   operations: {

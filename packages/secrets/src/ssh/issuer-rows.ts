@@ -1,6 +1,13 @@
 /** The CAs of a mount: one row that lists them, so that names and keys stay unique, and a row for each private key. */
 import { createPrivateKey, type KeyObject } from "node:crypto";
-import { JsonRow, LogicalError, type LogicalStorage, refused } from "@strongroom/logical";
+import {
+  JsonRow,
+  LogicalError,
+  type LogicalStorage,
+  type ObjectName,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { assert, concatBytes, present } from "@strongroom/runtime";
 import { checkName } from "../common/name-field.ts";
 
@@ -22,16 +29,23 @@ const MAX_ISSUERS = 100;
 
 const LIST = new JsonRow<IssuerList>("the list of issuers", { format: 1 });
 
-export function readIssuers(storage: LogicalStorage): IssuerList {
+export function readIssuers(storage: RowReader): IssuerList {
   return LIST.readCached(storage, LIST_PATH) ?? { issuers: [], defaultId: "" };
 }
 
 /** `ref` is an id, a name or `default`. */
-export function findIssuer(storage: LogicalStorage, ref: string): Issuer | undefined {
+export function findIssuer(storage: RowReader, ref: string): Issuer | undefined {
   if (ref === "") return undefined;
   const { issuers, defaultId } = readIssuers(storage);
   const id = ref === DEFAULT_REF ? defaultId : ref;
   return issuers.find((issuer) => issuer.issuer_id === id || issuer.issuer_name === ref);
+}
+
+/** Returns every reference to an issuer, for gates. */
+export function issuerNames(storage: RowReader, ref: string = DEFAULT_REF): readonly ObjectName[] {
+  const { issuer_id: id, issuer_name: name } = findIssuer(storage, ref) ?? {};
+  const refs = [ref, id, name, id === readIssuers(storage).defaultId && DEFAULT_REF];
+  return refs.flatMap((each) => (each ? { issuer_ref: each } : []));
 }
 
 /** Returns the issuer with this name or id. Throws `LogicalError` if there is none. */

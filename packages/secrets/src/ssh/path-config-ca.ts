@@ -1,10 +1,19 @@
 /** `config/ca`: Vault's path for a mount with one CA, which is the default issuer. */
+
 import { definePath, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
-import { DEFAULT_REF, deleteAllIssuers, findIssuer, requireIssuer, setDefaultIssuer } from "./issuer-rows.ts";
+import {
+  DEFAULT_REF,
+  deleteAllIssuers,
+  findIssuer,
+  issuerNames,
+  requireIssuer,
+  setDefaultIssuer,
+} from "./issuer-rows.ts";
 import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
 
 export const pathConfigCa: PathDefinition = definePath({
   pattern: "config/ca",
+  effect: { class: "key", sameAs: "issuer/:issuer_ref", names: ({ storage }) => issuerNames(storage) },
   rewrite: "never",
   emptyIsAbsent: true,
   fields: KEY_FIELDS,

@@ -4,6 +4,7 @@ import { DEFAULT_REF, requireIssuer, setDefaultIssuer } from "./issuer-rows.ts";
 
 export const pathConfigIssuers: PathDefinition = definePath({
   pattern: "config/issuers",
+  object: { noun: "issuer settings" },
   fields: { default: { type: "string", description: "The id or name of an issuer.", default: "" } },
   operations: {
     read: {

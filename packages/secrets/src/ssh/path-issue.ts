@@ -10,6 +10,7 @@ import { requireRole } from "./role-row.ts";
 
 export const pathIssue: PathDefinition = definePath({
   pattern: "issue/:role",
+  effect: { class: "certificate", sameAs: "sign/:role" },
   returnsSecrets: ["private_key"],
   form: { common: ["key_type", "valid_principals", "ttl"] },
   emptyIsAbsent: true,

@@ -1,11 +1,22 @@
 /** `issuer/:issuer_ref`: shows, renames and deletes one CA. */
+
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
-import { DEFAULT_REF, deleteIssuer, findIssuer, readIssuers, renameIssuer, requireIssuer } from "./issuer-rows.ts";
+import {
+  DEFAULT_REF,
+  deleteIssuer,
+  findIssuer,
+  issuerNames,
+  readIssuers,
+  renameIssuer,
+  requireIssuer,
+} from "./issuer-rows.ts";
 import type { NamedRoles } from "./path-roles.ts";
 import { ROLES } from "./role-row.ts";
 
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
+  object: { noun: "issuer", list: "issuers" },
+  effect: { names: ({ storage }, fields) => issuerNames(storage, fields.get("issuer_ref")) },
   fields: {
     issuer_ref: { type: "string", description: "The issuer's id or name, or default." },
     issuer_name: { type: "string", description: "The new name; empty for none.", default: "" },

@@ -1,5 +1,5 @@
 /** `issuers` and `issuers/import`: lists the CAs of the mount, and adds one. */
-import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { definePath, NEW_NAME, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { readIssuers, setDefaultIssuer } from "./issuer-rows.ts";
 import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
 
@@ -33,6 +33,13 @@ export const issuerImportPaths: readonly PathDefinition[] = ["issuers/import", "
   (pattern) =>
     definePath({
       pattern,
+      effect: {
+        class: "key",
+        sameAs: "issuers/import",
+        also: "config/ca",
+        sharesRows: "one row lists all issuers",
+        names: (_context, fields) => [{ issuer_name: fields.get("issuer_name"), issuer_ref: NEW_NAME }],
+      },
       emptyIsAbsent: true,
       fields: {
         ...KEY_FIELDS,

@@ -6,6 +6,7 @@ import { ROLES } from "./role-row.ts";
 
 export const pathLookup: PathDefinition = definePath({
   pattern: "lookup",
+  effect: "none",
   fields: { ip: { type: "string", meaning: "address", description: "The address of the host.", default: "" } },
   operations: {
     update: {

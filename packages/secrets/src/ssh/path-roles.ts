@@ -83,6 +83,7 @@ type Given = Fields<typeof FIELDS>;
 
 export const pathRoles: PathDefinition = definePath({
   pattern: "roles/:role",
+  object: { noun: "role", list: "roles" },
   form: {
     required: ["key_type"],
     common: [

@@ -3,6 +3,7 @@ import { definePath, type PathDefinition } from "@strongroom/logical";
 
 export const pathTidy: PathDefinition = definePath({
   pattern: "tidy/dynamic-keys",
+  effect: "none",
   fields: {},
   operations: {
     delete: {

@@ -5,6 +5,7 @@ import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.
 
 export const pathZeroAddress: PathDefinition = definePath({
   pattern: "config/zeroaddress",
+  object: { noun: "zero-address settings" },
   fields: { roles: { type: "comma-string-slice", description: "The names of the roles." } },
   operations: {
     read: {

@@ -14,6 +14,7 @@ import { codeSettings, KEYS, USED } from "./key-row.ts";
 
 export const pathCode: PathDefinition = definePath({
   pattern: "code/:name",
+  effect: "session",
   fields: {
     name: { type: "string", description: "The name of the key." },
     code: { type: "string", secret: true, meaning: "trimmed", description: "The code to check." },

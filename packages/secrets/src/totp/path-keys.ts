@@ -59,6 +59,7 @@ const MAX_TEXT = 1024;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  object: { noun: "key", list: "keys" },
   returnsSecrets: ["barcode"],
   form: {
     common: ["generate", "url", "key", "issuer", "account_name"],

@@ -32,6 +32,7 @@ const DESCRIPTION = { synopsis: "Hashes data.", description: "No key is involved
 
 export const pathHash: PathDefinition = definePath({
   pattern: "hash",
+  effect: "none",
   fields: FIELDS,
   operations: {
     update: { summary: "Hash data.", handler: (_context, _request, fields) => hash(fields, fields.get("algorithm")) },
@@ -41,6 +42,7 @@ export const pathHash: PathDefinition = definePath({
 
 export const pathHashWith: PathDefinition = definePath({
   pattern: "hash/:urlalgorithm",
+  effect: { class: "none", sameAs: "hash" },
   fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
   operations: {
     update: {

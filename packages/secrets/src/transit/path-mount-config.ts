@@ -6,6 +6,7 @@ const MIN_CACHE_SIZE = 10;
 
 export const pathConfigKeys: PathDefinition = definePath({
   pattern: "config/keys",
+  object: { noun: "key settings" },
   fields: {
     disable_upsert: { type: "bool", description: "Whether encrypting with an unknown key is an error." },
   },
@@ -30,6 +31,8 @@ export const pathConfigKeys: PathDefinition = definePath({
 
 export const pathCacheConfig: PathDefinition = definePath({
   pattern: "cache-config",
+  object: { noun: "cache settings" },
+  effect: { sharesRows: "the mount keeps all of its settings in one row" },
   fields: {
     size: { type: "int", description: "The number of keys to cache; 0 for no limit." },
   },

@@ -31,6 +31,7 @@ const MAX_BYTES = 128 * 1024;
 
 export const pathRandom: PathDefinition = definePath({
   pattern: "random",
+  effect: "none",
   fields: FIELDS,
   operations: {
     update: {
@@ -43,6 +44,7 @@ export const pathRandom: PathDefinition = definePath({
 
 export const pathRandomBytes: PathDefinition = definePath({
   pattern: "random/:urlbytes",
+  effect: { class: "none", sameAs: "random" },
   fields: { ...FIELDS, urlbytes: URL_BYTES },
   operations: {
     update: {
@@ -55,6 +57,7 @@ export const pathRandomBytes: PathDefinition = definePath({
 
 export const pathRandomSource: PathDefinition = definePath({
   pattern: "random/:source/:urlbytes",
+  effect: { class: "none", sameAs: "random" },
   fields: {
     ...FIELDS,
     urlbytes: URL_BYTES,

@@ -20,6 +20,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
   const { groups } = services.identities;
   return defineSystemPath({
     pattern: "approvals/access",
+    effect: "setting",
     access: "authenticated",
     follows: "token",
     run: "transaction",

@@ -185,9 +185,6 @@ describe("a gate", () => {
     expect(bodyOf(batch)).toMatchObject({
       results: [{ error: { message: expect.stringContaining("needs 1 approval") } }],
     });
-    await expect(
-      world.call("ann", "update", "secret/copy/db", { body: { destination: "secret/open/db" } }),
-    ).rejects.toThrow("cannot copy");
     const writes = { "secret/data/db": SECRET };
     const writing = world.call("ann", "update", "sys/batch-write", { body: { writes } });
     await expect(writing).rejects.toMatchObject({ subcode: "approval_required" });
@@ -195,6 +192,8 @@ describe("a gate", () => {
     const refusing = hold("read", "secret/data/db", { headers: { "strongroom-gate": ["refuse"] } });
     await expect(refusing).rejects.toMatchObject({ code: "permission_denied", subcode: "approval_required" });
     expect(await world.rows("approval")).toEqual([]);
+    await hold("update", "secret/copy/db", { body: { destination: "secret/open/db" } });
+    expect(await world.read("secret/data/open/db")).toEqual({});
     const { token } = await approved();
     await expect(world.call("ann", "update", "sys/wrapping/rewrap", { body: { token } })).rejects.toThrow(
       "cannot be replaced",

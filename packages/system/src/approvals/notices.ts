@@ -55,6 +55,7 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
   const { rows } = services.identities;
   return defineSystemPath({
     pattern: "approvals/webhook",
+    object: { noun: "approvals webhook" },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

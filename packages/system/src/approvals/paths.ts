@@ -43,6 +43,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...OWN,
       pattern: "control-group/request",
+      effect: "none",
       fields: ID,
       operations: {
         update: {
@@ -60,6 +61,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...OWN,
       pattern: "control-group/authorize",
+      effect: "setting",
       access: "policy",
       fields: ID,
       operations: {
@@ -75,6 +77,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...OWN,
       pattern: "approvals/refuse",
+      effect: "setting",
       fields: { ...ID, reason: { type: "string", description: "The reason for the requester.", default: "" } },
       operations: {
         update: {
@@ -91,6 +94,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...OWN,
       pattern: "approvals/withdraw",
+      effect: "setting",
       fields: ID,
       operations: {
         update: {
@@ -105,6 +109,7 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...OWN,
       pattern: "approvals/run",
+      effect: "session",
       fields: ID,
       operations: {
         update: {

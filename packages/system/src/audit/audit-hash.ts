@@ -10,6 +10,7 @@ export function auditHashPath({
 }: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit-hash/*path",
+    effect: "none",
     names: { path: withoutTrailingSlash },
     access: "policy",
     run: "transaction",

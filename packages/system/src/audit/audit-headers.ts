@@ -41,6 +41,7 @@ export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable"
 export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "config/auditing/request-headers/:header",
+    object: { noun: "audited header", list: "config/auditing/request-headers" },
     caseless: true,
     keepsSpelling: true,
     access: "sudo",

@@ -47,6 +47,8 @@ export function auditDevicePath({
 }: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "audit/*path",
+    object: { noun: "audit device", list: "audit" },
+    effect: "access",
     form: { required: ["type"], common: ["options", "description"] },
     names: { path: withoutTrailingSlash },
     access: "sudo",

@@ -39,6 +39,7 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config/:name",
+    object: { noun: "backup schedule", list: "storage/raft/snapshot-auto/config" },
     form: SCHEDULE_FORM,
     fields: SCHEDULE_FIELDS,
     operations: {

@@ -20,6 +20,7 @@ function uploadPath({
 }: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load",
+    effect: "session",
     access: "policy",
     run: "effect",
     reply: "envelope",
@@ -54,6 +55,7 @@ function loadedPath({
 }: Pick<CoreServices, "dependencies" | "loadedSnapshots">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-load/:snapshot_id",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -89,6 +91,7 @@ function loadedPath({
 function loadFromStorePath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-auto/snapshot-load/:name",
+    effect: { class: "session", also: "storage/raft/snapshot-load" },
     access: "sudo",
     run: "effect",
     reply: "envelope",

@@ -72,6 +72,7 @@ export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...ENDPOINT,
       pattern: "bridge/open",
+      effect: "setting",
       fields: OPEN_FIELDS,
       operations: {
         update: {
@@ -85,6 +86,7 @@ export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...ENDPOINT,
       pattern: "bridge/close",
+      effect: "lock",
       fields: PLACES,
       operations: {
         update: {
@@ -98,6 +100,7 @@ export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...ENDPOINT,
       pattern: "bridge/policy",
+      effect: "none",
       fields: POLICY_FIELDS,
       operations: {
         update: {

@@ -26,6 +26,7 @@ export function bridgeStatusPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       ...endpoint,
       pattern: "bridge/sync",
+      effect: "session",
       operations: {
         update: {
           summary: "Compare the bridged mounts with the old server now.",

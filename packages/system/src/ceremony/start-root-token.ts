@@ -27,6 +27,7 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
 
   return defineSystemPath({
     pattern: "ceremony/generate-root",
+    effect: "session",
     access: "open",
     run: "effect",
     reply: "plain",

@@ -27,6 +27,8 @@ const API_HEADERS = [...VAULT_HEADERS, "X-Vault-Namespace", "X-Vault-Request", "
 export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/cors",
+    object: { noun: "CORS settings" },
+    effect: { sharesRows: "one row holds these settings and the console's headers" },
     access: "sudo",
     run: "transaction",
     reply: "top-level",

@@ -8,6 +8,7 @@ export function reloadPath({ dependencies }: Pick<CoreServices, "dependencies">)
   const names = SUBSYSTEMS.join(", ");
   return defineSystemPath({
     pattern: "config/reload/:subsystem",
+    effect: "session",
     access: "policy",
     run: "effect",
     reply: "envelope",

@@ -35,6 +35,7 @@ export function uiHeadersPath({ dependencies: { barrier } }: Pick<CoreServices, 
 export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "config/ui/headers/:header",
+    object: { noun: "console header", list: "config/ui/headers" },
     caseless: true,
     keepsSpelling: true,
     access: "sudo",

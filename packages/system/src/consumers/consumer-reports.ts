@@ -49,6 +49,7 @@ const SECRET_FIELDS = {
 export function consumerReportsPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "consumer-reports",
+    effect: "session",
     access: "authenticated",
     follows: "token",
     run: "transaction",

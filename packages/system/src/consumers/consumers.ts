@@ -70,6 +70,7 @@ export function consumersPath(services: Services, systems: () => readonly System
   };
   return defineSystemPath({
     pattern: "consumers/*path",
+    effect: "setting",
     access: "policy",
     follows: "path",
     run: "transaction",

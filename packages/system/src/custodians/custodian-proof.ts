@@ -12,6 +12,7 @@ const PROOF_TTL_MS = 10 * 60 * 1000;
 export function custodianProofPath(): SystemPath {
   return defineSystemPath({
     pattern: "custodians/proof",
+    effect: "setting",
     access: "login",
     run: "transaction",
     reply: "envelope",

@@ -43,6 +43,7 @@ export function custodiansBody({ record, custodians }: Custody): JsonMembers {
 export function custodiansPath(): SystemPath {
   return defineSystemPath({
     pattern: "custodians",
+    effect: "setting",
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -8,6 +8,7 @@ import { utf8 } from "@strongroom/runtime";
 export function decodeTokenPath(): SystemPath {
   return defineSystemPath({
     pattern: "decode-token",
+    effect: "none",
     access: "open",
     run: "effect",
     reply: "envelope",

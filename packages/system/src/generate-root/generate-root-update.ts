@@ -10,6 +10,7 @@ export function generateRootUpdatePaths({ dependencies }: Pick<CoreServices, "de
   return GENERATE_ROOT_FAMILIES.map(({ prefix, reply }) =>
     defineSystemPath({
       pattern: `${prefix}/update`,
+      effect: "credential",
       access: "open",
       run: "effect",
       reply,

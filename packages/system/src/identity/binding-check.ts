@@ -5,22 +5,26 @@
 
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { BindingCheck } from "@strongroom/core/identity";
+import { checkApproved } from "@strongroom/core/policies";
 import { LogicalError, lowerCase } from "@strongroom/logical";
+import type { AclQuery } from "@strongroom/policy";
 
 /** The check for the token of this request. It throws `LogicalError` permission_denied. */
 export function bindingCheck(
   { policies }: Pick<CoreServices, "policies">,
-  { transaction, bearer }: SystemContext,
+  { transaction, bearer, approval }: SystemContext,
   kind: "entity" | "group",
   action = `binding an alias to an existing ${kind}`,
 ): BindingCheck {
   return ({ id, name }) => {
     const acl = policies.aclWith(transaction, bearer.entry, bearer.identity, "write");
+    const check = (query: Omit<AclQuery, "operation">) =>
+      checkApproved(acl, { ...query, operation: "update" }, approval);
     const spelling = { prefix: `identity/${kind}/name/`, respell: lowerCase };
-    const byId = acl.check({ path: `identity/${kind}/id/${id}`, operation: "update" });
+    const byId = check({ path: `identity/${kind}/id/${id}` });
     if (byId.outcome === "allowed") return;
-    const byName = acl.check({ path: spelling.prefix + lowerCase(name), spelling, operation: "update" });
-    const byBody = acl.check({ path: `identity/${kind}`, operation: "update" });
+    const byName = check({ path: spelling.prefix + lowerCase(name), spelling });
+    const byBody = check({ path: `identity/${kind}` });
     // A rule that withholds this entity or group outweighs the broader ways to change it.
     const isWithheld = [byId, byName].some(
       ({ reason }) => reason.type === "explicit-deny" || reason.type === "approval",

@@ -1,11 +1,26 @@
 /** `identity/entity-alias`: the names of entities in auth methods. `alias` and `persona` are older names of the path. */
 
-import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemPath,
+  type SystemTouchContext,
+} from "@strongroom/core/endpoint";
 import { type Alias, aliasInUse, type Entity, newEntity } from "@strongroom/core/identity";
-import { type FieldSchemas, type Fields, type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  type LogicalResponse,
+  NEW_NAME,
+  type OperationEffect,
+  refused,
+  withWarnings,
+} from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, recordBody } from "./identity-body.ts";
+import { changesOf } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, metadataOf, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
@@ -30,6 +45,8 @@ const SETTINGS = {
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
 } as const satisfies FieldSchemas;
 
+const WITH_ID = { ...SETTINGS, id: { type: "string", description: "The ID of an alias that exists." } } as const;
+
 type Settings = Fields<typeof SETTINGS>;
 
 export function entityAliasPaths(services: Services): readonly SystemPath[] {
@@ -41,14 +58,15 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern,
+      effect: effectOf(services),
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, id: { type: "string", description: "The alias to change, if it exists.", default: "" } },
+      fields: WITH_ID,
       operations: {
         update: {
           summary: "Create or change an alias.",
-          handler: (context, fields) => write(services, context, fields.get("id"), fields),
+          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
         },
       },
       synopsis: "Create or change an alias of an entity.",
@@ -56,6 +74,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: `${pattern}/id`,
+      effect: { sameAs: "entity-alias/id" },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -90,10 +109,12 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: `${pattern}/id/:id`,
+      ...(pattern === "entity-alias" && { object: { noun: "alias", list: "entity-alias/id" } }),
+      effect: effectOf(services),
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, id: { type: "string", description: "The alias's id." } },
+      fields: WITH_ID,
       operations: {
         read: {
           summary: "Show an alias.",
@@ -128,6 +149,31 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       description: "To rename an alias or move it, the token must also be allowed to update the entity that gets it.",
     }),
   ];
+}
+
+/** An alias is a part of its entity. A write may name it by its ID, or by its name in an auth method. */
+function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTouchContext> {
+  const { entities } = services.identities;
+  const find = (context: SystemTouchContext, given: Fields<typeof WITH_ID>) => {
+    const [id, name, accessor] = [given.get("id"), given.get("name"), given.get("mount_accessor")];
+    const canonicalId = given.get("canonical_id") || given.get("entity_id");
+    if (id) return { id, canonicalId, owner: entities.byAliasId(context.transaction, id) };
+    const owner =
+      name && accessor
+        ? entities.byAliasName(context.transaction, aliasNameAt(services, context, accessor, name))
+        : undefined;
+    return { id: owner?.aliases.find(({ mountAccessor }) => mountAccessor === accessor)?.id, canonicalId, owner };
+  };
+  return {
+    class: "access",
+    sameAs: "entity-alias/id/:id",
+    asksPolicies: true,
+    names: (context, fields) => [{ id: find(context, fields).id ?? NEW_NAME }],
+    touches(context, fields, operation) {
+      const { owner, canonicalId } = find(context, fields);
+      return operation === "read" ? [] : changesOf("entity", [owner?.id, canonicalId || (owner?.id ?? "")]);
+    },
+  };
 }
 
 async function write(

@@ -4,6 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { bindingCheck } from "./binding-check.ts";
+import { changesOf } from "./identity-effects.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 import { type Merge, mergeEntities } from "./merge-entities.ts";
 
@@ -12,6 +13,17 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
   const { entities } = identities;
   return defineSystemPath({
     pattern: "entity/merge",
+    effect: {
+      class: "access",
+      asksPolicies: true,
+      touches: (_context, fields) => [
+        ...changesOf("entity", [fields.get("to_entity_id")]),
+        ...changesOf("entity", fields.get("from_entity_ids") ?? []).map((each) => ({
+          ...each,
+          operation: "delete" as const,
+        })),
+      ],
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",

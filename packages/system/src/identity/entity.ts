@@ -7,6 +7,7 @@ import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, ref
 import { entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
+import { namesIn } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
@@ -29,6 +30,12 @@ export function entityPaths(
   return [
     defineSystemPath({
       pattern: "entity",
+      effect: {
+        class: "access",
+        sameAs: "entity/id/:id",
+        names: ({ transaction }, fields) =>
+          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -76,6 +83,12 @@ export function entityPaths(
     }),
     defineSystemPath({
       pattern: "entity/id/:id",
+      object: { noun: "entity", list: "entity/id" },
+      effect: {
+        class: "access",
+        names: ({ transaction }, fields) =>
+          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -119,6 +132,11 @@ export function entityPaths(
     }),
     defineSystemPath({
       pattern: "entity/name/*name",
+      effect: {
+        class: "access",
+        sameAs: "entity/id/:id",
+        names: ({ transaction }, fields) => namesIn(entities, transaction, { name: fields.get("name") }),
+      },
       caseless: true,
       keepsSpelling: true,
       access: "policy",
@@ -152,6 +170,13 @@ export function entityPaths(
     }),
     defineSystemPath({
       pattern: "entity/batch-delete",
+      effect: {
+        class: "access",
+        sameAs: "entity/id/:id",
+        as: "delete",
+        names: ({ transaction }, fields) =>
+          (fields.get("entity_ids") ?? []).flatMap((id) => namesIn(entities, transaction, { id })),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -1,12 +1,26 @@
 /** `identity/group-alias`: the names of external groups in auth methods. */
 
 import { randomUuid } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemPath,
+  type SystemTouchContext,
+} from "@strongroom/core/endpoint";
 import type { Group, GroupAlias } from "@strongroom/core/identity";
-import { type FieldSchemas, type Fields, type LogicalResponse, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  type LogicalResponse,
+  NEW_NAME,
+  type OperationEffect,
+  refused,
+} from "@strongroom/logical";
 import { bindingCheck } from "./binding-check.ts";
 import { newGroup } from "./group.ts";
 import { briefAlias, groupAliasBody } from "./identity-body.ts";
+import { changesOf } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
@@ -34,19 +48,22 @@ const SETTINGS = {
   },
 } as const satisfies FieldSchemas;
 
+const WITH_ID = { ...SETTINGS, id: { type: "string", description: "The ID of an alias that exists." } } as const;
+
 export function groupAliasPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;
   return [
     defineSystemPath({
       pattern: "group-alias",
+      effect: effectOf(services),
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, id: { type: "string", description: "The alias to change, if it exists.", default: "" } },
+      fields: WITH_ID,
       operations: {
         update: {
           summary: "Create or change the alias of a group.",
-          handler: (context, fields) => write(services, context, fields.get("id"), fields),
+          handler: (context, fields) => write(services, context, fields.get("id") ?? "", fields),
         },
       },
       synopsis: "Create or change the alias of an external group.",
@@ -78,10 +95,12 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "group-alias/id/:id",
+      object: { noun: "group alias", list: "group-alias/id" },
+      effect: effectOf(services),
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, id: { type: "string", description: "The alias's id." } },
+      fields: WITH_ID,
       operations: {
         read: {
           summary: "Show the alias of a group.",
@@ -109,6 +128,28 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
       description: "The members of a group without an alias stay until an operator deletes the group.",
     }),
   ];
+}
+
+/** An alias is a part of its group. A write may name it by its ID, or by its name in an auth method. */
+function effectOf(services: Services): OperationEffect<typeof WITH_ID, SystemTouchContext> {
+  const { groups } = services.identities;
+  const ownerOf = (context: SystemTouchContext, given: Fields<typeof WITH_ID>): Group | undefined => {
+    const [id, name, accessor] = [given.get("id"), given.get("name"), given.get("mount_accessor")];
+    if (id) return groups.byAliasId(context.transaction, id);
+    return name && accessor
+      ? groups.byAliasName(context.transaction, aliasNameAt(services, context, accessor, name))
+      : undefined;
+  };
+  return {
+    class: "access",
+    sameAs: "group-alias/id/:id",
+    asksPolicies: true,
+    names: (context, fields) => [{ id: fields.get("id") || (ownerOf(context, fields)?.alias?.id ?? NEW_NAME) }],
+    touches(context, fields, operation) {
+      const ownerId = ownerOf(context, fields)?.id;
+      return operation === "read" ? [] : changesOf("group", [ownerId, fields.get("canonical_id") || (ownerId ?? "")]);
+    },
+  };
 }
 
 async function write(

@@ -9,6 +9,7 @@ import type { Transaction } from "@strongroom/storage";
 import { requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
+import { namesIn } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
@@ -41,6 +42,12 @@ export function groupPaths(
   return [
     defineSystemPath({
       pattern: "group",
+      effect: {
+        class: "access",
+        sameAs: "group/id/:id",
+        names: ({ transaction }, fields) =>
+          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -89,6 +96,12 @@ export function groupPaths(
     }),
     defineSystemPath({
       pattern: "group/id/:id",
+      object: { noun: "group", list: "group/id" },
+      effect: {
+        class: "access",
+        names: ({ transaction }, fields) =>
+          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -133,6 +146,11 @@ export function groupPaths(
     }),
     defineSystemPath({
       pattern: "group/name/*name",
+      effect: {
+        class: "access",
+        sameAs: "group/id/:id",
+        names: ({ transaction }, fields) => namesIn(groups, transaction, { name: fields.get("name") }),
+      },
       form: {
         common: ["type", "policies", "member_entity_ids", "member_group_ids", "metadata"],
         conditions: [

@@ -1,8 +1,10 @@
 /** `identity/import/entity` and `identity/import/group`: create an entity or a group with the ID that another server gave it. */
+
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { PLAIN_ENTITY } from "@strongroom/core/identity";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { newGroup, typeOf } from "./group.ts";
+import { namesIn } from "./identity-effects.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
 /** A UUID, with the suffix that Vault and OpenBao add in a namespace. */
@@ -23,6 +25,12 @@ export function importIdentityPaths(
   return [
     defineSystemPath({
       pattern: "import/entity",
+      effect: {
+        class: "access",
+        also: "entity/id/:id",
+        names: ({ transaction }, fields) =>
+          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "sudo",
       run: "transaction",
       reply: "envelope",
@@ -52,6 +60,12 @@ export function importIdentityPaths(
     }),
     defineSystemPath({
       pattern: "import/group",
+      effect: {
+        class: "access",
+        also: "group/id/:id",
+        names: ({ transaction }, fields) =>
+          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
+      },
       access: "sudo",
       run: "transaction",
       reply: "envelope",

@@ -39,6 +39,7 @@ export function lookupPaths(
   return [
     defineSystemPath({
       pattern: "lookup/entity",
+      effect: "none",
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -68,6 +69,7 @@ export function lookupPaths(
     }),
     defineSystemPath({
       pattern: "lookup/group",
+      effect: "none",
       access: "policy",
       run: "transaction",
       reply: "envelope",

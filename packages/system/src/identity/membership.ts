@@ -1,8 +1,10 @@
 /** `identity/membership`: an operator grants and ends a group membership with an end. */
+
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalidField, refused } from "@strongroom/logical";
 import { bindingCheck } from "./binding-check.ts";
 import { MAX_MEMBERSHIP_SECONDS, requireApprovalsVersion } from "./group-access.ts";
+import { changesOf } from "./identity-effects.ts";
 
 export function membershipPath(
   services: Pick<CoreServices, "clusterVersion" | "identities" | "policies">,
@@ -10,6 +12,11 @@ export function membershipPath(
   const { groups, entities } = services.identities;
   const path = defineSystemPath({
     pattern: "membership/:group_id/:entity_id",
+    effect: {
+      class: "access",
+      asksPolicies: true,
+      touches: (_context, fields) => changesOf("group", [fields.get("group_id")]),
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",

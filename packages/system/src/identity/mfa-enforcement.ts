@@ -42,6 +42,8 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/login-enforcement/:name",
+      object: { noun: "login enforcement", list: "mfa/login-enforcement" },
+      effect: "access",
       form: {
         required: ["mfa_method_ids"],
         common: ["auth_method_accessors", "identity_group_ids", "identity_entity_ids"],

@@ -73,6 +73,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
     defineSystemPath({
       ...ACCESS,
       pattern: `mfa/method/${type}`,
+      effect: { class: "access", sameAs: `mfa/method/${type}/:method_id` },
       fields: settings,
       form,
       operations: {
@@ -91,6 +92,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
     defineSystemPath({
       ...ACCESS,
       pattern: `mfa/method/${type}/:method_id`,
+      object: { noun: `${title} method`, list: `mfa/method/${type}` },
+      effect: "access",
       fields: { ...settings, method_id: METHOD_ID },
       form,
       operations: {

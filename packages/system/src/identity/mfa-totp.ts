@@ -77,6 +77,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "mfa/method/totp/generate",
+      effect: "access",
       returnsSecrets: ["barcode", "url"],
       access: "policy",
       run: "transaction",
@@ -97,6 +98,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/method/totp/admin-generate",
+      effect: { class: "access", also: "mfa/method/totp/generate" },
       returnsSecrets: ["barcode", "url"],
       access: "policy",
       run: "transaction",
@@ -116,6 +118,7 @@ function secretPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/method/totp/admin-destroy",
+      effect: { class: "access", also: "mfa/method/totp/generate" },
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -8,6 +8,7 @@ import { type JsonNode, LogicalError } from "@strongroom/logical";
 export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mounts" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "mfa/validate",
+    effect: "session",
     access: "login",
     run: "transaction",
     reply: "envelope",

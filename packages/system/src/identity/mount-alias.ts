@@ -11,7 +11,7 @@ import { authMountOf } from "./identity-body.ts";
  */
 export function aliasNameAt(
   { mounts }: Pick<CoreServices, "mounts">,
-  { transaction }: SystemContext,
+  { transaction }: Pick<SystemContext, "transaction">,
   mountAccessor: string,
   name: string,
 ): ReportedName {

@@ -92,6 +92,7 @@ export function leasesCountPath(services: Services): SystemPath {
 export function leasesTidyPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "leases/tidy",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",

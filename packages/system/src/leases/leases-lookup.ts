@@ -15,6 +15,7 @@ export function leasesLookupPath(services: Services): SystemPath {
   const { leases } = services;
   return defineSystemPath({
     pattern: "leases/lookup",
+    effect: "none",
     access: "policy",
     follows: "lease",
     run: "transaction",

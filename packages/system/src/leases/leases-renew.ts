@@ -29,6 +29,11 @@ export function leaseRenewPaths(services: Services): readonly SystemPath[] {
 function pathOf(services: Services, pattern: string): SystemPath {
   return defineSystemPath({
     pattern,
+    effect: {
+      class: "session",
+      sameAs: "leases/renew",
+      names: (_context, fields) => [{ url_lease_id: leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id")) }],
+    },
     access: "policy",
     follows: "lease",
     ...(pattern.includes("*") && LEASE_ID_IN_PATH),

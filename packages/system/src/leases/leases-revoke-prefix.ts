@@ -9,12 +9,12 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type LeasePrefix, prefixesOf } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
-import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+import { type FieldSchemas, LogicalError, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { awaitRevocation } from "./await-revocation.ts";
 import { revocationOf } from "./lease-body.ts";
 import { type Spellings, spellingsOf } from "./lease-spellings.ts";
-import { QUEUED } from "./leases-revoke.ts";
+import { QUEUED, tokensUnder } from "./leases-revoke.ts";
 import { type RevocationProgress, revokePrefixes } from "./prefix-revocation.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "tokens">;
@@ -45,6 +45,12 @@ export function leaseRevokePrefixPaths(services: Services): readonly SystemPath[
 function pathOf(services: Services, pattern: string, force: boolean): SystemPath {
   return defineSystemPath({
     pattern,
+    effect: {
+      class: "revocation",
+      sameAs: `leases/revoke-${force ? "force" : "prefix"}/*prefix`,
+      names: (_context, fields) => idsUnder(fields.get("prefix")).map((prefix) => ({ prefix })),
+      touches: (_context, fields) => touchesOf(fields.get("prefix") ?? "", force),
+    },
     access: "sudo",
     run: "transaction",
     reply: "envelope",
@@ -73,6 +79,17 @@ function pathOf(services: Services, pattern: string, force: boolean): SystemPath
       ? "Leases that their engine cannot revoke are deleted, and their credentials may stay valid: the log lists them."
       : "Failed revocations are retried; the response has the first error. A prefix under auth/ also ends the batch tokens that were issued there, and stops the links and webhooks of those logins.",
   });
+}
+
+/** Returns the patterns of the lease IDs that a prefix stands for. */
+function idsUnder(prefix = ""): readonly string[] {
+  return [prefix, `${directoryOf(prefix)}*`];
+}
+
+function touchesOf(prefix: string, force: boolean): readonly Touch[] {
+  const milder = force ? ["revoke", "revoke-prefix"] : ["revoke"];
+  const paths = milder.flatMap((verb) => idsUnder(prefix).map((ids) => `sys/leases/${verb}/${ids}`));
+  return [...paths.map((path) => ({ operation: "update", path }) as const), ...tokensUnder(prefix)];
 }
 
 /** Maps the `keyOf` each place that the request names to its spellings. */

@@ -4,7 +4,8 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { FieldSchemas } from "@strongroom/logical";
+import { AUTH_PREFIX } from "@strongroom/core/mounts";
+import type { FieldSchemas, Touch } from "@strongroom/logical";
 import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
@@ -28,6 +29,12 @@ export function leaseRevokePaths(services: Services): readonly SystemPath[] {
 function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath {
   return defineSystemPath({
     pattern,
+    effect: {
+      class: "revocation",
+      sameAs: "leases/revoke",
+      names: (_context, fields) => [{ url_lease_id: leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id")) }],
+      touches: (_context, fields) => tokensUnder(leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"))),
+    },
     access: "policy",
     follows: "lease",
     ...(pattern.includes("*") && LEASE_ID_IN_PATH),
@@ -56,4 +63,9 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
     description:
       "A lease that does not exist counts as revoked. A failed revocation is retried, and reported in the response.",
   });
+}
+
+/** To revoke the lease of a login is to revoke its token. */
+export function tokensUnder(prefix: string): readonly Touch[] {
+  return `${prefix}/`.startsWith(AUTH_PREFIX) ? [{ operation: "update", path: "auth/token/revoke" }] : [];
 }

@@ -3,7 +3,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { AUTH_PREFIX, isAuthMount, type MountEntry, type MountTableState, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
-import { LogicalError, refused } from "@strongroom/logical";
+import { LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
 export type MountCategory = "secret" | "auth";
@@ -25,6 +25,20 @@ export function mountPathOf(category: MountCategory, raw: string | undefined): s
     );
   }
   return `${category === "auth" ? AUTH_PREFIX : ""}${trimmed}/`;
+}
+
+/** An auth method is served below both `sys/auth/` and `sys/mounts/auth/`. Returns the request to the other one. */
+export function otherSpelling(
+  category: MountCategory,
+  raw: string | undefined,
+  operation: Operation,
+  suffix = "",
+): readonly Touch[] {
+  const path = (raw ?? "").replace(/\/$/, "") + suffix;
+  // Only reads and tuning work there.
+  if (category === "auth" && suffix === "" && operation !== "read") return [];
+  if (category === "auth") return [{ operation, path: `sys/mounts/${AUTH_PREFIX}${path}` }];
+  return path.startsWith(AUTH_PREFIX) ? [{ operation, path: `sys/${path}` }] : [];
 }
 
 /** Throws `LogicalError` if `what` is not allowed at this path. */

@@ -5,7 +5,7 @@ import type { MountEntry, Mounts, MountTable, MountView } from "@strongroom/core
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { tuneBody } from "./mount-body.ts";
-import { checkTunable, type MountCategory, mountPathOf, withMountTuned } from "./mount-change.ts";
+import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
 import { CONFIG_FIELDS, withConfig } from "./mount-config.ts";
 
 const FIELDS = {
@@ -27,6 +27,12 @@ export function authMountTunePath(services: Pick<CoreServices, "mounts">): Syste
 function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   return defineSystemPath({
     pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
+    effect: {
+      class: category === "auth" ? "access" : "setting",
+      partOf: category === "auth" ? "auth/*path" : "mounts/*path",
+      sharesRows: "one row holds all mounts",
+      touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation, "/tune"),
+    },
     form: { common: ["description", "default_lease_ttl", "max_lease_ttl"] },
     access: category === "auth" ? "sudo" : "policy",
     run: "transaction",

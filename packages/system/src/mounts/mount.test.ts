@@ -17,6 +17,7 @@ const people = {
       paths: [
         definePath({
           pattern: "who",
+          effect: "setting",
           fields: {},
           operations: {
             read: { summary: "Who.", handler: (context) => ({ kind: "data", data: { at: context.mount.path } }) },

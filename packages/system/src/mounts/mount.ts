@@ -19,7 +19,14 @@ import type { Transaction } from "@strongroom/storage";
 import { disableMount } from "./disable-mount.ts";
 import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
-import { checkOutsideChildren, checkReserved, type MountCategory, mountPathOf, withMount } from "./mount-change.ts";
+import {
+  checkOutsideChildren,
+  checkReserved,
+  type MountCategory,
+  mountPathOf,
+  otherSpelling,
+  withMount,
+} from "./mount-change.ts";
 import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
@@ -67,6 +74,12 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
   ];
   return defineSystemPath({
     pattern: auth ? "auth/*path" : "mounts/*path",
+    object: auth ? { noun: "auth method", list: "auth" } : { noun: "secrets engine", list: "mounts" },
+    effect: {
+      class: auth ? "access" : "setting",
+      sharesRows: "one row holds all mounts",
+      touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation),
+    },
     names: { path: withoutTrailingSlash },
     // Enabling an auth method decides who can log in.
     access: auth ? "sudo" : "policy",

@@ -9,6 +9,7 @@ import { mountPathOf } from "./mount-change.ts";
 export function reloadBackendPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "plugins/reload/backend",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -20,6 +20,7 @@ const OWN_NAMESPACE = ": a mount moves only within its namespace, by a request t
 export function remountPath({ mounts, namespaces }: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
   return defineSystemPath({
     pattern: "remount",
+    effect: "setting",
     access: "sudo",
     run: "transaction",
     reply: "top-level",

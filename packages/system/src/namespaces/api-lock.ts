@@ -11,7 +11,7 @@ import {
 } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
-import { type FieldSchemas, refused } from "@strongroom/logical";
+import { type FieldSchemas, refused, type Touch } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { NO_SUCH_NAMESPACE } from "./namespace-body.ts";
@@ -34,6 +34,10 @@ export function namespaceLockPaths(services: Pick<CoreServices, "namespaces">): 
 function lockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: string): SystemPath {
   return defineSystemPath({
     pattern: `namespaces/api-lock/lock${capture}`,
+    effect: {
+      class: "lock",
+      touches: ({ transaction }, fields) => fromEachAncestor(transaction, "lock", fields.get("path")),
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -62,6 +66,10 @@ function lockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: str
 function unlockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: string): SystemPath {
   return defineSystemPath({
     pattern: `namespaces/api-lock/unlock${capture}`,
+    effect: {
+      class: "access",
+      touches: ({ transaction }, fields) => fromEachAncestor(transaction, "unlock", fields.get("path")),
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -109,4 +117,13 @@ function named(
 /** The key is random, so the time that a comparison of hashes takes reveals nothing about it. */
 function hashOf(key: Uint8Array): string {
   return createHash("sha256").update(key).digest("hex");
+}
+
+/** Returns the same request as the namespace itself and each of its ancestors would get it. */
+function fromEachAncestor(tx: Transaction, verb: string, path: string): readonly Touch[] {
+  const segments = (namespaceOf(tx).path + path).split("/").filter((segment) => segment !== "");
+  return [...segments.keys(), segments.length].map((depth) => ({
+    operation: "update",
+    path: `/${[...segments.slice(0, depth), "sys/namespaces/api-lock", verb, ...segments.slice(depth)].join("/")}`,
+  }));
 }

@@ -35,6 +35,7 @@ function initPath(services: Services, { prefix, reply }: RekeyFamily): SystemPat
     rekeyStatusBody(await rekeys.status(tx, namespace));
   return defineSystemPath({
     pattern: `${prefix}/init`,
+    effect: { class: "access", sameAs: "rekey/init" },
     access: "policy",
     run: "effect",
     reply,
@@ -76,6 +77,7 @@ function initPath(services: Services, { prefix, reply }: RekeyFamily): SystemPat
 function updatePath(services: Services, { prefix, reply }: RekeyFamily): SystemPath {
   return defineSystemPath({
     pattern: `${prefix}/update`,
+    effect: { class: "access", sameAs: "rekey/update" },
     access: "policy",
     run: "effect",
     reply,
@@ -112,6 +114,7 @@ function verifyPath(services: Services, { prefix, reply }: RekeyFamily): SystemP
     verificationBody(await rekeys.status(tx, namespace));
   return defineSystemPath({
     pattern: `${prefix}/verify`,
+    effect: { class: "access", sameAs: "rekey/verify" },
     access: "policy",
     run: "effect",
     reply,

@@ -42,6 +42,7 @@ function statusPath(services: Services): SystemPath {
 function sealPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "namespaces/*path/seal",
+    effect: "lock",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -64,6 +65,7 @@ function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces"
   const { namespaceSeals: seals, volatileSecrets } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/unseal",
+    effect: "session",
     access: "policy",
     // The share is wiped in the body when it is read, so the handler cannot run again.
     run: "effect",
@@ -103,6 +105,7 @@ function deleteSealedPath(
   const { namespaces, namespaceSeals: seals, mounts } = services;
   return defineSystemPath({
     pattern: "namespaces/*path/delete-sealed",
+    effect: { class: "access", sameAs: "namespaces/*path" },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

@@ -26,6 +26,8 @@ export function namespacePath(
   const { namespaces } = services;
   return defineSystemPath({
     pattern: "namespaces/*path",
+    object: { noun: "namespace", list: "namespaces" },
+    effect: "access",
     names: { path: withoutTrailingSlash },
     access: "policy",
     run: "transaction",

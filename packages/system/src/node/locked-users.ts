@@ -43,6 +43,7 @@ export function lockedUsersPath({ mounts }: Pick<CoreServices, "mounts">): Syste
 export function unlockUserPath({ mounts }: Pick<CoreServices, "mounts">): SystemPath {
   return defineSystemPath({
     pattern: "locked-users/:mount_accessor/unlock/*alias_identifier",
+    effect: "access",
     names: { alias_identifier: lowerCase },
     keepsSpelling: true,
     access: "policy",

@@ -16,6 +16,7 @@ export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dep
   return ["loggers", "loggers/:name"].map((pattern) =>
     defineSystemPath({
       pattern,
+      effect: { class: "session", sameAs: "loggers" },
       access: "policy",
       run: "effect",
       reply: "envelope",

@@ -4,6 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 export function stepDownPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "step-down",
+    effect: "session",
     access: "sudo",
     run: "effect",
     reply: "envelope",

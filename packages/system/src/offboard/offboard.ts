@@ -19,6 +19,7 @@ function offboardPath(services: Services): SystemPath {
     parseSearchQuery({ ...EVERY_REQUEST, since }, services.dependencies.clock.wallMs()).since;
   return defineSystemPath({
     pattern: "offboard/*client",
+    effect: "revocation",
     access: "sudo",
     run: "effect",
     reply: "envelope",
@@ -63,6 +64,7 @@ function offboardPath(services: Services): SystemPath {
 function dismissPath(services: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
   return defineSystemPath({
     pattern: "expiring/dismiss",
+    effect: "setting",
     access: "sudo",
     run: "transaction",
     reply: "envelope",

@@ -19,6 +19,7 @@ type Systems = () => readonly SystemBackend[];
 export function capabilitiesPath(services: Services, systems: Systems): SystemPath {
   return defineSystemPath({
     pattern: "capabilities",
+    effect: "none",
     access: "policy",
     run: "transaction",
     reply: "top-level",
@@ -55,6 +56,7 @@ export function capabilitiesSelfPath(
 ): SystemPath {
   return defineSystemPath({
     pattern: "capabilities-self",
+    effect: "none",
     access: "policy",
     run: "transaction",
     reply: "top-level",
@@ -81,6 +83,7 @@ export function capabilitiesAccessorPath(services: Services, systems: Systems): 
   const { tokens } = services;
   return defineSystemPath({
     pattern: "capabilities-accessor",
+    effect: "none",
     access: "policy",
     run: "transaction",
     reply: "top-level",

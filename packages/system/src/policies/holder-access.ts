@@ -1,13 +1,17 @@
 /** Answers one question about access for many holders, with the evaluator that decides about requests. */
 import type { Namespace } from "@strongroom/core/common";
+import { respelled } from "@strongroom/logical";
 import {
   type AclQuery,
   type CompiledAcl,
+  commonPath,
   gateOf,
   NEEDED,
   type PathRule,
   type Policy,
+  parsePattern,
   ROOT_POLICY,
+  widestPattern,
 } from "@strongroom/policy";
 import type { Holder } from "./holders.ts";
 import type { Review } from "./review.ts";
@@ -112,7 +116,9 @@ export function accessTo(acl: CompiledAcl, asked: Query): Access | undefined {
     conditions: [
       ...(outcome === "parameters" ? ["parameters" as const] : []),
       ...(isWrapped ? ["wrapping" as const] : []),
-      ...(gateOf(deciding, NEEDED[query.operation]) ? ["approval" as const] : []),
+      ...(gateOf(deciding, NEEDED[query.operation]) || (acl.gated.length > 0 && acl.gateOn(query.effect ?? []))
+        ? ["approval" as const]
+        : []),
     ],
   };
 }
@@ -140,6 +146,15 @@ export function unionOf(all: readonly Access[]): Access {
       except: [...excepted].flatMap(([path, { length }]) => (length === all.length ? [path] : [])),
     },
   };
+}
+
+/** True if a rule may set or lift a gate on another path with the effect of a request. */
+export function meetsEffect(rule: PathRule, effect: Query["effect"] = []): boolean {
+  return effect.some(({ path, canonicalPath = path, spelling }) => {
+    const pattern = widestPattern(rule);
+    const spelled = spelling === undefined ? pattern : parsePattern(respelled(spelling, pattern.key));
+    return commonPath(spelled, parsePattern(canonicalPath)) !== undefined;
+  });
 }
 
 export function isTemplated({ template }: PathRule): boolean {

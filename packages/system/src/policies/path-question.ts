@@ -9,7 +9,15 @@ import {
   parsePattern,
   widestPattern,
 } from "@strongroom/policy";
-import { type Access, accessTo, granting, isTemplated, type Query, type Question } from "./holder-access.ts";
+import {
+  type Access,
+  accessTo,
+  granting,
+  isTemplated,
+  meetsEffect,
+  type Query,
+  type Question,
+} from "./holder-access.ts";
 import type { Holder } from "./holders.ts";
 
 export class PathQuestion implements Question {
@@ -24,6 +32,14 @@ export class PathQuestion implements Question {
   }
 
   relevantRules(policy: Policy): readonly PathRule[] {
+    const own = this.#rulesOfPath(policy);
+    const { effect = [] } = this.#query;
+    if (effect.length === 0) return own;
+    const kept = new Set(own);
+    return policy.rules.filter((rule) => kept.has(rule) || meetsEffect(rule, effect));
+  }
+
+  #rulesOfPath(policy: Policy): readonly PathRule[] {
     const { path } = this.#query;
     const near = policy.rules.filter((rule) => this.#mayMeet(rule));
     if (near.length === 0) return near;

@@ -13,7 +13,16 @@ import {
   renderLiterally,
   widestPattern,
 } from "@strongroom/policy";
-import { type Access, accessTo, granting, isTemplated, type Query, type Question, unionOf } from "./holder-access.ts";
+import {
+  type Access,
+  accessTo,
+  granting,
+  isTemplated,
+  meetsEffect,
+  type Query,
+  type Question,
+  unionOf,
+} from "./holder-access.ts";
 import type { Holder } from "./holders.ts";
 import { pacerOfAcl, type Review } from "./review.ts";
 
@@ -25,6 +34,7 @@ export class PatternQuestion implements Question {
   readonly #operation: Query["operation"];
   readonly #resolve: Resolve;
   readonly #spelling: Query["spelling"];
+  readonly #effect: Query["effect"];
   readonly #isListing: boolean;
   /** The pattern, for a list also in the other forms in which rules name a folder. */
   readonly #scopes: readonly PathPattern[];
@@ -37,7 +47,7 @@ export class PatternQuestion implements Question {
     this.#review = review;
     this.#operation = operation;
     this.#resolve = resolve;
-    this.#spelling = resolve(pattern).spelling;
+    ({ spelling: this.#spelling, effect: this.#effect } = resolve(pattern));
     this.#isListing = operation === "list" || operation === "scan";
     const bare = pattern.replace(/\/\*?$/, "");
     const forms = this.#isListing ? [pattern, bare, bare.endsWith("*") ? bare : `${bare}/`] : [pattern];
@@ -45,7 +55,7 @@ export class PatternQuestion implements Question {
   }
 
   relevantRules({ rules }: Policy): readonly PathRule[] {
-    return rules.filter((rule) => this.#partOf(rule) !== undefined);
+    return rules.filter((rule) => this.#partOf(rule) !== undefined || meetsEffect(rule, this.#effect));
   }
 
   async answer(

@@ -16,7 +16,7 @@ import { READ_FIELDS, readPolicy } from "./policy-read.ts";
 import { SETTING_FIELDS } from "./policy-settings.ts";
 import { putPolicy } from "./policy-write.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices;
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "mounts" | "namespaces"> & HistoryServices;
 
 const FIELDS = {
   name: { type: "string", description: "The policy's name; case-insensitive." },
@@ -33,6 +33,8 @@ const FIELDS = {
 export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
+    object: { noun: "policy", list: "policies/acl" },
+    effect: "access",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -85,6 +87,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
 export function policyNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policy/*name",
+    effect: { class: "access", sameAs: "policies/acl/*name" },
     access: "policy",
     run: "transaction",
     reply: "top-level",

@@ -29,6 +29,7 @@ export function policyPath({ policies }: Pick<CoreServices, "policies">): System
   };
   return defineSystemPath({
     pattern: "policy",
+    effect: { sameAs: "policies/acl" },
     access: "policy",
     run: "transaction",
     reply: "top-level",

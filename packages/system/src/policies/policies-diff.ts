@@ -27,6 +27,7 @@ type Templates = Pick<Holder, "templates" | "isShared">;
 export function policiesDiffPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/diff",
+    effect: "none",
     access: "sudo",
     run: "transaction",
     reply: "envelope",

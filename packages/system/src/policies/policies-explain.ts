@@ -21,6 +21,7 @@ export function policiesExplainPath(
   const { policies, tokens, namespaces } = services;
   return defineSystemPath({
     pattern: "policies/explain",
+    effect: "none",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -81,10 +82,19 @@ export function policiesExplainPath(
           const wrapTtlSeconds = fields.get("wrap_ttl");
           const path = pathOf(fields.get("path"));
           const operation = operationOf(fields.get("operation"));
-          const { acl: asker, target, asked } = policyCheckOf(services, systems(), transaction, { token, path });
+          const {
+            acl: asker,
+            target,
+            asked,
+            effect,
+          } = policyCheckOf(services, systems(), transaction, { token, path });
           const query: AclQuery = {
             ...asked,
             operation,
+            effect:
+              asker.gated.length === 0
+                ? []
+                : effect(operation, { body: parameters?.isObject() ? parameters : undefined, query: new Map() }),
             sudo: asked.sudo === true || fields.get("sudo"),
             ...(parameters?.isObject() === true ? { parameters } : undefined),
             ...(wrapTtlSeconds === undefined ? undefined : { wrapTtlSeconds }),
@@ -108,7 +118,7 @@ export function policiesExplainPath(
     },
     synopsis: "Why a request would be allowed or denied.",
     description:
-      "Nothing is executed, and the result does not depend on what exists at the path. The position and text of rules are " +
+      "Nothing is executed, and only a gate that follows an object to its other names depends on what exists. The position and text of rules are " +
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });

@@ -7,6 +7,7 @@ import { deadRuleWarnings, PolicyParseError, parsePolicy } from "@strongroom/pol
 export function policiesValidatePath({ budgets }: Pick<CoreServices, "budgets">): SystemPath {
   return defineSystemPath({
     pattern: "policies/validate",
+    effect: "none",
     access: "authenticated",
     run: "transaction",
     reply: "envelope",

@@ -25,6 +25,7 @@ import { hasWildcards, reachedParts } from "./standing-holders.ts";
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/who-can",
+    effect: "none",
     access: "sudo",
     run: "transaction",
     reply: "envelope",
@@ -96,7 +97,10 @@ async function addHome(
   const { services, tx } = review;
   const { operation } = asked;
   const resolve = (below: string) =>
-    inNamespace(tx, namespace, () => locatePath(services, systems, tx, below).askedFrom(namespace));
+    inNamespace(tx, namespace, () => {
+      const { askedFrom, effectFrom } = locatePath(services, systems, tx, below);
+      return { ...askedFrom(namespace), effect: effectFrom(namespace)(operation) };
+    });
   const question = asked.isPattern
     ? new PatternQuestion(review, { pattern: path, operation }, resolve)
     : new PathQuestion({ ...resolve(path), operation });

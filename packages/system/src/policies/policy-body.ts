@@ -1,11 +1,27 @@
 /** Shared by the endpoints about policies: texts, paths, and the token in question. */
 
 import { enclosingOwner, inNamespace, type Namespace, namespaceOf } from "@strongroom/core/common";
-import { aclPathOf, type CoreServices, type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
+import {
+  aclPathOf,
+  type CoreServices,
+  effectPathsOf,
+  type SystemBackend,
+  type Target,
+  type TouchedPath,
+  targetOf,
+} from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
 import type { TokenEntry, TokenServices } from "@strongroom/core/token";
-import { type Fields, LogicalError, type LogicalStorage, refused, spellingBelow } from "@strongroom/logical";
-import type { CompiledAcl } from "@strongroom/policy";
+import {
+  type Fields,
+  LogicalError,
+  type LogicalRequest,
+  type LogicalStorage,
+  OPERATIONS,
+  refused,
+  spellingBelow,
+} from "@strongroom/logical";
+import type { AclOperation, CompiledAcl } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { namespaceOfNamed } from "../token/named-token.ts";
@@ -79,6 +95,11 @@ interface PolicyCheck {
   readonly target: Target | undefined;
   /** As the token's policies name the path: from the token's own namespace. */
   readonly asked: ReturnType<typeof aclPathOf>;
+  /** Returns the other paths whose gates the request meets. Without `request`, those that any request there may meet. */
+  readonly effect: (
+    operation: AclOperation,
+    request?: Pick<LogicalRequest, "body" | "query">,
+  ) => readonly TouchedPath[];
 }
 
 /** `path` may lead into a namespace below the transaction's. */
@@ -88,12 +109,13 @@ export function policyCheckOf(
   tx: Transaction,
   { token, path }: { readonly token: TokenEntry; readonly path: string },
 ): PolicyCheck {
-  const { namespace, target, askedFrom } = locatePath(services, systems, tx, path);
+  const { namespace, target, askedFrom, effectFrom } = locatePath(services, systems, tx, path);
   const home = enclosingOwner(namespace, token) ?? namespace;
   return {
     acl: inNamespace(tx, home, () => services.policies.aclOf(tx, token, "read")),
     target,
     asked: askedFrom(home),
+    effect: effectFrom(home),
   };
 }
 
@@ -103,6 +125,7 @@ interface LocatedPath extends Pick<PolicyCheck, "target"> {
   readonly served: Target | undefined;
   /** Returns the path as the policies of `home` name it, which encloses its namespace. */
   readonly askedFrom: (home: Namespace) => PolicyCheck["asked"];
+  readonly effectFrom: (home: Namespace) => PolicyCheck["effect"];
 }
 
 /** Resolves a path as a request's. It may lead into a namespace below the transaction's. */
@@ -123,6 +146,20 @@ export function locatePath(
     namespace,
     served,
     target,
+    effectFrom: (home) => (asked, request) => {
+      const operation = OPERATIONS.find((each) => each === asked);
+      if (target === undefined || operation === undefined) return [];
+      const scope = { services: { namespaces, mounts }, systems, tx, home };
+      const own = namespace.path.slice(home.path.length) + canonicalPath;
+      try {
+        const all = effectPathsOf(scope, { namespace, target, operation, request });
+        return all.filter((each) => each.operation !== operation || each.canonicalPath !== own);
+      } catch (error) {
+        // A request with such fields has no effect.
+        if (error instanceof LogicalError) return [];
+        throw error;
+      }
+    },
     askedFrom: (home) => {
       const prefix = namespace.path.slice(home.path.length);
       return {

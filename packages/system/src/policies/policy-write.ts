@@ -4,6 +4,7 @@ import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/cor
 import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
+import { bypassWarnings } from "./bypass-warnings.ts";
 import { openRuleWarnings } from "./open-paths.ts";
 import { parameterWarnings } from "./parameter-warnings.ts";
 import { locatePath } from "./policy-body.ts";
@@ -15,7 +16,7 @@ const RESTRICTIONS_EXPIRE =
 
 /** Stores a policy. Throws `PolicyParseError` for invalid text, and `LogicalError` for an invalid name or setting. */
 export async function putPolicy(
-  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices,
+  services: Pick<CoreServices, "budgets" | "dependencies" | "mounts" | "namespaces"> & HistoryServices,
   systems: readonly SystemBackend[],
   context: SystemContext,
   write: PolicyWrite,
@@ -45,5 +46,13 @@ export async function putPolicy(
   const ineffective = [...openRuleWarnings(policy, targetOf), ...parameterWarnings(policy, targetOf)];
   const restricts = policy.rules.some((rule) => rule.gate !== undefined || rule.capabilities.has("deny"));
   const lifted = restricts && expiresMs !== undefined ? [RESTRICTIONS_EXPIRE] : [];
-  return withWarnings({ kind: "empty" }, [...warnings, ...lifted, ...deadRuleWarnings(policy), ...ineffective]);
+  const search = { services, systems, tx: transaction, pacer: services.budgets.pacer(context) };
+  const bypassed = restricts ? await bypassWarnings(search, policy) : [];
+  return withWarnings({ kind: "empty" }, [
+    ...warnings,
+    ...lifted,
+    ...deadRuleWarnings(policy),
+    ...ineffective,
+    ...bypassed,
+  ]);
 }

@@ -36,6 +36,8 @@ export function leaseQuotaPath(
   };
   return defineSystemPath({
     pattern: "quotas/lease-count/:name",
+    object: { noun: "lease-count quota", list: "quotas/lease-count" },
+    effect: "access",
     access: "policy",
     run: "transaction",
     reply: "envelope",

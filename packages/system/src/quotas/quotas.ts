@@ -8,6 +8,8 @@ import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
   return defineSystemPath({
     pattern: "quotas/config",
+    object: { noun: "quota settings" },
+    effect: { class: "access", sharesRows: "one row holds these settings and the rate limits" },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -77,6 +79,8 @@ export function rateLimitPath(
   const { quotas } = services;
   return defineSystemPath({
     pattern: "quotas/rate-limit/:name",
+    object: { noun: "rate limit", list: "quotas/rate-limit" },
+    effect: "access",
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -44,6 +44,7 @@ function tokensPath(services: Services): SystemPath {
   const { store, revoker } = services.tokens;
   return defineSystemPath({
     pattern: "storage/raft/hold/tokens",
+    effect: "revocation",
     access: "sudo",
     run: "effect",
     reply: "envelope",
@@ -97,6 +98,7 @@ function tokensPath(services: Services): SystemPath {
 function hashesPath({ dependencies }: Services): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold/hashes",
+    effect: "none",
     access: "sudo",
     run: "transaction",
     reply: "envelope",

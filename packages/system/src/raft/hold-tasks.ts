@@ -35,6 +35,7 @@ export function holdTaskPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "storage/raft/hold/tasks",
+      effect: "session",
       access: "sudo",
       run: "transaction",
       reply: "envelope",
@@ -68,6 +69,7 @@ export function holdTaskPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "storage/raft/hold/done",
+      effect: "session",
       access: "sudo",
       run: "transaction",
       reply: "envelope",

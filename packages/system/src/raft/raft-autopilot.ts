@@ -37,6 +37,7 @@ export function raftAutopilotConfigurationPath({
 }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/autopilot/configuration",
+    object: { noun: "autopilot settings" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

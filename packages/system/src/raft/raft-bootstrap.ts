@@ -10,6 +10,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
   const { joinVoucher } = dependencies.cluster;
   const challenge = defineSystemPath({
     pattern: "storage/raft/bootstrap/challenge",
+    effect: "session",
     access: "open",
     run: "effect",
     reply: "envelope",
@@ -34,6 +35,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
   });
   const answer = defineSystemPath({
     pattern: "storage/raft/bootstrap/answer",
+    effect: "session",
     access: "open",
     run: "effect",
     reply: "envelope",

@@ -22,6 +22,7 @@ export function raftHoldPath(
 ): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold",
+    effect: "session",
     access: "sudo",
     run: "transaction",
     reply: "envelope",

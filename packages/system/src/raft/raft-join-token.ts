@@ -10,6 +10,7 @@ const MAX_TTL_SECONDS = 86_400;
 export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join-token",
+    effect: "credential",
     access: "sudo",
     run: "effect",
     reply: "envelope",

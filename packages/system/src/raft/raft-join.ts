@@ -8,6 +8,7 @@ import { LogicalError } from "@strongroom/logical";
 export function raftJoinPath(): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join",
+    effect: "none",
     access: "open",
     run: "effect",
     reply: "plain",

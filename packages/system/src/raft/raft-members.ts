@@ -30,6 +30,7 @@ export function raftDemotePath({ dependencies: { cluster } }: Pick<CoreServices,
 export function raftTransferLeaderPath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/transfer-leader",
+    effect: { class: "session", sameAs: "step-down" },
     access: "sudo",
     run: "effect",
     reply: "envelope",
@@ -58,6 +59,7 @@ function memberPath(parts: {
   const { pattern, summary, description, change } = parts;
   return defineSystemPath({
     pattern,
+    effect: "setting",
     access: "sudo",
     run: "effect",
     reply: "envelope",

@@ -8,6 +8,7 @@ import { clusterVersionOf, READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSI
 export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/read-leases",
+    object: { noun: "read-lease settings" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -6,6 +6,7 @@ import { LogicalError } from "@strongroom/logical";
 export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/remove-peer",
+    effect: "setting",
     access: "sudo",
     run: "effect",
     reply: "envelope",

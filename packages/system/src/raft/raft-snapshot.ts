@@ -21,6 +21,7 @@ const RESTORE = {
 export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot",
+    effect: "none",
     access: "policy",
     run: "effect",
     reply: "envelope",
@@ -50,6 +51,7 @@ export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreService
 export function raftSnapshotForcePath(): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/snapshot-force",
+    effect: "none",
     access: "policy",
     run: "effect",
     reply: "envelope",

@@ -11,6 +11,7 @@ export function rekeyBackupPaths({
   return REKEY_FAMILIES.map(({ backup }) =>
     defineSystemPath({
       pattern: backup,
+      effect: { class: "access", sameAs: "rekey/backup" },
       access: "sudo",
       run: "transaction",
       reply: "top-level",

@@ -6,6 +6,7 @@
 import type { SealGate } from "@strongroom/core/node";
 import type { ReplyForm } from "@strongroom/core/request";
 import { LogicalError } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 
 export interface RekeyFamily {
   readonly prefix: string;
@@ -14,6 +15,14 @@ export interface RekeyFamily {
   readonly target: "unseal" | "recovery";
   /** True for Vault's paths, which a listener can serve without a token, as in OpenBao. */
   readonly listenerMayOpen: boolean;
+}
+
+/** Returns the first family that replaces the same shares. The others share its gates. */
+export function firstFamily({ target }: Pick<RekeyFamily, "target">): RekeyFamily {
+  return present(
+    REKEY_FAMILIES.find((family) => family.target === target),
+    "each kind of share has a family",
+  );
 }
 
 export const REKEY_FAMILIES: readonly RekeyFamily[] = [

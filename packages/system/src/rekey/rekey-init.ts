@@ -4,7 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { LogicalError } from "@strongroom/logical";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
-import { checkTarget, REKEY_FAMILIES } from "./rekey-family.ts";
+import { checkTarget, firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
@@ -12,6 +12,7 @@ export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencie
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({
       pattern: `${family.prefix}/init`,
+      effect: { class: "access", sameAs: `${firstFamily(family).prefix}/init` },
       access: "sudo",
       open: ["read"],
       ceremony: { kind: "rekey", listenerMayOpen: family.listenerMayOpen },

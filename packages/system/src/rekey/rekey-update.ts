@@ -8,6 +8,7 @@ export function rekeyUpdatePaths({ dependencies }: Pick<CoreServices, "dependenc
   return REKEY_FAMILIES.map((family) =>
     defineSystemPath({
       pattern: `${family.prefix}/update`,
+      effect: "access",
       access: "open",
       run: "effect",
       reply: family.reply,

@@ -5,14 +5,15 @@ import { LogicalError } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import type { RekeyStatus } from "@strongroom/seal";
 import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
-import { REKEY_FAMILIES } from "./rekey-family.ts";
+import { firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { seal } = dependencies;
   const { operations } = seal;
-  return REKEY_FAMILIES.map(({ prefix, reply, listenerMayOpen }) =>
+  return REKEY_FAMILIES.map(({ prefix, reply, target, listenerMayOpen }) =>
     defineSystemPath({
       pattern: `${prefix}/verify`,
+      effect: { class: "access", sameAs: `${firstFamily({ target }).prefix}/verify` },
       access: "sudo",
       open: ["read", "update"],
       ceremony: { kind: "rekey", listenerMayOpen },

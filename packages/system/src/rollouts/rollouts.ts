@@ -60,6 +60,7 @@ function statusPath({ identities }: Services): SystemPath {
 function resumePath({ identities }: Services): SystemPath {
   return defineSystemPath({
     pattern: "rollouts/resume",
+    effect: "setting",
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -40,6 +40,7 @@ function joinPath(services: Services): SystemPath {
   return defineSystemPath({
     ...COMMON,
     pattern: "rollouts/join",
+    effect: "session",
     fields: MEMBER_FIELDS,
     operations: {
       update: {
@@ -64,6 +65,7 @@ function takePath(services: Services): SystemPath {
   return defineSystemPath({
     ...COMMON,
     pattern: "rollouts/take",
+    effect: "session",
     fields: {
       ...TURN_FIELDS,
       max_unavailable: { type: "int", description: "The most turns that the group may have at once.", default: 1 },
@@ -106,6 +108,7 @@ function finishPath(services: Services): SystemPath {
   return defineSystemPath({
     ...COMMON,
     pattern: "rollouts/finish",
+    effect: "session",
     fields: {
       ...TURN_FIELDS,
       result: { type: "string", description: "One of healthy, failed and unused.", default: "" },

@@ -30,6 +30,7 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
   const { seal, store, entropy, logger, clock } = dependencies;
   return defineSystemPath({
     pattern: "init",
+    effect: "key",
     access: "open",
     run: "effect",
     reply: "plain",

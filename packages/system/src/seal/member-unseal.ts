@@ -21,6 +21,7 @@ const FIELDS = {
 export function memberUnsealPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "member-unseal",
+    object: { noun: "member-unseal settings" },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

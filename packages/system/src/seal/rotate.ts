@@ -21,6 +21,7 @@ export function rotatePaths({ dependencies: { barrier } }: Pick<CoreServices, "d
   return ROTATE_PATTERNS.map((pattern) =>
     defineSystemPath({
       pattern,
+      effect: { class: "key", sameAs: "rotate" },
       access: "sudo",
       run: "transaction",
       reply: "envelope",
@@ -48,6 +49,8 @@ export function rotateConfigPaths({
   return CONFIG_PATTERNS.map((pattern) =>
     defineSystemPath({
       pattern,
+      ...(pattern === "rotate/config" && { object: { noun: "key-rotation settings" } }),
+      effect: { class: "setting", sameAs: "rotate/config" },
       access: "sudo",
       run: "transaction",
       reply: "envelope",

@@ -4,6 +4,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 export function sealPath({ dependencies, keyKeeper }: Pick<CoreServices, "dependencies" | "keyKeeper">): SystemPath {
   return defineSystemPath({
     pattern: "seal",
+    effect: "session",
     access: "sudo",
     run: "effect",
     reply: "envelope",

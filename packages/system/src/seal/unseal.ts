@@ -10,6 +10,7 @@ export function unsealPath({ dependencies }: Pick<CoreServices, "dependencies">)
   const { seal } = dependencies;
   return defineSystemPath({
     pattern: "unseal",
+    effect: "session",
     access: "open",
     run: "effect",
     reply: "plain",

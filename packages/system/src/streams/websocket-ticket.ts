@@ -9,6 +9,7 @@ import { present } from "@strongroom/runtime";
 export function websocketTicketPath({ tickets }: Pick<CoreServices, "tickets">): SystemPath {
   return defineSystemPath({
     pattern: "websocket-ticket",
+    effect: "session",
     access: "authenticated",
     run: "transaction",
     reply: "envelope",

@@ -3,6 +3,7 @@ import { type BackendFactory, defineBackend, definePath, type LogicalRequest } f
 
 const echo = definePath({
   pattern: "echo",
+  effect: "none",
   fields: {},
   operations: {
     read: { summary: "Answer with the request's headers.", handler: (_context, request) => answer(request) },

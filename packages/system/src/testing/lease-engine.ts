@@ -60,6 +60,7 @@ export class OutsideWorld {
 export function leaseEngine(world: OutsideWorld): BackendFactory {
   const role = definePath({
     pattern: "roles/:name",
+    effect: "setting",
     fields: {
       name: { type: "string", description: "The role." },
       ttl: { type: "duration", description: "Of its leases; 0: the mount's.", default: 0 },
@@ -81,6 +82,7 @@ export function leaseEngine(world: OutsideWorld): BackendFactory {
   });
   const creds = definePath({
     pattern: "creds/:name",
+    effect: "credential",
     fields: { name: { type: "string", description: "The role." } },
     operations: {
       read: {
@@ -130,6 +132,7 @@ interface Rotation {
 
 const rotationPath = definePath({
   pattern: "rotations/:name",
+  effect: "setting",
   fields: {
     name: { type: "string", description: "The rotation." },
     period: { type: "duration", description: "The time between two runs.", default: 5 },

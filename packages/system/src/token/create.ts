@@ -1,7 +1,13 @@
 /** `auth/token/create`, `create-orphan` and `create/:role_name`: create a token. */
 
 import { namespaceOf } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
 import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
 import { matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalRequest, refused } from "@strongroom/logical";
@@ -11,7 +17,9 @@ import { decideToken, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
 import { issueBound } from "./issue-bound.ts";
 
-type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "policies" | "tokens">;
+type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "namespaces" | "policies" | "tokens"> & {
+  readonly systems: () => readonly SystemBackend[];
+};
 
 const FIELDS = {
   id: { type: "string", secret: true, description: "The token ID (default: random). Needs sudo.", default: "" },
@@ -57,6 +65,8 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
+const ORPHAN = { operation: "update", path: "auth/token/create-orphan" } as const;
+
 export function tokenCreatePath(services: Services): SystemPath {
   return pathOf(services, "create", false);
 }
@@ -69,6 +79,12 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
   const { role_name: _ignored, ...fields } = FIELDS;
   return defineSystemPath({
     pattern: "create/:role_name",
+    effect: {
+      class: "credential",
+      asksPolicies: true,
+      touches: ({ transaction }, given) =>
+        services.roles.get(transaction, given.get("role_name") ?? "")?.orphan ? [ORPHAN] : [],
+    },
     form: { common: ["policies", "ttl", "display_name"] },
     access: "policy",
     run: "transaction",
@@ -95,6 +111,12 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
 function pathOf(services: Services, pattern: string, orphan: boolean): SystemPath {
   return defineSystemPath({
     pattern,
+    effect: {
+      class: "credential",
+      asksPolicies: true,
+      ...(orphan && { also: "create" }),
+      touches: (_context, fields) => (fields.get("no_parent") ? [ORPHAN] : []),
+    },
     form: { common: ["policies", "ttl", "display_name"] },
     access: "policy",
     run: "transaction",
@@ -141,7 +163,7 @@ async function create(
   if (identity === undefined || tokens.cutoffs.isOffboarded(transaction, bearer.entry)) {
     throw new LogicalError("permission_denied", "permission denied", { fromState: true });
   }
-  if (!sudo) await requireGatesKept(services, context, token);
+  if (!sudo) await requireGatesKept(services, services.systems(), context, token);
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }

@@ -23,6 +23,7 @@ export function tokenLookupSelfPath(services: Services): SystemPath {
   };
   return defineSystemPath({
     pattern: "lookup-self",
+    effect: { class: "none", as: "read" },
     access: "policy",
     follows: "token",
     run: "transaction",
@@ -54,6 +55,7 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
   };
   return defineSystemPath({
     pattern: "lookup",
+    effect: { class: "none", as: "read" },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -83,6 +85,7 @@ export function tokenLookupAccessorPath(services: ReviewServices): SystemPath {
   const { tokens } = services;
   return defineSystemPath({
     pattern: "lookup-accessor",
+    effect: { class: "none", sameAs: "lookup", as: "read" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

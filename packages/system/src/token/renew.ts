@@ -63,6 +63,7 @@ export function tokenRenewSelfPath(services: Services): SystemPath {
   } as const;
   return defineSystemPath({
     pattern: "renew-self",
+    effect: "session",
     access: "policy",
     follows: "token",
     run: "transaction",
@@ -90,6 +91,7 @@ export function tokenRenewPath(
   } as const;
   return defineSystemPath({
     pattern: "renew",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -121,6 +123,7 @@ export function tokenRenewAccessorPath(services: Services): SystemPath {
   } as const;
   return defineSystemPath({
     pattern: "renew-accessor",
+    effect: { class: "session", sameAs: "renew" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

@@ -6,6 +6,7 @@ import { invalid, refused } from "@strongroom/logical";
 export function tokenRevokeBatchPath({ identities, tokens }: Pick<CoreServices, "identities" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "revoke-batch",
+    effect: "revocation",
     access: "sudo",
     run: "transaction",
     reply: "envelope",

@@ -21,6 +21,7 @@ const DONE = { kind: "empty" } as const;
 export function tokenRevokeSelfPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "revoke-self",
+    effect: "revocation",
     access: "policy",
     follows: "token",
     run: "transaction",
@@ -53,6 +54,7 @@ export function tokenRevokeOrphanPath(services: Services): SystemPath {
 export function tokenRevokeAccessorPath(services: ReviewServices): SystemPath {
   return defineSystemPath({
     pattern: "revoke-accessor",
+    effect: { class: "revocation", sameAs: "revoke" },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -81,6 +83,7 @@ function byId(services: Services, pattern: string, closing: Closing): SystemPath
   const orphan = closing === "orphan";
   return defineSystemPath({
     pattern,
+    effect: { class: "revocation", ...(orphan && { also: "revoke" }) },
     access: orphan ? "sudo" : "policy",
     run: "transaction",
     reply: "envelope",

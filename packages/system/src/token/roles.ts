@@ -72,6 +72,7 @@ const FIELDS = {
 export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPath {
   return defineSystemPath({
     pattern: "roles/:role_name",
+    object: { noun: "token role", list: "roles", grantsLogins: true },
     form: {
       common: [
         "allowed_policies",

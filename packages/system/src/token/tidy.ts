@@ -6,6 +6,7 @@ import { TokenTidier } from "@strongroom/core/token";
 export function tokenTidyPath(): SystemPath {
   return defineSystemPath({
     pattern: "tidy",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",

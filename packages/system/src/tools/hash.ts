@@ -44,6 +44,7 @@ function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
   const fields: FieldSchemas = { ...BODY, ...captures };
   return defineSystemPath({
     pattern,
+    effect: { class: "none", sameAs: "tools/hash" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

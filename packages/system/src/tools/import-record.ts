@@ -24,6 +24,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
   return [
     defineSystemPath({
       pattern: "import-record",
+      effect: "none",
       access: "sudo",
       run: "transaction",
       reply: "envelope",
@@ -39,6 +40,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
           },
         },
         delete: {
+          effect: { class: "session", also: "import-record/:part" },
           summary: "Delete the record of imports.",
           handler: ({ transaction }) => {
             const view = rows(transaction);
@@ -53,6 +55,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
     }),
     defineSystemPath({
       pattern: "import-record/:part",
+      effect: "setting",
       access: "sudo",
       run: "transaction",
       reply: "envelope",

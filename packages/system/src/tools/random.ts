@@ -49,6 +49,7 @@ function pathOf(
 ): SystemPath {
   return defineSystemPath({
     pattern,
+    effect: { class: "none", sameAs: "tools/random" },
     access: "policy",
     run: "transaction",
     reply: "envelope",

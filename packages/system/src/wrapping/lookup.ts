@@ -21,6 +21,7 @@ export function wrappingLookupPath({ wrapper }: Pick<CoreServices, "wrapper">): 
   };
   return defineSystemPath({
     pattern: "wrapping/lookup",
+    effect: "none",
     access: "login",
     run: "transaction",
     reply: "envelope",

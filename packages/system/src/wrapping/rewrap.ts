@@ -8,6 +8,7 @@ export function rewrapPath(services: RequestServices & Pick<CoreServices, "wrapp
   const { wrapper } = services;
   return defineSystemPath({
     pattern: "wrapping/rewrap",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",

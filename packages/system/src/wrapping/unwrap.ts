@@ -10,6 +10,7 @@ export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapp
   const { wrapper } = services;
   return defineSystemPath({
     pattern: "wrapping/unwrap",
+    effect: "session",
     access: "login",
     run: "transaction",
     reply: "verbatim",

@@ -7,6 +7,7 @@ import { copyBytes } from "@strongroom/runtime";
 export function wrapPath(): SystemPath {
   return defineSystemPath({
     pattern: "wrapping/wrap",
+    effect: "session",
     access: "policy",
     run: "transaction",
     reply: "envelope",

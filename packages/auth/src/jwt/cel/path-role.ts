@@ -34,6 +34,7 @@ export const CEL_ROLES: NamedRows<CelRole> = new NamedRows({
 
 export const pathCelRole: PathDefinition = definePath({
   pattern: "cel/role/:name",
+  object: { noun: "CEL role", list: "cel/role", grantsLogins: true },
   caseless: true,
   fields: FIELDS,
   operations: {

@@ -24,6 +24,8 @@ const NEW_STATE: LinkState = { dueMs: 0, isWoken: false, nextFullMs: 0, requeste
 
 const pathLink: PathDefinition = definePath({
   pattern: "links/:name",
+  object: { noun: "link", list: "links" },
+  effect: { asksPolicies: true },
   form: LINK_FORM,
   fields: LINK_FIELDS,
   operations: {
@@ -40,6 +42,7 @@ const pathLink: PathDefinition = definePath({
 
 const pathSync: PathDefinition = definePath({
   pattern: "links/:name/sync",
+  effect: { class: "session", also: "links/:name" },
   fields: { name: LINK_FIELDS.name },
   operations: {
     update: {

@@ -7,17 +7,20 @@ import {
   invalidField,
   type JsonValue,
   type LogicalResponse,
+  type Operation,
   type OtherPaths,
   type PathDefinition,
   type RequestContext,
   refused,
   type StandingScope,
+  type Touch,
+  type TouchContext,
   withWarnings,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { hasVersion9 } from "../../common/version.ts";
-import { isGranted, requireCapability } from "../capabilities.ts";
-import { versionedMountAt } from "../copy-secrets.ts";
+import { isGranted, requireCapability, touch } from "../capabilities.ts";
+import { requireVersioned } from "../copy-secrets.ts";
 import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
@@ -60,6 +63,8 @@ type Context = RequestContext & StandingScope & { readonly others: OtherPaths };
 
 export const pathReferences: PathDefinition = definePath({
   pattern: "references/*path",
+  object: { noun: "reference" },
+  effect: { asksPolicies: true, touches: touchesOf, sharesRows: "a write of the secret wakes its reference" },
   fields,
   operations: {
     read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },
@@ -76,6 +81,21 @@ export const pathReferences: PathDefinition = definePath({
     "loses its access.",
 });
 
+/** A reference reads its sources and writes its secret at each change, so it stops at a gate. */
+function touchesOf(context: TouchContext, given: Given, operation: Operation): readonly Touch[] {
+  if (operation !== "update") return [];
+  const { storage, mount, mountAt, mountWith } = context;
+  const name = secretKey(given);
+  const { named, kept } = changedKeys(mountAt, referenceOf(storage, name), given);
+  if (named.length === 0 && given.get("adopt") !== true) return [];
+  const reads = placesOf([...kept, ...named].slice(0, MAX_KEYS)).flatMap((source) => {
+    const home = mountWith(source.mountUuid);
+    return home === undefined ? [] : touch(home, "read", "data", source.name);
+  });
+  const steps = [...reads, touch(mount, "update", "data", name)].map((step) => ({ ...step, standing: true }));
+  return [...steps, touch(mount, "create", "data", name)];
+}
+
 function scoped(context: RequestContext): Context {
   const others = present(context.others, "a request asks for a reference");
   return { ...context, others, mountWith: others.mountWith };
@@ -91,7 +111,7 @@ async function write(context: Context, given: Given): Promise<LogicalResponse> {
   requireSudo(context, name);
   if (!hasVersion9(context)) throw refused("references need cluster version 9: upgrade all members first");
   const before = referenceOf(context.storage, name);
-  const { named, kept } = changedKeys(context, before, given);
+  const { named, kept } = changedKeys((path) => context.others.mountAt(path)?.mount, before, given);
   const adopts = given.get("adopt") === true;
   if (named.length === 0 && (before === undefined || (!adopts && kept.length === before.keys.length))) {
     throw invalidField("keys names no key to follow, and none that follows now");
@@ -164,12 +184,12 @@ function remove(context: Context, given: Given): LogicalResponse {
 }
 
 /** Returns the keys that the request sets, and the earlier ones that it does not mention. Throws `LogicalError`. */
-function changedKeys({ others }: Context, before: Reference | undefined, given: Given) {
+function changedKeys(mountAt: TouchContext["mountAt"], before: Reference | undefined, given: Given) {
   const members = given.get("keys")?.members() ?? [];
   if (members.length > 2 * MAX_KEYS) throw invalidField(`at most ${MAX_KEYS} keys of a secret may follow others`);
   const locate = (path: string): Place => {
     checkPath(path);
-    const { mount } = versionedMountAt(others, path);
+    const mount = requireVersioned(mountAt(path), path);
     return { mountUuid: mount.uuid, name: checkKey(path.slice(mount.path.length)) };
   };
   const named = members.flatMap(({ key, value }): readonly FollowedKey[] => {

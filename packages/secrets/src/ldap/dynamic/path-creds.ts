@@ -17,6 +17,7 @@ import { planUser } from "./user-plan.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/*name",
+  effect: "credential",
   returnsSecrets: ["password"],
   caseless: true,
   fields: NAME_FIELD,

@@ -17,6 +17,7 @@ const FIELDS = { ...NAME_FIELD, ...ROLE_FIELDS } as const;
 
 export const pathRole: PathDefinition = definePath<typeof FIELDS>({
   pattern: "role/*name",
+  object: { noun: "dynamic role", list: "role/*name" },
   form: { required: ["creation_ldif", "deletion_ldif"], common: ["default_ttl", "max_ttl"] },
   caseless: true,
   fields: FIELDS,

@@ -9,6 +9,7 @@ import { type Member, membersOf, SETS } from "./set-row.ts";
 export function pathCheckIn({ forced }: { readonly forced: boolean }): PathDefinition {
   return definePath({
     pattern: forced ? "library/manage/*name/check-in" : "library/*name/check-in",
+    effect: { class: "rotation", ...(forced && { also: "library/*name/check-in" }) },
     caseless: true,
     fields: {
       ...NAME_FIELD,

@@ -24,6 +24,7 @@ const FIELDS = {
 
 export const pathCheckOut: PathDefinition = definePath({
   pattern: "library/*name/check-out",
+  effect: "credential",
   returnsSecrets: ["password"],
   caseless: true,
   fields: FIELDS,

@@ -33,6 +33,7 @@ const MAX_ACCOUNTS = 256;
 
 export const pathSet: PathDefinition = definePath<typeof FIELDS>({
   pattern: "library/*name",
+  object: { noun: "library set", list: "library/*name" },
   caseless: true,
   fields: FIELDS,
   operations: {

@@ -32,6 +32,7 @@ export const pathStaticCred: PathDefinition = definePath({
 
 export const pathRotateRole: PathDefinition = definePath({
   pattern: "rotate-role/*name",
+  effect: { class: "rotation", also: "static-role/*name" },
   caseless: true,
   fields: NAME_FIELD,
   operations: {

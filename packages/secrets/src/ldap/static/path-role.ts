@@ -37,6 +37,7 @@ const MIN_PERIOD_SECONDS = 5;
 
 export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
   pattern: "static-role/*name",
+  object: { noun: "static role", list: "static-role/*name" },
   form: { required: ["username", "rotation_period"], common: ["dn"] },
   caseless: true,
   emptyIsAbsent: true,

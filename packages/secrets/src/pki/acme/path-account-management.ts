@@ -27,6 +27,7 @@ export const managementPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "acme/mgmt/account/keyid/:keyid",
+    effect: "access",
     fields: {
       keyid: { type: "string", description: "The ID of the account.", default: "" },
       status: { type: "string", description: "The new status of the account: revoked or valid." },

@@ -25,6 +25,7 @@ export const eabPaths: readonly PathDefinition[] = [
   ...DIRECTORY_PATTERNS.map((directory) =>
     definePath({
       pattern: directory + ENDPOINT,
+      effect: { class: "credential", sameAs: `acme/${ENDPOINT}` },
       returnsSecrets: ["key"],
       fields: capturesOf(directory),
       operations: { update: { summary: "Create a key for external account binding.", handler: create } },
@@ -43,6 +44,7 @@ export const eabPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "eab/:key_id",
+    effect: "access",
     fields: { key_id: { type: "string", description: "The ID of the key.", default: "" } },
     operations: {
       delete: {

@@ -39,6 +39,7 @@ interface Decision {
 export const celIssuePaths: readonly PathDefinition[] = [
   definePath({
     pattern: "cel/issue/:role",
+    effect: "certificate",
     returnsSecrets: ["private_key"],
     takesArbitraryInput: true,
     fields: FIELDS,
@@ -59,6 +60,7 @@ export const celIssuePaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "cel/sign/:role",
+    effect: { class: "certificate", sameAs: "cel/issue/:role" },
     takesArbitraryInput: true,
     fields: { ...FIELDS, csr: CSR_FIELD },
     operations: {

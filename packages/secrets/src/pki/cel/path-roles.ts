@@ -34,6 +34,7 @@ export const celRolePaths: readonly PathDefinition[] = [
   CEL_ROLES.listPath("cel/roles", { paged: true }),
   definePath({
     pattern: "cel/roles/:name",
+    object: { noun: "CEL role", list: "cel/roles" },
     fields: FIELDS,
     operations: {
       read: CEL_ROLES.readOperation("Read a CEL role.", nameOf, (role, name) => ({ name, ...role })),

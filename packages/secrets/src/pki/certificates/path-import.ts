@@ -12,6 +12,7 @@ import { readCertificate, storeCertificate } from "./certificate-row.ts";
 
 export const pathImportCertificate: PathDefinition = definePath({
   pattern: "certs/import",
+  effect: "setting",
   sudo: true,
   emptyIsAbsent: true,
   fields: {

@@ -1,7 +1,10 @@
 /** The fields that `issue`, `sign` and `sign-verbatim` share. */
-import type { Fields, LogicalRequest, RequestContext } from "@strongroom/logical";
+
+import type { Fields, LogicalRequest, ObjectName, RequestContext, RowReader } from "@strongroom/logical";
+import { ISSUERS } from "../issuers/directory.ts";
 import { requireIssuer } from "../issuers/issuer-row.ts";
 import type { Role } from "../roles/role-row.ts";
+import { ROLES } from "../roles/role-row.ts";
 import { withGiven } from "../settings.ts";
 import type { LeafOrder } from "./leaf.ts";
 import { FORMAT_FIELDS, outputOf, type ReplyOptions } from "./output.ts";
@@ -28,6 +31,16 @@ type Given = Fields<typeof LEAF_FIELDS>;
 /** A pattern, and the same below an issuer. */
 export function withIssuerPattern(pattern: string): string[] {
   return [pattern, `issuer/:issuer_ref/${pattern}`];
+}
+
+/** Returns every reference to the issuer that would sign, for gates. `pattern` is one of `withIssuerPattern`. */
+export function signerNames(
+  storage: RowReader,
+  pattern: string,
+  fields: Fields<typeof LEAF_FIELDS>,
+): readonly ObjectName[] {
+  const role = pattern.startsWith("issuer/") ? undefined : ROLES.read(storage, fields.get("role"));
+  return ISSUERS.names(storage, role?.issuer_ref ?? fields.get("issuer_ref"));
 }
 
 /** Collects what a request orders. Throws `LogicalError` if the issuer does not exist. */

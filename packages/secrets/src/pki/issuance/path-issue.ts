@@ -1,4 +1,5 @@
 /** `issue/:role`: a new key with its certificate. */
+
 import { definePath, type Fields, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
 import { NEXT_STAGE } from "@strongroom/runtime";
 import { KEY_TYPES, type KeySpec, keySpecOf } from "@strongroom/x509";
@@ -6,7 +7,7 @@ import { storeCertificate } from "../certificates/certificate-row.ts";
 import { ROLES, type Role } from "../roles/role-row.ts";
 import { signTemplate } from "./certify.ts";
 import { leafTemplate } from "./leaf.ts";
-import { LEAF_FIELDS, orderOf, replyOptionsOf, withIssuerPattern } from "./leaf-fields.ts";
+import { LEAF_FIELDS, orderOf, replyOptionsOf, signerNames, withIssuerPattern } from "./leaf-fields.ts";
 import { newKey, prepareKey } from "./new-key.ts";
 import { issuedReply } from "./output.ts";
 
@@ -23,6 +24,11 @@ const FIELDS = {
 export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:role").map((pattern) =>
   definePath({
     pattern,
+    effect: {
+      class: "certificate",
+      sameAs: "issue/:role",
+      names: ({ storage }, fields) => signerNames(storage, pattern, fields),
+    },
     returnsSecrets: ["private_key"],
     form: { common: ["common_name", "alt_names", "ttl"] },
     emptyIsAbsent: true,

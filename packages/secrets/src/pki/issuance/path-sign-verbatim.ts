@@ -1,4 +1,5 @@
 /** `sign-verbatim`: a certificate with the subject and the extensions of a CSR. */
+
 import { defaultSettings, definePath, type PathDefinition } from "@strongroom/logical";
 import { EXTENSION, parseCsr } from "@strongroom/x509";
 import { ROLE_FIELDS } from "../roles/role-fields.ts";
@@ -8,7 +9,7 @@ import { SIGNATURE_FIELDS, USAGE_FIELDS } from "../x509/fields.ts";
 import { csrOfField } from "../x509/parse.ts";
 import { certify } from "./certify.ts";
 import { roleExtensions } from "./leaf.ts";
-import { LEAF_FIELDS, orderOf, replyOptionsOf, withIssuerPattern } from "./leaf-fields.ts";
+import { LEAF_FIELDS, orderOf, replyOptionsOf, signerNames, withIssuerPattern } from "./leaf-fields.ts";
 import { issuedReply } from "./output.ts";
 import { CSR_FIELD } from "./request.ts";
 import { validityOf, withinIssuer } from "./validity.ts";
@@ -26,6 +27,12 @@ export const signVerbatimPaths: readonly PathDefinition[] = ["sign-verbatim", "s
   .map((pattern) =>
     definePath({
       pattern,
+      effect: {
+        class: "certificate",
+        sameAs: "sign-verbatim",
+        also: "issue/:role",
+        names: ({ storage }, fields) => signerNames(storage, pattern, fields),
+      },
       form: { required: ["csr"], common: ["ttl"] },
       emptyIsAbsent: true,
       fields: { ...LEAF_FIELDS, ...CHOICES, csr: CSR_FIELD },

@@ -1,16 +1,22 @@
 /** `sign/:role`: a certificate for the key in a CSR. */
+
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { parseCsr } from "@strongroom/x509";
 import { ROLES } from "../roles/role-row.ts";
 import { csrOfField } from "../x509/parse.ts";
 import { signCsr } from "./leaf.ts";
-import { LEAF_FIELDS, orderOf, replyOptionsOf, withIssuerPattern } from "./leaf-fields.ts";
+import { LEAF_FIELDS, orderOf, replyOptionsOf, signerNames, withIssuerPattern } from "./leaf-fields.ts";
 import { issuedReply } from "./output.ts";
 import { CSR_FIELD } from "./request.ts";
 
 export const signPaths: readonly PathDefinition[] = withIssuerPattern("sign/:role").map((pattern) =>
   definePath({
     pattern,
+    effect: {
+      class: "certificate",
+      sameAs: "issue/:role",
+      names: ({ storage }, fields) => signerNames(storage, pattern, fields),
+    },
     form: { required: ["csr"], common: ["common_name", "ttl"] },
     emptyIsAbsent: true,
     fields: { ...LEAF_FIELDS, csr: CSR_FIELD },

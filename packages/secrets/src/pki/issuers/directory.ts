@@ -2,7 +2,15 @@
  * The ids and names of a mount's issuers or keys, with the default. They share one row, so that a transaction can depend on
  * all of them: a listing guards nothing.
  */
-import { invalid, JsonRow, LogicalError, type LogicalStorage, type RowReader, refused } from "@strongroom/logical";
+import {
+  invalid,
+  JsonRow,
+  LogicalError,
+  type LogicalStorage,
+  type ObjectName,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { checkName } from "../../common/name-field.ts";
 import type { Page } from "../paging.ts";
 
@@ -50,6 +58,13 @@ class Directory {
     const { entries, defaultId } = this.read(storage);
     const wanted = reference === "default" ? defaultId : reference;
     return wanted === "" ? undefined : entries.find(({ id, name }) => id === wanted || name === wanted);
+  }
+
+  /** Returns every reference to an entry as the capture of its route, for gates. */
+  names(storage: RowReader, reference: string): readonly ObjectName[] {
+    const { id, name } = this.find(storage, reference) ?? {};
+    const references = [reference, id, name, id === this.read(storage).defaultId ? "default" : ""];
+    return references.filter(Boolean).map((each) => ({ [`${this.#noun}_ref`]: each }));
   }
 
   /** Throws `LogicalError` with `code` if there is none. */

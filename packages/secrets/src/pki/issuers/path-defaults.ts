@@ -13,6 +13,7 @@ import { requireIssuer } from "./issuer-row.ts";
 
 const pathConfigIssuers = definePath({
   pattern: "config/issuers",
+  object: { noun: "issuer settings" },
   fields: {
     default: { type: "string", description: "The id or name of the default issuer." },
     default_follows_latest_issuer: { type: "bool", description: "Make each new issuer with a key the default." },
@@ -36,6 +37,7 @@ const pathConfigIssuers = definePath({
 
 const pathReplaceRoot = definePath({
   pattern: "root/replace",
+  effect: { class: "setting", sameAs: "config/issuers" },
   fields: { default: { type: "string", description: "The id or name of the new default issuer.", default: "next" } },
   operations: {
     update: {
@@ -49,6 +51,7 @@ const pathReplaceRoot = definePath({
 
 const pathConfigKeys = definePath({
   pattern: "config/keys",
+  object: { noun: "key settings" },
   fields: { default: { type: "string", description: "The id or name of the default key." } },
   operations: {
     read: {

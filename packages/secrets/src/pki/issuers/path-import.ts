@@ -25,6 +25,7 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
   const contents = takesKeys ? "CA certificates and unencrypted private keys" : "CA certificates";
   return definePath({
     pattern,
+    effect: { class: "key", sameAs: "issuers/import/bundle" },
     fields: {
       [field]: {
         type: "string",

@@ -14,6 +14,12 @@ export const intermediatePaths: readonly PathDefinition[] = [
 ].map((pattern) =>
   definePath({
     pattern,
+    effect: {
+      class: "key",
+      sameAs: "intermediate/generate/:exported",
+      sharesRows: "one row lists all keys",
+      names: () => [pattern === CROSS_SIGN ? { exported: "existing" } : {}],
+    },
     returnsSecrets: ["private_key"],
     form: {
       common: ["common_name", "key_type", "key_ref"],

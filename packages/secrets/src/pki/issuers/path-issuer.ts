@@ -55,6 +55,8 @@ const FIELDS = {
 
 export const pathIssuer: PathDefinition = definePath({
   pattern: "issuer/:issuer_ref",
+  object: { noun: "issuer", list: "issuers" },
+  effect: { names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
   form: { common: ["issuer_name", "leaf_not_after_behavior", "usage"] },
   fields: FIELDS,
   operations: {

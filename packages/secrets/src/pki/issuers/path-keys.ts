@@ -42,6 +42,8 @@ const pathKeys = definePath({
 
 const pathKey = definePath({
   pattern: "key/:key_ref",
+  object: { noun: "key", list: "keys" },
+  effect: { names: ({ storage }, fields) => KEYS.names(storage, fields.get("key_ref") ?? "") },
   fields: { key_ref, key_name },
   operations: {
     read: {
@@ -78,6 +80,7 @@ const pathKey = definePath({
 const generatePaths = ["internal", "exported", "kms"].map((type) =>
   definePath({
     pattern: `keys/generate/${type}`,
+    effect: { class: "key", sameAs: "keys/generate/internal", sharesRows: "one row lists all keys" },
     returnsSecrets: ["private_key"],
     emptyIsAbsent: true,
     fields: { ...CA_KEY_FIELDS, ...FORMAT_FIELDS },
@@ -100,6 +103,7 @@ const generatePaths = ["internal", "exported", "kms"].map((type) =>
 
 const pathImportKey = definePath({
   pattern: "keys/import",
+  effect: "key",
   fields: {
     key_name,
     pem_bundle: {

@@ -36,6 +36,7 @@ export const rootPaths: readonly PathDefinition[] = [
   ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
     definePath({
       pattern: `${prefix}/:exported`,
+      effect: { class: "key", sameAs: "root/generate/:exported" },
       returnsSecrets: ["private_key"],
       form: {
         required: ["common_name"],
@@ -62,6 +63,11 @@ export const rootPaths: readonly PathDefinition[] = [
   ),
   definePath({
     pattern: "root",
+    effect: {
+      class: "deletion",
+      touches: ({ mount }) =>
+        ["issuer", "key"].map((kind) => ({ operation: "delete", path: `${mount.path}${kind}/+` })),
+    },
     sudo: true,
     fields: {},
     operations: {

@@ -1,10 +1,12 @@
 /** `sign-self-issued`: cross-signs the certificate of another root. */
+
 import { definePath, invalid, type PathDefinition, refused } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
 import { certificatePem, EXTENSION, parseCertificate, publicObjectOf } from "@strongroom/x509";
 import { certify } from "../issuance/certify.ts";
 import { DEFAULT_ROLE } from "../roles/role-row.ts";
 import { certificateOfField } from "../x509/parse.ts";
+import { ISSUERS } from "./directory.ts";
 import { ISSUER_REF, requireIssuer } from "./issuer-row.ts";
 
 /** These describe the previous issuer. */
@@ -13,6 +15,11 @@ const REPLACED: readonly string[] = [EXTENSION.authorityAccess, EXTENSION.crlDis
 export const signSelfIssuedPaths: readonly PathDefinition[] = ["root", "issuer/:issuer_ref"].map((prefix) =>
   definePath({
     pattern: `${prefix}/sign-self-issued`,
+    effect: {
+      class: "certificate",
+      sameAs: "root/sign-self-issued",
+      names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")),
+    },
     ...(prefix === "root" && { sudo: true }),
     emptyIsAbsent: true,
     fields: {

@@ -63,6 +63,7 @@ function issuerCrlPath(crls: SignedCrls, kind: CrlKind, ending: string, format: 
 function rotatePath(kind: CrlKind): PathDefinition {
   return definePath({
     pattern: kind === "delta" ? "crl/rotate-delta" : "crl/rotate",
+    effect: "session",
     fields: {},
     operations: {
       read: {
@@ -83,6 +84,7 @@ function rotatePath(kind: CrlKind): PathDefinition {
 
 export const pathAdvanceCrls: PathDefinition = definePath({
   pattern: "crl/advance",
+  effect: { class: "setting", sharesRows: "it marks the CRLs for publication" },
   fields: {},
   operations: {
     update: {

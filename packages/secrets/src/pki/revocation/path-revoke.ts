@@ -38,6 +38,7 @@ const FIELDS = {
 
 const pathRevoke = definePath({
   pattern: "revoke",
+  effect: "revocation",
   emptyIsAbsent: true,
   fields: FIELDS,
   operations: {
@@ -49,6 +50,7 @@ const pathRevoke = definePath({
 
 const pathRevokeWithKey = definePath({
   pattern: "revoke-with-key",
+  effect: { class: "revocation", sameAs: "revoke" },
   emptyIsAbsent: true,
   fields: {
     ...FIELDS,
@@ -74,6 +76,11 @@ const pathRevokeWithKey = definePath({
 
 const pathRevokeIssuer = definePath({
   pattern: "issuer/:issuer_ref/revoke",
+  effect: {
+    class: "revocation",
+    also: "issuer/:issuer_ref",
+    names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")),
+  },
   fields: { issuer_ref: ISSUER_REF },
   operations: {
     update: {

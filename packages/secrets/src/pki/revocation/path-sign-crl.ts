@@ -1,4 +1,5 @@
 /** `resign-crls` and `sign-revocation-list`: CRLs whose entries the client supplies. Neither changes the mount. */
+
 import {
   definePath,
   type Fields,
@@ -27,6 +28,7 @@ import {
   writeCrl,
 } from "@strongroom/x509";
 import { toPem } from "@strongroom/x509/pem";
+import { ISSUERS } from "../issuers/directory.ts";
 import { ISSUER_REF, requireIssuer, signerOf } from "../issuers/issuer-row.ts";
 import { timestampMs } from "../times.ts";
 
@@ -66,6 +68,7 @@ const GENERATED: readonly string[] = [EXTENSION.authorityKeyId, EXTENSION.crlNum
 
 const pathResign = definePath({
   pattern: "issuer/:issuer_ref/resign-crls",
+  effect: { class: "none", names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
   fields: { ...FIELDS, crls: { type: "string-slice", size: "body", description: "CRLs of this issuer in PEM." } },
   operations: {
     update: {
@@ -103,6 +106,7 @@ const pathResign = definePath({
 
 const pathSignList = definePath({
   pattern: "issuer/:issuer_ref/sign-revocation-list",
+  effect: { class: "none", names: ({ storage }, fields) => ISSUERS.names(storage, fields.get("issuer_ref")) },
   fields: {
     ...FIELDS,
     revoked_certs: {

@@ -35,6 +35,7 @@ export const rolePaths: readonly PathDefinition[] = [
   ROLES.listPath("roles", { paged: true }),
   definePath({
     pattern: "roles/:name",
+    object: { noun: "role", list: "roles" },
     form: {
       common: ["allowed_domains", "allow_subdomains", "allow_bare_domains", "ttl", "max_ttl", "key_type", "issuer_ref"],
     },

@@ -20,6 +20,7 @@ const NO_TARGETS = "No targets to tidy; set tidy_cert_store, tidy_revoked_certs 
 export const tidyPaths: readonly PathDefinition[] = [
   definePath({
     pattern: "tidy",
+    effect: "session",
     form: { common: ["tidy_cert_store", "tidy_revoked_certs", "safety_buffer"] },
     emptyIsAbsent: true,
     fields: TIDY_FIELDS,
@@ -56,6 +57,7 @@ export const tidyPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "tidy-cancel",
+    effect: "session",
     fields: {},
     operations: {
       update: {

@@ -25,6 +25,7 @@ const FIELDS = {
 
 export const pathDatakey: PathDefinition = definePath({
   pattern: "datakey/:plaintext/:name",
+  effect: "session",
   returnsSecrets: ["plaintext"],
   fields: FIELDS,
   operations: {

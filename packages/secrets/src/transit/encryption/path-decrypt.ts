@@ -19,6 +19,7 @@ const FIELDS = {
 
 export const pathDecrypt: PathDefinition = definePath({
   pattern: "decrypt/:name",
+  effect: "none",
   returnsSecrets: ["plaintext"],
   form: { common: ["ciphertext"] },
   fields: FIELDS,

@@ -48,11 +48,13 @@ const FIELDS = {
 
 export const pathEncrypt: PathDefinition = definePath({
   pattern: "encrypt/:name",
+  effect: "session",
   form: { common: ["plaintext"] },
   fields: FIELDS,
   operations: {
     create: {
       summary: "Encrypt data, and create the key if it is missing.",
+      effect: { class: "key", also: "keys/:name" },
       handler: (context, _request, fields) => encrypt(context, fields),
     },
     update: {

@@ -25,6 +25,7 @@ interface Prepared {
 
 export const pathRewrap: PathDefinition = definePath({
   pattern: "rewrap/:name",
+  effect: "session",
   form: { common: ["ciphertext"] },
   fields: FIELDS,
   operations: {

@@ -20,6 +20,7 @@ const EMPTY: Template = { subject: element(DER_TAG.sequence), attributes: elemen
 
 export const pathCsr: PathDefinition = definePath({
   pattern: "keys/:name/csr",
+  effect: "none",
   fields: {
     name: NAME,
     csr: {

@@ -32,6 +32,7 @@ const FIELDS = {
 
 export const pathDeriveKey: PathDefinition = definePath({
   pattern: "derive-key/:name",
+  effect: { class: "key", also: "keys/:name" },
   fields: FIELDS,
   operations: {
     update: {

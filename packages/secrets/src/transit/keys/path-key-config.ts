@@ -34,6 +34,7 @@ const MIN_PERIOD_SECONDS = 3600;
 
 export const pathKeyConfig: PathDefinition = definePath({
   pattern: "keys/:name/config",
+  effect: { class: "setting", also: "keys/:name" },
   fields: FIELDS,
   operations: {
     update: {

@@ -7,6 +7,7 @@ import { mayRotate, prepareRotation, refuseSoftDeleted, rotateKey } from "./rota
 
 export const pathKeyRotate: PathDefinition = definePath({
   pattern: "keys/:name/rotate",
+  effect: { class: "key", also: "keys/:name" },
   fields: { name: NAME },
   operations: {
     update: {

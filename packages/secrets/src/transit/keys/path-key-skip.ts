@@ -13,6 +13,7 @@ const VERSION_MAX = 100_000_000;
 
 export const pathKeySkip: PathDefinition = definePath({
   pattern: "keys/:name/skip",
+  effect: { class: "key", also: "keys/:name" },
   sudo: true,
   fields: {
     name: NAME,

@@ -50,6 +50,7 @@ const MAX_HMAC_BYTES = 512;
 
 export const pathKeys: PathDefinition = definePath({
   pattern: "keys/:name",
+  object: { noun: "key", list: "keys" },
   form: {
     common: ["type", "key_size", "auto_rotate_period", "exportable"],
     conditions: [

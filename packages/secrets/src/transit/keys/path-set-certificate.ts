@@ -10,6 +10,7 @@ const MAX_CERTIFICATES = 10;
 
 export const pathSetCertificate: PathDefinition = definePath({
   pattern: "keys/:name/set-certificate",
+  effect: { class: "setting", also: "keys/:name" },
   fields: {
     name: NAME,
     certificate_chain: {

@@ -6,6 +6,7 @@ import { readSettings, writeSettings } from "./key-rows.ts";
 
 export const pathSoftDelete: PathDefinition = definePath({
   pattern: "keys/:name/soft-delete",
+  effect: { class: "deletion", also: "keys/:name", as: "delete" },
   fields: { name: NAME },
   operations: {
     delete: {
@@ -19,6 +20,7 @@ export const pathSoftDelete: PathDefinition = definePath({
 
 export const pathSoftDeleteRestore: PathDefinition = definePath({
   pattern: "keys/:name/soft-delete-restore",
+  effect: { class: "setting", also: "keys/:name" },
   fields: { name: NAME },
   operations: {
     update: {

@@ -37,6 +37,7 @@ const DESCRIPTION = {
 
 export const pathHmac: PathDefinition = definePath({
   pattern: "hmac/:name",
+  effect: "none",
   form: { common: ["input", "algorithm"] },
   fields: FIELDS,
   operations: {
@@ -52,6 +53,7 @@ export const pathHmac: PathDefinition = definePath({
 
 export const pathHmacWith: PathDefinition = definePath({
   pattern: "hmac/:name/:urlalgorithm",
+  effect: { class: "none", sameAs: "hmac/:name" },
   fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
   operations: {
     update: {

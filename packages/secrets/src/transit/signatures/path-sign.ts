@@ -30,6 +30,7 @@ const DESCRIPTION = {
 
 export const pathSign: PathDefinition = definePath({
   pattern: "sign/:name",
+  effect: "none",
   form: { common: ["input", "hash_algorithm"] },
   fields: FIELDS,
   operations: {
@@ -45,6 +46,7 @@ export const pathSign: PathDefinition = definePath({
 
 export const pathSignWith: PathDefinition = definePath({
   pattern: "sign/:name/:urlalgorithm",
+  effect: { class: "none", sameAs: "sign/:name" },
   fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
   operations: {
     update: {

@@ -34,6 +34,7 @@ const DESCRIPTION = {
 
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify/:name",
+  effect: "none",
   form: { common: ["input", "signature", "hmac", "hash_algorithm"] },
   fields: FIELDS,
   operations: {
@@ -47,6 +48,7 @@ export const pathVerify: PathDefinition = definePath({
 
 export const pathVerifyWith: PathDefinition = definePath({
   pattern: "verify/:name/:urlalgorithm",
+  effect: { class: "none", sameAs: "verify/:name" },
   fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
   operations: {
     update: {

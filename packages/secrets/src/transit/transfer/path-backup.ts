@@ -38,6 +38,7 @@ const RESTORE = {
 
 export const pathBackup: PathDefinition = definePath({
   pattern: "backup/:name",
+  effect: { class: "session", also: "export/:type/:name", as: "read" },
   returnsSecrets: ["backup"],
   fields: { name: NAME },
   operations: {
@@ -69,6 +70,7 @@ export const pathBackup: PathDefinition = definePath({
 
 export const pathRestore: PathDefinition = definePath({
   pattern: "restore",
+  effect: { class: "key", sameAs: "restore/:name", also: "keys/:name" },
   fields: RESTORE_FIELDS,
   operations: {
     update: {
@@ -81,6 +83,7 @@ export const pathRestore: PathDefinition = definePath({
 
 export const pathRestoreAs: PathDefinition = definePath({
   pattern: "restore/:name",
+  effect: { class: "key", also: "keys/:name" },
   fields: { ...RESTORE_FIELDS, name: NAME },
   operations: {
     update: {

@@ -31,6 +31,7 @@ const DESCRIPTION = {
 
 export const pathByokExport: PathDefinition = definePath({
   pattern: "byok-export/:destination/:source",
+  effect: { also: "export/:type/:name", as: "read", names: (_context, fields) => [{ name: fields.get("source") }] },
   fields: FIELDS,
   operations: {
     read: {
@@ -43,6 +44,12 @@ export const pathByokExport: PathDefinition = definePath({
 
 export const pathByokExportVersion: PathDefinition = definePath({
   pattern: "byok-export/:destination/:source/:version",
+  effect: {
+    sameAs: "byok-export/:destination/:source",
+    also: "export/:type/:name",
+    as: "read",
+    names: (_context, fields) => [{ name: fields.get("source") }],
+  },
   fields: { ...FIELDS, version: { type: "string", description: "The version, or latest." } },
   operations: {
     read: {

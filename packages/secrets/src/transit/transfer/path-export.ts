@@ -50,6 +50,7 @@ export const pathExport: PathDefinition = definePath({
 
 export const pathExportVersion: PathDefinition = definePath({
   pattern: "export/:type/:name/:version",
+  effect: { sameAs: "export/:type/:name" },
   returnsSecrets: ["keys"],
   fields: { ...FIELDS, version: { type: "string", description: "The version, or latest." } },
   operations: {

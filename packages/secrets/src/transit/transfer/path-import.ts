@@ -67,6 +67,7 @@ const VERSION_FIELDS = {
 
 export const pathImport: PathDefinition = definePath({
   pattern: "keys/:name/import",
+  effect: { class: "key", also: "keys/:name" },
   form: { common: ["type", "ciphertext", "public_key"] },
   fields: IMPORT_FIELDS,
   operations: {
@@ -78,6 +79,7 @@ export const pathImport: PathDefinition = definePath({
 
 export const pathImportVersion: PathDefinition = definePath({
   pattern: "keys/:name/import_version",
+  effect: { class: "key", also: "keys/:name" },
   fields: VERSION_FIELDS,
   operations: {
     update: {

@@ -4,6 +4,7 @@ import { ensureWrappingKey, prepareWrappingKey } from "./wrapping-key.ts";
 
 export const pathWrappingKey: PathDefinition = definePath({
   pattern: "wrapping_key",
+  effect: "session",
   fields: {},
   operations: {
     read: {

@@ -3,7 +3,7 @@
 import { namespaceOf, randomBase62, randomUuid } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { createPrivate, type SigningKey } from "@strongroom/core/identity";
-import { LogicalError, refused } from "@strongroom/logical";
+import { LogicalError, refused, type StaticEffect } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
@@ -99,3 +99,9 @@ export function refuseReferenced(what: string, users: readonly string[], kind: s
   const message = `unable to delete ${what} because it is currently referenced by these ${kind}: ${users.join(", ")}`;
   throw refused(message);
 }
+
+/** The effect of a write to a key, a role, a scope, an assignment, an application or a provider. */
+export const SETTINGS_EFFECT: StaticEffect & { readonly sharesRows: string } = {
+  class: "access",
+  sharesRows: "each change writes one common row, which fences the listings of the others",
+};

@@ -23,6 +23,7 @@ import {
   namesOf,
   randomText,
   refuseReferenced,
+  SETTINGS_EFFECT,
 } from "./oidc-common.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities">;
@@ -63,6 +64,8 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/assignment/:name",
+      object: { noun: "OIDC assignment", list: "oidc/assignment" },
+      effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -139,6 +142,8 @@ function scopePaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/scope/:name",
+      object: { noun: "OIDC scope", list: "oidc/scope" },
+      effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -216,6 +221,8 @@ function clientPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/client/:name",
+      object: { noun: "OIDC application", list: "oidc/client" },
+      effect: SETTINGS_EFFECT,
       returnsSecrets: ["client_secret"],
       access: "policy",
       run: "transaction",
@@ -338,6 +345,8 @@ function providerPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/provider/:name",
+      object: { noun: "OIDC provider", list: "oidc/provider" },
+      effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -105,6 +105,7 @@ export function providerPaths(services: Services): readonly SystemPath[] {
   return [
     defineSystemPath({
       pattern: "oidc/provider/:name/authorize",
+      effect: "session",
       access: "policy",
       run: "transaction",
       reply: "plain",
@@ -115,6 +116,7 @@ export function providerPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/provider/:name/token",
+      effect: "session",
       access: "login",
       run: "transaction",
       reply: "plain",
@@ -131,6 +133,7 @@ export function providerPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/provider/:name/userinfo",
+      effect: "none",
       access: "login",
       run: "transaction",
       reply: "plain",

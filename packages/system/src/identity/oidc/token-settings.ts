@@ -24,6 +24,7 @@ import {
   newKey,
   randomText,
   refuseReferenced,
+  SETTINGS_EFFECT,
 } from "./oidc-common.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities">;
@@ -39,6 +40,8 @@ function configPath(services: Services): SystemPath {
   const { oidc } = services.identities;
   return defineSystemPath({
     pattern: "oidc/config",
+    object: { noun: "OIDC settings" },
+    effect: "access",
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -91,6 +94,8 @@ function keyPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/key/:name",
+      object: { noun: "OIDC key", list: "oidc/key" },
+      effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -170,6 +175,7 @@ function keyPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/key/:name/rotate",
+      effect: { class: "access", also: "oidc/key/:name" },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -218,6 +224,8 @@ function rolePaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/role/:name",
+      object: { noun: "OIDC role", list: "oidc/role" },
+      effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
       reply: "envelope",

@@ -58,6 +58,7 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
     }),
     defineSystemPath({
       pattern: "oidc/introspect",
+      effect: "none",
       access: "policy",
       run: "transaction",
       reply: "plain",
