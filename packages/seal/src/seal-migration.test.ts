@@ -104,6 +104,59 @@ describe("a migration of the seal", () => {
   });
 });
 
+describe("another key under the name of the seal", () => {
+  type Block = StaticKeys & { readonly name?: string; readonly disabled?: boolean };
+  const key = (id: string, byte: number): StaticKey => ({ id, key: new Uint8Array(32).fill(byte) });
+  const [a, b] = [key("a", 1), key("b", 2)];
+  const only = (current: StaticKey): Block => ({ current, previous: undefined });
+  const old = { ...only(a), disabled: true };
+
+  function configureBlocks(cluster: TestCluster, blocks: readonly Block[]): KeyServices {
+    const configured = blocks.map(({ name = "static", disabled = false, ...keys }) => {
+      return { type: "static", name, disabled, connect: async () => new StaticKeyService(() => keys, cluster.entropy) };
+    });
+    const services = new KeyServices(configured, { keyWrap: createTestKeyWrap(cluster.entropy), timers: cluster.time });
+    for (const node of [1, 2, 3]) cluster.servicesOf.set(node, services);
+    return services;
+  }
+
+  it.each<[string, Block[]]>([
+    ["after the disabled one", [old, only(b)]],
+    ["before the disabled one", [only(b), old]],
+    ["with the id of the disabled one", [old, only(key("a", 2))]],
+    ["that also knows the disabled one", [old, { current: b, previous: a }]],
+    ["while the disabled one has a new name", [{ ...old, name: "old" }, only(b)]],
+  ])("waits for the custodians, %s", async (_, blocks) => {
+    const cluster = await TestCluster.start(3);
+    configureBlocks(cluster, [only(a)]);
+    await approve(cluster);
+    const services = configureBlocks(cluster, blocks);
+    const isChanging = async (): Promise<boolean> => {
+      const present = record(cluster);
+      const [sealed = expect.fail("the seal has a key service")] = present.type === "auto" ? present.sealedKeys : [];
+      await services.check(present, sealed);
+      return services.replacesKeyOf(sealed);
+    };
+    const before = cluster.record;
+    await cluster.node(1).service.renewSeal();
+    expect([cluster.record, await isChanging()]).toEqual([before, true]);
+    expect(await approve(cluster)).toMatchObject({ migration: "" });
+    expect(await isChanging()).toBe(false);
+    await expect(configureBlocks(cluster, [only(a)]).open(record(cluster))).rejects.toThrow();
+  });
+
+  it("waits for the custodians while a second key service opens the cluster", async () => {
+    const cluster = await TestCluster.start(3);
+    const spare = { ...only(key("c", 3)), name: "spare" };
+    configureBlocks(cluster, [only(a), spare]);
+    await approve(cluster);
+    const before = cluster.record;
+    configureBlocks(cluster, [only(b), spare]);
+    await cluster.node(1).service.renewSeal();
+    expect(cluster.record).toEqual(before);
+  });
+});
+
 describe("a new version of a key service's key", () => {
   it("encrypts the unseal key without custodians, and then opens the cluster alone", async () => {
     const cluster = await TestCluster.start(3);

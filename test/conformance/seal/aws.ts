@@ -1,5 +1,11 @@
 /** AWS KMS, emulated by moto. It takes every signature; the AWS SDK's own tests cover those. */
-import { CreateKeyCommand, KMSClient, ListKeysCommand } from "@aws-sdk/client-kms";
+import {
+  CreateAliasCommand,
+  CreateKeyCommand,
+  KMSClient,
+  ListKeysCommand,
+  UpdateAliasCommand,
+} from "@aws-sdk/client-kms";
 import { startService } from "@strongroom/network/testing";
 import type { RunningKeyService } from "./running-service.ts";
 
@@ -14,13 +20,14 @@ export async function startAwsKms(): Promise<RunningKeyService> {
   const client = clientOf(moto.port);
   const createKey = async (): Promise<string> =>
     (await client.send(new CreateKeyCommand({}))).KeyMetadata?.KeyId ?? "no key was created";
-  const keyId = await createKey();
+  const AliasName = "alias/unseal";
+  await client.send(new CreateAliasCommand({ AliasName, TargetKeyId: await createKey() }));
   return {
     name: "AWS KMS (moto)",
     type: "awskms",
     urlSetting: "endpoint",
     settings: {
-      kms_key_id: keyId,
+      kms_key_id: AliasName,
       endpoint,
       region: "eu-west-1",
       access_key: credentials.accessKeyId,
@@ -29,7 +36,8 @@ export async function startAwsKms(): Promise<RunningKeyService> {
     problems: [{ problem: "wrong_key", settings: { kms_key_id: "00000000-0000-0000-0000-000000000000" } }],
     secrets: [credentials.secretAccessKey],
     // An alias that leads to a new key is how keys are rotated by hand.
-    rotate: async () => ({ kms_key_id: await createKey() }),
+    rotate: async () => void (await client.send(new UpdateAliasCommand({ AliasName, TargetKeyId: await createKey() }))),
+    otherKey: async () => ({ kms_key_id: await createKey() }),
     close: async () => {
       client.destroy();
       await moto.stop();

@@ -82,7 +82,7 @@ export async function startAzureKeyVault(): Promise<RunningKeyService> {
     ],
     secrets: [CLIENT_SECRET, ACCESS_TOKEN],
     rotate: async () => {
-      versions.set("v0002", newVersion());
+      versions.set(`v${String(versions.size + 1).padStart(4, "0")}`, newVersion());
       return undefined;
     },
     close: api.close,

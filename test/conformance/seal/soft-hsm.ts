@@ -27,7 +27,7 @@ export async function startSoftHsm(kind: "AES" | "RSA"): Promise<RunningKeyServi
       { problem: "misconfigured", settings: { mechanism: "CKM_DES_ECB" } },
     ],
     secrets: ["1234", "0000"],
-    ...(kind === "AES" ? { rotate: async () => ({ key_label: "next" }) } : {}),
+    ...(kind === "AES" ? { otherKey: async () => ({ key_label: "next" }) } : {}),
     close: async () => {
       delete process.env["SOFTHSM2_CONF"];
       rmSync(folder, { recursive: true, force: true });

@@ -56,6 +56,11 @@ async function startTransit(name: string, command: string, args: readonly string
       await call("transit/keys/unseal/rotate", {});
       return undefined;
     },
+    otherKey: async () => {
+      await call("sys/mounts/other", { type: "transit" });
+      await call("other/keys/unseal", {});
+      return { mount_path: "other/", token: ROOT_TOKEN };
+    },
     close,
   };
 }

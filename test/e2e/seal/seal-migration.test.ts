@@ -15,6 +15,9 @@ const staticSeal = (name: string, more: object = {}) => ({
   static: { name, current_key: name.padEnd(32, "."), current_key_id: name, ...more },
 });
 
+const namesakes = [staticSeal("second", { disabled: "true" }), staticSeal("third", { name: "second" })];
+const logs = () => cluster.nodes.map(({ id }) => readFileSync(join(directory, `${id}.log`), "utf8")).join("");
+
 beforeAll(async () => {
   cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
   await cluster.up();
@@ -76,8 +79,27 @@ describe("the seal of a running cluster", () => {
     expect(await seal()).toMatchObject({ type: "static", migration: false });
   }, 240_000);
 
+  it("keeps its key when another one gets its name, so that the change can be called off", async () => {
+    await restartWith(namesakes, true);
+    for (const index of [0, 1, 2]) {
+      expect(await seal(index)).toMatchObject({ migration: true });
+      expect((await seal(index))["static_keys"]).toEqual([{ name: "second", key_id: "second" }]);
+    }
+    await expect.poll(logs, { timeout: 60_000 }).toContain("configured for another key");
+    await restartWith([staticSeal("second")], true);
+    expect(await seal()).toMatchObject({ migration: false, static_keys: [{ key_id: "second" }] });
+  }, 240_000);
+
+  it("changes to another key of the same name when the custodians approve", async () => {
+    await restartWith(namesakes, true);
+    expect(await migrate()).toMatchObject({ sealed: false });
+    for (const index of [0, 1, 2])
+      await expect.poll(() => seal(index)).toMatchObject({ migration: false, static_keys: [{ key_id: "third" }] });
+    expect(logs()).not.toContain("could not unseal");
+  }, 240_000);
+
   it("returns to the key shares that custodians have had all the time", async () => {
-    await restartWith([staticSeal("second", { disabled: "true" })], true);
+    await restartWith([staticSeal("third", { name: "second", disabled: "true" })], true);
     expect(await migrate()).not.toHaveProperty("migration_problem");
     await expect.poll(() => seal(2)).toMatchObject({ type: "shamir", recovery_seal: false, migration: false });
     await restartWith([], false);

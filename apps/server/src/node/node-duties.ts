@@ -26,13 +26,13 @@ import {
   type WorkerStore,
 } from "@strongroom/cluster";
 import { type Core, currentAutopilotSettings, freshMemberUnsealSettings } from "@strongroom/core";
-import { asError, type PeriodicDuty } from "@strongroom/runtime";
+import { asError, type PeriodicDuty, utf8 } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import { isStaticSeal, type KeyServices } from "@strongroom/seal";
 import { AutoUnseal } from "../seal/auto-unseal.ts";
 import { JoinOpening } from "../seal/join-opening.ts";
 import { unsealAgain } from "../seal/kept-root-key.ts";
-import { KeyServiceDuty } from "../seal/key-service-duty.ts";
+import { KEY_CHANGE_METHOD, KeyServiceDuty } from "../seal/key-service-duty.ts";
 import { MemberUnsealing } from "../seal/member-unsealing.ts";
 import type { NodeSealGate } from "../seal/node-seal-gate.ts";
 import { SealHost } from "../seal/seal-host.ts";
@@ -114,6 +114,16 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     config: () => currentAutopilotSettings(store, barrier),
     isDemoted: (nodeId) => isDemoted(store, nodeId),
   });
+  const keyServiceDuty = new KeyServiceDuty({
+    ...common,
+    barrier,
+    keyServices,
+    renewSeal: () => host.renewSeal((seal) => !isStaticSeal(seal)),
+    metrics: parts.metrics,
+  });
+  cluster.serve(KEY_CHANGE_METHOD, async (_payload, { nodeId }) =>
+    utf8(String((nodeId === store.nodeId ? await keyServiceDuty.isKeyChanging() : undefined) ?? "")),
+  );
   const duties: readonly PeriodicDuty[] = [
     ...(certificateHosts === undefined
       ? []
@@ -130,13 +140,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     new AddressKeeper({ ...common, addresses: { clusterAddress, apiAddress, grpcAddress } }),
     new LogTrimmer(DEFAULT_LOG_TRIMMING, common),
     autopilot,
-    new KeyServiceDuty({
-      ...common,
-      barrier,
-      keyServices,
-      renewSeal: () => host.renewSeal((seal) => !isStaticSeal(seal)),
-      metrics: parts.metrics,
-    }),
+    keyServiceDuty,
     ...(keyServices.enabled.some(isStaticSeal) ? [staticKeys] : []),
   ];
   const admission = new JoinService(joinAuthority({ store, barrier, manager, nodes, clock, entropy }), {

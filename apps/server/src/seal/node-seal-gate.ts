@@ -46,6 +46,7 @@ import {
 } from "@strongroom/seal";
 import { CLUSTER_KEY, SEAL_RECORD_KEY, Transaction } from "@strongroom/storage";
 import { callServed } from "./call-served.ts";
+import { KEY_CHANGE_METHOD } from "./key-service-duty.ts";
 import { encodeOwnGiven, openOwnReply } from "./operation-messages.ts";
 import { decodeStatus, encodeOwnShare, OWN_METHOD, type OwnCeremonyStatus, SHARE_CONTEXT } from "./seal-host.ts";
 import { STATIC_KEY_METHOD } from "./static-key-duty.ts";
@@ -77,6 +78,8 @@ export interface NodeSealGateParts {
 }
 
 const ASK_TIMEOUT_MS = 5_000;
+/** The status does not wait longer for a key service that is silent. */
+const KEY_CHANGE_TIMEOUT_MS = 2_000;
 const CLUSTER_ID_BYTES = 16;
 
 export class NodeSealGate implements SealGate {
@@ -112,6 +115,16 @@ export class NodeSealGate implements SealGate {
       problem: undefined,
     }));
     return { ...status, progress: own.progress, problem: own.problem };
+  }
+
+  async isKeyChanging(): Promise<boolean> {
+    const { store, barrier, keyServices } = this.#parts;
+    if (keyServices.enabled.length === 0 || storedSealRecord(store)?.type !== "auto") return false;
+    const answer = barrier.sealed
+      ? ""
+      : await this.#callHost(KEY_CHANGE_METHOD, new Uint8Array(0), KEY_CHANGE_TIMEOUT_MS).then(fromUtf8, () => "");
+    // If the keys cannot be compared, the configuration shows the operator's intent.
+    return answer === "" ? keyServices.hasNamesakes : answer === "true";
   }
 
   async staticKeys(): Promise<readonly StaticKeyStatus[]> {
@@ -206,11 +219,11 @@ export class NodeSealGate implements SealGate {
    * Just after the start of a node or its workers, the one that handles the seal may be ready a moment later, so the
    * call is repeated. A worker that is about to end does not wait for its successor.
    */
-  #callHost(method: string, payload: Uint8Array): Promise<Uint8Array> {
+  #callHost(method: string, payload: Uint8Array, timeoutMs = ASK_TIMEOUT_MS): Promise<Uint8Array> {
     const { cluster, store, turnover } = this.#parts;
     if (turnover.number === this.#turnover)
-      return callServed(this.#parts, { to: store.nodeId, method, payload, timeoutMs: ASK_TIMEOUT_MS });
-    return cluster.call(store.nodeId, method, payload, { timeoutMs: ASK_TIMEOUT_MS });
+      return callServed(this.#parts, { to: store.nodeId, method, payload, timeoutMs });
+    return cluster.call(store.nodeId, method, payload, { timeoutMs });
   }
 
   /** The status from this node's own state. */

@@ -98,8 +98,11 @@ export class StaticKeyDuty extends PeriodicDuty {
     const own = await keyServices.staticKeys();
     const record = own.size === 0 || barrier.sealed ? undefined : storedSealRecord(store);
     if (record?.type !== "auto") return undefined;
-    const seals = record.sealedKeys.filter(isStaticSeal);
-    return seals.some(({ name, keyId }) => (own.get(name)?.keyId ?? keyId) !== keyId) ? record : undefined;
+    for (const sealed of record.sealedKeys.filter(isStaticSeal)) {
+      const differs = (own.get(sealed.name)?.keyId ?? sealed.keyId) !== sealed.keyId;
+      if (differs && !(await keyServices.replacesKeyOf(sealed).catch(() => true))) return record;
+    }
+    return undefined;
   }
 
   #logWaiting({ name, keyId, next }: StaticKeyStatus): void {

@@ -52,11 +52,13 @@ export class StaticKeySurvey {
     const members = await Promise.all(
       nodes.nodes.map(async (node) => ({ ...node, report: node.nodeId === self ? own : await this.#ask(node.nodeId) })),
     );
-    const statusOf = async ({ name, keyId }: (typeof seals)[number]): Promise<StaticKeyStatus> => {
+    const statusOf = async (sealed: (typeof seals)[number]): Promise<StaticKeyStatus> => {
+      const { name, keyId } = sealed;
       const keyIn = (report: Report) => (typeof report === "string" ? undefined : report.get(name));
       const configured = [own, ...members.map(({ report }) => report)].map(keyIn);
       const next = configured.find((key) => key !== undefined && key.keyId !== keyId);
-      if (next === undefined) return { name, keyId };
+      // A key that replaces the seal's waits for custodians, not for members.
+      if (next === undefined || (await keyServices.replacesKeyOf(sealed).catch(() => false))) return { name, keyId };
       const hasNext = await Promise.all(
         members.map(async ({ nodeId, report }) => {
           if (report === "earlier-release") return this.#trial(nodeId, record, name);

@@ -62,6 +62,8 @@ export interface SealGate {
   status(): Promise<SealStatus>;
   /** Asks the other members if the cluster has a static seal, so health checks do not call it. */
   staticKeys?(): Promise<readonly StaticKeyStatus[]>;
+  /** True if a migration would replace the key of a key service. Unlike `status`, it may call that service. */
+  isKeyChanging?(): Promise<boolean>;
   /**
    * Creates the cluster with one command that is guarded by the absence of the seal record. Returns the shares, which
    * are recovery keys if `status` says `recoverySeal`, in Vault's format; the caller owns and wipes them. Throws

@@ -26,6 +26,11 @@ export interface KeyService {
   decrypt(encrypted: EncryptedBytes, signal: AbortSignal): Promise<Uint8Array>;
   /** True if two different ids name the same key, so that the newer one need not encrypt again. */
   isSameKey?(recorded: string, newest: string): boolean;
+  /**
+   * True if the key that `encrypt` uses is a later version of the recorded one. Only a service that also decrypts with
+   * other keys than the configured one has this method. For the others, a decryption proves it.
+   */
+  isVersionOf?(recorded: string): boolean;
   /** The key that `encrypt` uses, if each node has a copy of its own. Throws `KeyServiceError`. */
   localKey?(): LocalKey;
   /** Releases connections and timers. Idempotent. */

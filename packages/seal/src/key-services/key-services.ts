@@ -41,6 +41,9 @@ export type SealFilter = (seal: { readonly type: string; readonly name: string }
 /** Each member has its own copy of a static key, whereas all members reach the same key in any other service. */
 export const isStaticSeal: SealFilter = ({ type }) => type === "static";
 
+/** The key of a configured service, compared with the one that has encrypted a ciphertext. */
+type KeyRelation = "same" | "newer-version" | "other";
+
 const CALL_TIMEOUT_MS = 10_000;
 /** How long a service has to answer before the next one is tried as well. */
 const HEAD_START_MS = 2_000;
@@ -76,7 +79,12 @@ export class KeyServices {
     }
   }
 
-  /** True if a migration would change which services open the cluster. */
+  /** True if a service is disabled and another has its name, as during a change of the key. It calls no service. */
+  get hasNamesakes(): boolean {
+    return this.#configured.some((configured) => configured.disabled && this.#enabledFor(configured) !== undefined);
+  }
+
+  /** True if a migration would change which services open the cluster. `replacesKeyOf` compares their keys. */
   differsFrom(record: SealRecord): boolean {
     const names = (seals: readonly { readonly type: string; readonly name: string }[]): string =>
       seals
@@ -86,6 +94,15 @@ export class KeyServices {
     if (record.type === "shamir") return this.enabled.length > 0;
     const sharesOpen = this.#parts.sharesOpen ?? false;
     return names(this.enabled) !== names(record.sealedKeys) || sharesOpen !== record.sharesOpen;
+  }
+
+  /**
+   * True if the enabled service with the name of `sealed` has another key, which only a migration may put in its place.
+   * Throws `KeyServiceError` if that is unknown.
+   */
+  async replacesKeyOf(sealed: SealedUnsealKey): Promise<boolean> {
+    const configured = this.#enabledFor(sealed);
+    return configured !== undefined && (await this.#succession(configured, sealed)) === "other";
   }
 
   /**
@@ -123,11 +140,10 @@ export class KeyServices {
   ): Promise<readonly SealedUnsealKey[] | undefined> {
     const renewed = await Promise.all(
       sealedKeys.map(async (sealed) => {
-        const configured = this.enabled.find(({ type, name }) => type === sealed.type && name === sealed.name);
+        const configured = this.#enabledFor(sealed);
         if (configured === undefined || !isDue(sealed)) return sealed;
-        const newest = await this.#encryptBy(configured, unsealKey);
-        const service = await this.#connect(configured);
-        return newest.keyId === sealed.keyId || service.isSameKey?.(sealed.keyId, newest.keyId) ? sealed : newest;
+        const isRotated = (await this.#succession(configured, sealed)) === "newer-version";
+        return isRotated ? this.#encryptBy(configured, unsealKey) : sealed;
       }),
     );
     return renewed.some((sealed, i) => sealed !== sealedKeys[i]) ? renewed : undefined;
@@ -148,19 +164,17 @@ export class KeyServices {
   /** Opens an auto seal with the first service that can. Throws `KeyServiceError`, which names the reason of each. */
   async open(record: SealRecord): Promise<OpenedSeal> {
     assert(record.type === "auto", "only an auto seal has key services");
-    const attempts = record.sealedKeys.flatMap((sealed) =>
-      this.#candidates(sealed).map((configured) => () => this.#openBy(configured, sealed, record)),
-    );
+    const attempts = record.sealedKeys.flatMap((sealed) => this.#attempts(sealed, record));
     if (attempts.length === 0) throw noneConfigured(record.sealedKeys);
     return this.#firstOf(attempts);
   }
 
   /** Decrypts `sealed` and compares it with `record`, as `open` does with the first that works. */
   async check(record: SealRecord, sealed: SealedUnsealKey): Promise<void> {
-    const [configured] = this.#candidates(sealed);
-    if (configured === undefined)
+    const attempts = this.#attempts(sealed, record);
+    if (attempts.length === 0)
       throw new KeyServiceError("misconfigured", `the configuration has no ${describe(sealed)}`);
-    const { unsealKey, rootKey } = await this.#openBy(configured, sealed, record);
+    const { unsealKey, rootKey } = await this.#firstOf(attempts);
     unsealKey.wipe();
     rootKey.wipe();
   }
@@ -186,11 +200,50 @@ export class KeyServices {
     throw new KeyServiceError("wrong_key", `${describe(configured)}: decrypted something else than it encrypted`);
   }
 
-  /** The services that may have encrypted `sealed`: an operator may have renamed one since. */
+  #enabledFor(seal: { readonly type: string; readonly name: string }): ConfiguredKeyService | undefined {
+    return this.enabled.find(({ type, name }) => type === seal.type && name === seal.name);
+  }
+
+  /** Like `#compare`. But an operator who has disabled the service of the recorded key is changing the seal. */
+  async #succession(enabled: ConfiguredKeyService, sealed: SealedUnsealKey): Promise<KeyRelation> {
+    const relation = await this.#compare(enabled, sealed);
+    if (relation !== "newer-version") return relation;
+    for (const configured of this.#candidates(sealed).filter(({ disabled }) => disabled)) {
+      // A service that an earlier change has left behind may be gone, which must not hold up rotations.
+      if ((await this.#compare(configured, sealed).catch(() => "other")) === "same") return "other";
+    }
+    return relation;
+  }
+
+  /** Ids alone prove nothing: two servers may each have a key of one name. Throws `KeyServiceError`. */
+  async #compare(configured: ConfiguredKeyService, sealed: SealedUnsealKey): Promise<KeyRelation> {
+    const probe = new Uint8Array(UNSEAL_KEY_BYTES);
+    const { keyId } = await this.#call(configured, (service, signal) => service.encrypt(probe, signal));
+    const connected = await this.#connect(configured);
+    const isSame = keyId === sealed.keyId || connected.isSameKey?.(sealed.keyId, keyId) === true;
+    if (!isSame && connected.isVersionOf?.(sealed.keyId) === false) return "other";
+    try {
+      (await this.#call(configured, (service, signal) => service.decrypt(sealed, signal))).fill(0);
+    } catch (error) {
+      if (error instanceof KeyServiceError && error.problem === "wrong_key") return "other";
+      throw error;
+    }
+    return isSame ? "same" : "newer-version";
+  }
+
+  #attempts(sealed: SealedUnsealKey, record: SealRecord): readonly (() => Promise<OpenedSeal>)[] {
+    return this.#candidates(sealed).map((configured) => () => this.#openBy(configured, sealed, record));
+  }
+
+  /**
+   * The services that may have encrypted `sealed`. An operator may have renamed one since, also to give its name to the
+   * service that replaces it.
+   */
   #candidates({ type, name }: SealedUnsealKey): readonly ConfiguredKeyService[] {
     const alike = this.#configured.filter((configured) => configured.type === type);
     const named = alike.filter((configured) => configured.name === name);
-    return named.length > 0 ? named : alike;
+    if (named.length === 0) return alike;
+    return [...named, ...alike.filter((configured) => configured.disabled && configured.name !== name)];
   }
 
   async #openBy(configured: ConfiguredKeyService, sealed: SealedUnsealKey, record: SealRecord): Promise<OpenedSeal> {

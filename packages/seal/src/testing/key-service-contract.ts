@@ -9,6 +9,8 @@ import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { KeyServiceError, type KeyServiceProblem } from "../errors.ts";
 import type { KeyService } from "../key-services/key-service.ts";
 import { KEY_SERVICE_KINDS } from "../key-services/key-service-kinds.ts";
+import { KeyServices } from "../key-services/key-services.ts";
+import { createTestKeyWrap } from "./test-key-wrap.ts";
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -23,8 +25,10 @@ export interface TestedKeyService {
   readonly problems: readonly { readonly problem: KeyServiceProblem; readonly settings: Settings }[];
   /** Texts that no error may contain. */
   readonly secrets: readonly string[];
-  /** Gives the key a new version, or replaces the settings by those of the next key. */
+  /** Gives the key a new version. Returns the settings that change with it. */
   readonly rotate?: () => Promise<Settings | undefined>;
+  /** Returns the settings that name another key of the service. */
+  readonly otherKey?: () => Promise<Settings>;
 }
 
 export interface ContractCheck {
@@ -74,6 +78,36 @@ export const KEY_SERVICE_CONTRACT: readonly ContractCheck[] = [
     },
   },
   {
+    name: "renews a seal with a new version of its key",
+    async run(service) {
+      const { rotate } = service;
+      if (rotate === undefined) return;
+      await withKeyService(service, {}, async (running) => {
+        const sealed = await asSeal(running).encrypt(UNSEAL_KEY);
+        assert.equal(await asSeal(running).renew(sealed, UNSEAL_KEY), undefined);
+        const settings = await rotate();
+        const renew = (connected: KeyService) => asSeal(connected).renew(sealed, UNSEAL_KEY);
+        const renewed = await (settings === undefined ? renew(running) : withKeyService(service, settings, renew));
+        assert(renewed !== undefined, "the seal has kept the old version");
+      });
+    },
+  },
+  {
+    name: "leaves a seal as it is if the settings name another key",
+    async run(service) {
+      const { otherKey } = service;
+      if (otherKey === undefined) return;
+      const sealed = await withKeyService(service, {}, (connected) => asSeal(connected).encrypt(UNSEAL_KEY));
+      await withKeyService(service, await otherKey(), async (connected, signal) => {
+        assert.equal(await asSeal(connected).renew(sealed, UNSEAL_KEY), undefined);
+        const old = present(sealed[0], "a service has encrypted");
+        assert.equal(await asSeal(connected).replacesKeyOf(old), true);
+        // A service that finds the key by the recorded id opens the cluster until the migration.
+        if (connected.isVersionOf !== undefined) assert.deepEqual(await connected.decrypt(old, signal), UNSEAL_KEY);
+      });
+    },
+  },
+  {
     name: "tells rejected credentials, a wrong key and a missing setting apart",
     async run(service) {
       for (const { problem, settings } of service.problems) {
@@ -101,6 +135,11 @@ export const KEY_SERVICE_CONTRACT: readonly ContractCheck[] = [
     },
   },
 ];
+
+function asSeal(connected: KeyService): KeyServices {
+  const configured = { type: "tested", name: "tested", disabled: false, connect: async () => connected };
+  return new KeyServices([configured], { keyWrap: createTestKeyWrap(nodeEntropy), timers: nodeTimers });
+}
 
 async function encryptTwice(service: TestedKeyService) {
   return withKeyService(
@@ -165,5 +204,6 @@ export function staticKeyUnderTest(): TestedKeyService {
     ],
     secrets: [first, second, Buffer.from(utf8("a".repeat(32))).toString("base64")],
     rotate: async () => ({ current_key: second, current_key_id: "2", previous_key: first, previous_key_id: "1" }),
+    otherKey: async () => ({ current_key: second }),
   };
 }

@@ -1,14 +1,15 @@
 /** The response body of `sys/seal-status` and `sys/unseal`, in Vault's order of keys. */
 
+import type { CoreServices } from "@strongroom/core/endpoint";
 import type { SealGate, SealStatus } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { CeremonyView } from "@strongroom/seal";
 import { API_VERSION } from "../api-version.ts";
 
-export function sealStatusBody(
+export async function sealStatusBody(
   status: SealStatus,
-  program: { readonly version: string; readonly buildDate: string; readonly commit?: string },
-): JsonMembers {
+  { seal, ...program }: Pick<CoreServices["dependencies"], "seal" | "version" | "buildDate" | "commit">,
+): Promise<JsonMembers> {
   const identity =
     status.sealed || status.clusterId === undefined
       ? {}
@@ -25,7 +26,7 @@ export function sealStatusBody(
     strongroom_version: program.version,
     ...(program.commit === undefined ? {} : { strongroom_commit: program.commit }),
     build_date: program.buildDate,
-    migration: status.migration ?? false,
+    migration: status.migration === true || (await seal.isKeyChanging?.()) === true,
     ...identity,
     recovery_seal: status.recoverySeal,
     ...(status.recoverySeal ? { recovery_seal_type: "shamir" } : {}),

@@ -21,7 +21,7 @@ export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencie
           const status = await seal.status();
           const ceremony = await runningUnseal(seal, status);
           const body = {
-            ...sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies),
+            ...(await sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies)),
             ...(hasHold(store) ? { restore_hold: true } : {}),
           };
           const keys = (await seal.staticKeys?.()) ?? [];

@@ -34,12 +34,12 @@ export function unsealPath({ dependencies }: Pick<CoreServices, "dependencies">)
         handler: async ({ request: { remoteAddress } }, fields) => {
           if (!(await seal.status()).initialized) throw new NotInitializedError();
           if (fields.get("reset")) {
-            return { kind: "data", data: sealStatusBody(await seal.reset(remoteAddress), dependencies) };
+            return { kind: "data", data: await sealStatusBody(await seal.reset(remoteAddress), dependencies) };
           }
           const share = shareOf(fields.get("key"), ", or 'reset' set to true");
           const status = await seal.submitShare(share, remoteAddress, fields.get("migrate"));
           const ceremony = await runningUnseal(seal, status);
-          const body = sealStatusBody(status, dependencies);
+          const body = await sealStatusBody(status, dependencies);
           if (ceremony === undefined) {
             const isDone = !status.sealed && (status.progress === 0 || status.progress >= status.t);
             const members = isDone && fields.get("members") ? { members: await unsealedMembers(dependencies) } : {};

@@ -19,6 +19,8 @@ export class AwsKmsKeyService implements KeyService {
   readonly #http = new HttpClient();
   readonly #client: KMSClient;
   readonly #keyId: string;
+  /** The keys that `#keyId` has led to. */
+  readonly #used = new Set<string>();
 
   constructor(settings: KeyServiceSettings) {
     const [region, endpoint] = [settings.text("region"), settings.text("endpoint")];
@@ -39,7 +41,9 @@ export class AwsKmsKeyService implements KeyService {
     const command = new EncryptCommand({ KeyId: this.#keyId, Plaintext: copyBytes(plaintext) });
     const { KeyId, CiphertextBlob } = await explained(this.#client.send(command, { abortSignal: signal }), signal);
     const ciphertext = present(CiphertextBlob, "AWS KMS answers an encryption with a ciphertext");
-    return { keyId: present(KeyId, "AWS KMS names the key"), ciphertext: copyBytes(ciphertext) };
+    const keyId = present(KeyId, "AWS KMS names the key");
+    this.#used.add(replicaIn("any", keyId));
+    return { keyId, ciphertext: copyBytes(ciphertext) };
   }
 
   /**
@@ -55,6 +59,14 @@ export class AwsKmsKeyService implements KeyService {
 
   isSameKey(recorded: string, newest: string): boolean {
     return replicaIn("any", recorded) === replicaIn("any", newest);
+  }
+
+  /**
+   * KMS rotates a key without changing its ARN. An operator rotates one by moving its alias, which only a node that has
+   * used the alias before can tell from another `kms_key_id`.
+   */
+  isVersionOf(recorded: string): boolean {
+    return this.#used.has(replicaIn("any", recorded));
   }
 
   close(): void {

@@ -33,6 +33,11 @@ export class Pkcs11KeyService implements KeyService {
     return this.#ask({ type: "decrypt", keyId, ciphertext }, signal);
   }
 
+  /** The keys of a token have no versions. */
+  isVersionOf(): boolean {
+    return false;
+  }
+
   close(): void {
     this.#end(new Error("closed"));
   }
