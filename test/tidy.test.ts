@@ -108,7 +108,16 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "duties",
     "offline",
   ],
-  "packages/client": ["errors.ts", "types.ts", "settings.ts", "transport", "commands", "session", "services"],
+  "packages/client": [
+    "errors.ts",
+    "types.ts",
+    "settings.ts",
+    "json.ts",
+    "transport",
+    "commands",
+    "session",
+    "services",
+  ],
   "packages/leaks": ["errors.ts", "finding.ts", "text", "forms", "search", "sources", "reports", "mask"],
   "packages/template": ["errors.ts", "values", "format", "language", "helpers", "sprig", "consul"],
   "packages/core": [

@@ -1,5 +1,6 @@
 import type { Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
+import { spellingOf } from "../clients/awkward-json.ts";
 import { browsers, button, inspect, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
@@ -39,6 +40,25 @@ describe("a generated form", () => {
     await button(page, "Save").click();
     await sees(page, "Saved.");
     expect((await api("GET", "pki/roles/web")).data).toHaveProperty("ou", ["a,b", "c", "d"]);
+  });
+
+  it("keeps a key __proto__ after it has read the object again", async () => {
+    const path = "auth/jwt/role/ci";
+    await api("POST", "sys/auth/jwt", { type: "jwt" });
+    await api("POST", path, { role_type: "jwt", user_claim: "sub", bound_claims: { account: "1" } });
+    const page = await open("logins/jwt/role/ci");
+    const claims = '{"__proto__":"a","account":"2"}';
+    await field(page, "bound_claims").fill(claims);
+    await button(page, "Save").click();
+    await sees(page, "Saved.");
+    await expect.poll(() => field(page, "bound_claims").inputValue()).toContain('"account": "2"');
+    const shown = await field(page, "bound_claims").inputValue();
+    await field(page, "bound_claims").fill(shown.replace("{", '{"team":"shop",'));
+    await button(page, "Save").click();
+    await sees(page, "Saved.");
+    expect(spellingOf((await api("GET", path)).text, "data", "bound_claims")).toBe(
+      spellingOf(claims.replace("{", '{"team":"shop",')),
+    );
   });
 
   it("points out a pasted line break, removes it only when asked, and submits on Enter", async () => {

@@ -1,6 +1,15 @@
 import { run } from "@strongroom/cli/testing";
+import fc from "fast-check";
 import type { Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
+import {
+  ALL_AWKWARD,
+  awkwardMembers,
+  awkwardValue,
+  jsonOf,
+  type Members,
+  spellingOf,
+} from "../clients/awkward-json.ts";
 import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
@@ -108,6 +117,51 @@ describe("an administrator", () => {
     await save(page);
     expect(await text()).toContain(`{${kept},"user":"bob","z":98765432109876543210}`);
   });
+
+  it("keeps the values and the spelling of awkward JSON, while edits and another client's writes alternate", async () => {
+    const step = fc.record({
+      // The field of a text has no quotes.
+      typed: awkwardValue.filter((json) => !json.startsWith('"')),
+      theirs: awkwardMembers,
+      when: fc.constantFrom("never", "before the edit", "during the edit"),
+    });
+    const path = "secret/data/awkward";
+    let version = 0;
+    let [others, mine]: [Members, string] = [[], "30.0"];
+    const json = () => jsonOf([...others, ["mine", mine], ["count", `"${version}"`]]);
+    const write = async (members: Members): Promise<void> => {
+      others = members;
+      version++;
+      await api("POST", path, `{"data":${json()}}`);
+    };
+    await write([["__proto__", "1.0"]]);
+    const page = await open("secret/awkward");
+    const dialog = page.getByRole("dialog");
+    // The page stays open for all cases, so a case cannot be shrunk.
+    const property = fc.asyncProperty(step, async ({ typed, theirs, when }) => {
+      await sees(page, `Version ${version}`);
+      if (when === "before the edit") await write(theirs);
+      await button(page, "Edit").click();
+      await value(page, "mine").fill(typed);
+      if (when === "during the edit") await write(theirs);
+      await value(page, "count").fill(String(version + 1));
+      await button(page, "Review changes").click();
+      await button(dialog, "Save").click();
+      const saved = page.getByText(`Version ${version + 1}`).first();
+      await saved.or(button(dialog, "Save anyway")).first().waitFor();
+      if (await button(dialog, "Save anyway").isVisible()) await confirm(page, "Save anyway");
+      mine = typed;
+      version++;
+      expect(spellingOf((await api("GET", path)).text, "data", "data")).toBe(spellingOf(json()));
+    });
+    const examples = [
+      { typed: "60.0", theirs: [], when: "never" },
+      { typed: "60.0", theirs: [], when: "never" },
+      { typed: "1e400", theirs: ALL_AWKWARD, when: "during the edit" },
+      { typed: "-0", theirs: [], when: "never" },
+    ] as const;
+    await fc.assert(property, { seed: 1, numRuns: 14, examples: examples.map((each) => [each]), endOnFailure: true });
+  }, 180_000);
 
   it.each(["secret", "old"])("loses no concurrent edit in %s/, and replaces no secret unasked", async (mount) => {
     const write = (data: object) => (mount === "old" ? api("POST", "old/shared", data) : put("shared", data));

@@ -106,9 +106,14 @@ export async function tryClient(root: string, folder: string, address: string): 
   const script = join(folder, "client.mjs");
   await writeFile(
     script,
-    `import { StrongroomClient } from "@strongroom/client";
+    `import assert from "node:assert/strict";
+    import { StrongroomClient } from "@strongroom/client";
     const client = await StrongroomClient.connect();
     const secret = await client.kv("secret").get("app");
+    const digits = '{"€":"€","id":9007199254740993}';
+    await client.kv("secret").put("digits", Buffer.from(digits));
+    await client.kv("secret").put("digits", { ...(await client.kv("secret").get("digits")).data });
+    assert.equal(Buffer.from((await client.kv("secret").get("digits")).bytes).toString(), digits);
     process.stdout.write(secret.data.user);
     client.close();`,
   );

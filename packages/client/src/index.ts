@@ -17,6 +17,7 @@ export {
   SealedError,
   UnavailableError,
 } from "./errors.ts";
+export { ExactNumber } from "./exact-number.ts";
 export type { Database, DatabaseCredentials } from "./services/database.ts";
 export type { Kv } from "./services/kv.ts";
 export type { KeepOptions, KeptLease, Leases } from "./services/leases.ts";

@@ -156,7 +156,7 @@ export interface SecretVersion {
 
 /** A version of a secret. */
 export interface Secret<Data = JsonObject> {
-  /** Parsed by `JSON.parse`, so numbers are doubles. Undefined if the version is deleted or destroyed. */
+  /** A number that a double would change is an `ExactNumber`. Undefined if the version is deleted or destroyed. */
   readonly data: Data | undefined;
   /** The same data as the bytes that were written. */
   readonly bytes: Uint8Array | undefined;

@@ -233,7 +233,10 @@ export interface BackendFactory {
   readonly category: "secret" | "auth";
   /** The cluster version from which all members have this type. It cannot be mounted before. Absent: any version. */
   readonly clusterVersion?: number;
-  /** Other names for the type at mount time, with the options that each implies: `kv-v2` is `kv` with version 2. */
+  /**
+   * Other names for the type at mount time, with the options that each implies: `kv-v2` is `kv` with version 2. A mount
+   * keeps a name that implies none.
+   */
   readonly aliases?: ReadonlyMap<string, ReadonlyMap<string, string>>;
   /** Returns the CAs that a mount signs with or trusts, for `sys/expiring`. */
   authorities?(storage: LogicalStorage, nowMs: number): readonly Authority[] | Promise<readonly Authority[]>;

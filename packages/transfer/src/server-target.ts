@@ -64,7 +64,7 @@ export class ServerTarget implements Target {
       readonly type?: string;
       readonly options?: { readonly version?: string } | null;
     };
-    if (type !== "kv" || (options?.version === "2") !== mount.versioned) {
+    if ((type !== "kv" && type !== "generic") || (options?.version === "2") !== mount.versioned) {
       throw new LocalError(
         `The mount ${mount.path} exists with another type or KV version. Move it with \`strongroom secrets move\`, or leave it out with -only.`,
       );

@@ -12,8 +12,16 @@ import { type Call, type Envelope, orMissing, read, request } from "./request.ts
 
 export const queries: QueryClient = new QueryClient({
   defaultOptions: {
-    // Each read is audited and may issue a credential, so none is repeated unasked.
-    queries: { retry: false, refetchOnWindowFocus: false, gcTime: 0, staleTime: Infinity, networkMode: "always" },
+    queries: {
+      // Each read is audited and may issue a credential, so none is repeated unasked.
+      retry: false,
+      refetchOnWindowFocus: false,
+      gcTime: 0,
+      staleTime: Infinity,
+      networkMode: "always",
+      // Sharing copies each changed object. That turns an exact number into an object, and drops a key `__proto__`.
+      structuralSharing: false,
+    },
     mutations: { gcTime: 0, networkMode: "always" },
   },
 });

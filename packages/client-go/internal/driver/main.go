@@ -72,6 +72,40 @@ func main() {
 	}
 }
 
+func setPort(client *strongroom.Client, kv *strongroom.KV, c command) error {
+	var body struct {
+		Data map[string]any `json:"data"`
+	}
+	var err error
+	switch c.Kind {
+	case "read":
+		response, failure := client.Read(ctx, "secret/data/"+c.Path)
+		err = errors.Join(failure, response.Data.Decode(&body))
+	case "get":
+		secret, failure := kv.Get(ctx, c.Path)
+		err = errors.Join(failure, secret.Data.Decode(&body.Data))
+	default:
+		results, failure := kv.GetMany(ctx, c.Path)
+		if failure != nil {
+			return failure
+		}
+		err = results[0].Secret.Data.Decode(&body.Data)
+	}
+	if err != nil {
+		return err
+	}
+	body.Data["port"] = c.JSON
+	switch c.Kind {
+	case "read":
+		_, err = client.Write(ctx, "secret/data/"+c.Path, body)
+	case "get":
+		_, err = kv.Put(ctx, c.Path, body.Data)
+	default:
+		_, err = kv.PutMany(ctx, strongroom.Write{Path: c.Path, Data: body.Data})
+	}
+	return err
+}
+
 func codeOf(err error) string {
 	if e, ok := errors.AsType[*strongroom.Error](err); ok {
 		return string(e.Code)
@@ -124,6 +158,8 @@ func (s *state) run(c command) (_ any, err error) {
 		err = errors.Join(err, secret.Data.Decode(&data))
 		_, failure := kv.Put(ctx, c.To, data)
 		return nil, errors.Join(err, failure)
+	case "setPort":
+		return nil, setPort(s.client, kv, c)
 	case "delete":
 		return nil, kv.Delete(ctx, c.Path)
 	case "list":

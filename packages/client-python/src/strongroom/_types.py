@@ -1,6 +1,7 @@
 """The results of calls. None of them shows a secret when it is printed."""
 
 import json
+import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -13,7 +14,13 @@ from .v1 import kv_pb2, lease_pb2
 #: A JSON object to write. Bytes are sent as they are.
 Body = Mapping[str, Any] | bytes
 
-_DECODER = json.JSONDecoder(parse_float=Decimal)
+
+def _integer(text: str) -> int | Decimal:
+    """An `int` has no negative zero, and a program may limit its text to 640 digits."""
+    return Decimal(text) if text == "-0" or len(text) > sys.int_info.str_digits_check_threshold else int(text)
+
+
+_DECODER = json.JSONDecoder(parse_float=Decimal, parse_int=_integer)
 
 
 class _Confined:

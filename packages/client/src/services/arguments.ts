@@ -1,6 +1,7 @@
 /** Converts the caller's arguments to fields of messages. Each function throws `ClientOptionsError`. */
 import { utf8 } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
+import { stringifyJson } from "../json.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
 
@@ -27,16 +28,5 @@ export function bytes(value: string | Uint8Array, name: string): Uint8Array {
 
 /** Bytes pass unchanged. */
 export function jsonBytes(data: object | Uint8Array): Uint8Array {
-  if (data instanceof Uint8Array) return data;
-  const text = JSON.stringify(data);
-  // A replacer is slow, so it runs only if a value may have been lost.
-  if (text.includes("null") || text.includes("{}")) JSON.stringify(data, refuseLoss);
-  return utf8(text);
-}
-
-/** Refuses the values that `JSON.stringify` would store as `null` or `{}`. */
-function refuseLoss(_name: string, value: unknown): unknown {
-  const isOpaque = [Map, Set, ArrayBuffer, Promise].some((type) => value instanceof type);
-  if (!isOpaque && (typeof value !== "number" || Number.isFinite(value))) return value;
-  throw new ClientOptionsError("the data has a value that JSON cannot express, such as NaN, a Map or a Promise");
+  return data instanceof Uint8Array ? data : utf8(stringifyJson(data));
 }

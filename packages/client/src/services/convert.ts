@@ -1,6 +1,7 @@
 /** Converts the wire's messages to the client's plain data. */
 import * as proto from "@strongroom/proto";
 import { assert, copyBytes, fromUtf8 } from "@strongroom/runtime";
+import { parseJson } from "../json.ts";
 import { refusal } from "../transport/failure.ts";
 import type {
   Lease,
@@ -100,7 +101,7 @@ export function eventFrom<Data>({ revision, event }: proto.WatchResponse): Watch
 }
 
 function dataFrom<Data>(bytes: Uint8Array | undefined): Data | undefined {
-  return bytes === undefined ? undefined : (JSON.parse(fromUtf8(bytes)) as Data);
+  return bytes === undefined ? undefined : (parseJson(fromUtf8(bytes)) as Data);
 }
 
 export function dateFrom(timestamp: Parameters<typeof proto.timestampDate>[0] | undefined): Date {

@@ -1,6 +1,7 @@
 import { LogicalService, Operation } from "@strongroom/proto";
 import { fromUtf8 } from "@strongroom/runtime";
 import { ClientOptionsError, ResponseError } from "../errors.ts";
+import { parseJson } from "../json.ts";
 import type { Session } from "../session/session.ts";
 import { ifFound } from "../transport/failure.ts";
 import type { JsonObject, Lease, WriteOptions } from "../types.ts";
@@ -100,7 +101,7 @@ export class Logical {
     parse(path, await this.raw("delete", path, options));
   }
 
-  /** Returns the response unparsed, for bodies that are not JSON and for numbers that a double cannot hold. */
+  /** Returns the response unparsed, for bodies that are not JSON. */
   async raw(
     operation: "read" | "list" | "write" | "patch" | "delete",
     path: string,
@@ -156,7 +157,7 @@ function envelopeOf({ contentType, body }: RawResponse): Envelope | undefined {
   if (body.length === 0) return {};
   if (!contentType.includes("json")) return undefined;
   try {
-    const value: unknown = JSON.parse(fromUtf8(body));
+    const value = parseJson(fromUtf8(body));
     return typeof value === "object" && value !== null && !Array.isArray(value) ? value : undefined;
   } catch {
     return undefined;

@@ -3,6 +3,7 @@
  * connected. Otherwise the secret is read, and the entry is the fallback if the cluster is unavailable.
  */
 import { asError } from "@strongroom/runtime";
+import { copyJson } from "../json.ts";
 import { type Context, waitFor } from "../session/context.ts";
 import { isRetryable } from "../transport/failure.ts";
 import { onAbort, throwIfAborted } from "../transport/signals.ts";
@@ -60,7 +61,8 @@ export class SecretCache {
     const entry = this.#use(path);
     const { value } = entry;
     const hit = value && entry.current && this.#connected && nowMs - value.readMs < this.#options.maxAgeMs;
-    return structuredClone(hit ? value.secret : await this.#readOrFallBack(path, entry, options));
+    const secret = hit ? value.secret : await this.#readOrFallBack(path, entry, options);
+    return secret && { ...structuredClone({ ...secret, data: undefined }), data: copyJson(secret.data) };
   }
 
   /** Reads a cached secret again. `fallback` says whether the old value may still be served in an outage. */

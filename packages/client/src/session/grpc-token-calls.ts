@@ -1,6 +1,7 @@
 /** The gRPC calls that obtain and renew the client's own token. */
 import { LogicalService, Operation, TokenService } from "@strongroom/proto";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
+import { parseJson, stringifyJson } from "../json.ts";
 import type { Caller } from "../transport/caller.ts";
 import type { LoginBody, TokenCalls } from "./login.ts";
 
@@ -8,9 +9,9 @@ export function grpcTokenCalls(caller: Caller): TokenCalls {
   const { lookupSelf, renewSelf } = TokenService.method;
   return {
     async post({ path, data, token, requestId }, options) {
-      const request = { operation: Operation.WRITE, path, body: utf8(JSON.stringify(data)), requestId };
+      const request = { operation: Operation.WRITE, path, body: utf8(stringifyJson(data)), requestId };
       const { body } = await caller.call(LogicalService.method.execute, request, { write: false, token }, options);
-      return JSON.parse(fromUtf8(body) || "{}") as LoginBody;
+      return parseJson(fromUtf8(body) || "{}") as LoginBody;
     },
     async lookUp(token, options) {
       const { info, expireTime } = await caller.call(lookupSelf, {}, { write: false, token }, options);

@@ -261,6 +261,21 @@ export class Mounts {
     return settled;
   }
 
+  /** The name that a mount has if a client asks for `type`: an alias stays, unless it stands for options. */
+  keptType(type: string): string {
+    const alias = this.#aliases.get(type);
+    return alias === undefined || alias.options.size === 0 ? type : alias.type;
+  }
+
+  /**
+   * The mount with the type that its client has written, which the accessor records. Terraform's provider replaces a
+   * mount, with all its data, if it reads another type.
+   */
+  asWritten(entry: MountEntry): MountEntry {
+    const written = entry.accessor.slice(0, entry.accessor.lastIndexOf("_"));
+    return this.#aliases.get(written)?.type === entry.type ? { ...entry, type: written } : entry;
+  }
+
   /** The mount as clients see it: without its engine's internal options. */
   shown(entry: MountEntry): MountEntry {
     const own = this.#factoryOf(entry)?.ownOptions;

@@ -36,7 +36,7 @@ export const kvFactory: BackendFactory = {
   category: "secret",
   aliases: new Map([
     ["kv-v1", new Map([["version", "1"]])],
-    ["generic", new Map([["version", "1"]])],
+    ["generic", new Map()],
     ["kv-v2", new Map([["version", "2"]])],
   ]),
   agedSecrets,

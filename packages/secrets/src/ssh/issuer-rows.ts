@@ -77,12 +77,16 @@ export function addIssuer(storage: LogicalStorage, issuer: Issuer, key: KeyObjec
   changeList(storage, { issuers: [...issuers, issuer], defaultId: issuers.length === 0 ? id : defaultId });
 }
 
-/** Renames an issuer. Throws `LogicalError` if the name is invalid or taken. */
-export function renameIssuer(storage: LogicalStorage, issuer: Issuer, name: string): Issuer {
-  const renamed = { ...issuer, issuer_name: name };
-  checkIssuerName(storage, renamed);
-  changeList(storage, { issuers: [...othersThan(storage, issuer), renamed] });
-  return renamed;
+/** Changes an issuer's name, or the text of its key. Throws `LogicalError` if the name is invalid or taken. */
+export function changeIssuer(
+  storage: LogicalStorage,
+  issuer: Issuer,
+  change: Partial<Omit<Issuer, "issuer_id">>,
+): Issuer {
+  const changed = { ...issuer, ...change };
+  checkIssuerName(storage, changed);
+  changeList(storage, { issuers: [...othersThan(storage, issuer), changed] });
+  return changed;
 }
 
 export function setDefaultIssuer(storage: LogicalStorage, issuer: Issuer): void {

@@ -88,6 +88,30 @@ describe("issuers", () => {
     expect(await mount.data("GET issuer/default")).toEqual(imported);
   });
 
+  it.each<[string, (line: string) => string, "as written" | "bare"]>([
+    ["a comment", (line) => `${line} ops@shop\n`, "as written"],
+    ["no line end", (line) => line, "as written"],
+    ["the line end of Windows", (line) => `${line} Zoë's key\r\n`, "as written"],
+    ["options", (line) => `cert-authority ${line}\n`, "bare"],
+    ["no type", (line) => line.split(" ")[1] ?? "", "bare"],
+    ["a second key", (line) => `${line}\n${old.public_key}`, "bare"],
+  ])("return a public key with %s as it was written, and give sshd one line", async (_, textOf, served) => {
+    const { privateKey } = generateKeyPairSync("ed25519");
+    const bare = publicKeyText(publicKeyOf(privateKey));
+    const pair = { private_key: privateKey.export({ format: "pem", type: "pkcs8" }), public_key: textOf(bare.trim()) };
+    await mount.ask("DELETE config/ca");
+    await mount.ask("POST config/ca", pair);
+    const issuer = (await mount.data("GET config/ca")) as Issuer;
+    expect(issuer).toMatchObject({ public_key: pair.public_key });
+    expect((await mount.ask("GET public_key")).text).toBe(served === "bare" ? bare : pair.public_key);
+    // The first text is what earlier releases have stored.
+    for (const public_key of [bare, pair.public_key]) {
+      await mount.ask("POST issuers/import", { ...pair, public_key });
+      expect(await mount.data("GET config/ca")).toEqual({ ...issuer, public_key });
+    }
+    expect(await mount.data("LIST issuers")).toMatchObject({ keys: { length: 1 } });
+  });
+
   it("are listed by id, in pages", async () => {
     const [first = "", second] = [old.issuer_id, next.issuer_id].sort();
     expect(await mount.data("LIST issuers")).toMatchObject({

@@ -2,7 +2,7 @@
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { type Fields, LogicalError, type RequestContext } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
-import { addIssuer, type Issuer, readIssuers } from "./issuer-rows.ts";
+import { addIssuer, changeIssuer, type Issuer, readIssuers } from "./issuer-rows.ts";
 import { generateKey, keySpecOf } from "./new-key.ts";
 import { parsePrivateKey } from "./private-key.ts";
 import { isSameKey, parsePublicKey, publicKeyOf, publicKeyText } from "./public-key.ts";
@@ -14,7 +14,11 @@ export const KEY_FIELDS = {
     size: "medium",
     description: "The private key to import, without a passphrase.",
   },
-  public_key: { type: "string", size: "medium", description: "The public key that belongs to it." },
+  public_key: {
+    type: "string",
+    size: "medium",
+    description: "The public key that belongs to it. Reads return this text.",
+  },
   generate_signing_key: {
     type: "bool",
     description: "Generate a key pair (default: unless one is given).",
@@ -33,16 +37,21 @@ export async function prepareKey(fields: Fields<typeof KEY_FIELDS>): Promise<Key
   return givenKey(fields) ?? generateKey(keySpecOf(fields.get("key_type"), fields.get("key_bits")));
 }
 
-/** Adds an issuer with the result of `prepareKey`, unless an issuer has that key. Throws `LogicalError`. */
+/**
+ * Adds an issuer with the result of `prepareKey`, unless an issuer has that key. Either way the issuer gets the client's
+ * text of the public key: Terraform's provider replaces a CA whose text it does not read back. Throws `LogicalError`.
+ */
 export function importIssuer(
   { storage, entropy, prepared }: RequestContext,
+  fields: Fields<typeof KEY_FIELDS>,
   name: string,
 ): { readonly issuer: Issuer; readonly isNew: boolean } {
   const key = prepared as KeyObject;
-  const publicKey = publicKeyText(publicKeyOf(key));
-  const existing = readIssuers(storage).issuers.find((issuer) => issuer.public_key === publicKey);
-  if (existing !== undefined) return { issuer: existing, isNew: false };
-  const issuer = { issuer_id: toUuid(entropy.bytes(16)), issuer_name: name, public_key: publicKey };
+  const publicKey = publicKeyOf(key);
+  const text = fields.get("public_key") || publicKeyText(publicKey);
+  const existing = readIssuers(storage).issuers.find((each) => isSameKey(parsePublicKey(each.public_key), publicKey));
+  if (existing !== undefined) return { issuer: changeIssuer(storage, existing, { public_key: text }), isNew: false };
+  const issuer = { issuer_id: toUuid(entropy.bytes(16)), issuer_name: name, public_key: text };
   addIssuer(storage, issuer, key);
   return { issuer, isNew: true };
 }

@@ -29,7 +29,7 @@ export const pathConfigCa: PathDefinition = definePath({
         if (findIssuer(context.storage, DEFAULT_REF) !== undefined) {
           throw refused("keys are already configured; delete them before reconfiguring, or use issuers/import");
         }
-        const { issuer } = importIssuer(context, "");
+        const { issuer } = importIssuer(context, fields, "");
         setDefaultIssuer(context.storage, issuer);
         return fields.has("private_key") ? { kind: "empty" } : { kind: "data", data: issuer };
       },

@@ -2,12 +2,12 @@
 
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import {
+  changeIssuer,
   DEFAULT_REF,
   deleteIssuer,
   findIssuer,
   issuerNames,
   readIssuers,
-  renameIssuer,
   requireIssuer,
 } from "./issuer-rows.ts";
 import type { NamedRoles } from "./path-roles.ts";
@@ -36,7 +36,7 @@ export const pathIssuer: PathDefinition = definePath({
         const issuer = requireIssuer(storage, fields.get("issuer_ref"));
         const name = fields.get("issuer_name");
         const warnings = name === issuer.issuer_name ? [] : roleWarnings(prepared as NamedRoles, [issuer.issuer_name]);
-        return withWarnings({ kind: "data", data: renameIssuer(storage, issuer, name) }, warnings);
+        return withWarnings({ kind: "data", data: changeIssuer(storage, issuer, { issuer_name: name }) }, warnings);
       },
     },
     delete: {

@@ -51,7 +51,7 @@ export const issuerImportPaths: readonly PathDefinition[] = ["issuers/import", "
           summary: "Generate or import the key of an issuer.",
           prepare: (_context, _request, fields) => prepareKey(fields),
           handler(context, _request, fields) {
-            const { issuer, isNew } = importIssuer(context, fields.get("issuer_name"));
+            const { issuer, isNew } = importIssuer(context, fields, fields.get("issuer_name"));
             if (fields.get("set_default")) setDefaultIssuer(context.storage, issuer);
             return withWarnings(
               { kind: "data", data: issuer },

@@ -2,6 +2,7 @@
 import { definePath, type PathDefinition } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { requireIssuer } from "./issuer-rows.ts";
+import { trustedLine } from "./public-key.ts";
 
 export const publicKeyPaths: readonly PathDefinition[] = ["public_key", "issuer/:issuer_ref/public_key"].map(
   (pattern) =>
@@ -14,7 +15,7 @@ export const publicKeyPaths: readonly PathDefinition[] = ["public_key", "issuer/
           summary: "Download an issuer's public key.",
           handler({ storage }, _request, fields) {
             const issuer = requireIssuer(storage, fields.get("issuer_ref"));
-            return { kind: "raw", contentType: "text/plain", body: utf8(issuer.public_key) };
+            return { kind: "raw", contentType: "text/plain", body: utf8(trustedLine(issuer.public_key)) };
           },
         },
       },

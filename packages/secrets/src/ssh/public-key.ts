@@ -85,6 +85,16 @@ export function publicKeyText({ type, blob }: SshPublicKey): string {
   return `${textOf(type, blob)}\n`;
 }
 
+/**
+ * The line for `TrustedUserCAKeys`: `text` if it is that of a `.pub` file. sshd does not read the other forms, and would
+ * trust a key on a further line. Throws `LogicalError`.
+ */
+export function trustedLine(text: string): string {
+  const key = parsePublicKey(text);
+  const bare = textOf(key.type, key.blob);
+  return text.startsWith(bare) && /^(?:[ \t].*)?\r?\n?$/.test(text.slice(bare.length)) ? text : publicKeyText(key);
+}
+
 export function textOf(type: string, blob: Uint8Array): string {
   return `${type} ${Buffer.from(blob).toString("base64")}`;
 }

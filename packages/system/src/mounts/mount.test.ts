@@ -110,6 +110,18 @@ describe.each(ROLES)("on the %s", (role) => {
       });
     });
 
+    it("returns a second name of a type as it was written, unless it stands for options", async () => {
+      for (const [type, shown] of Object.entries({ generic: "generic", "kv-v1": "kv" })) {
+        await node.call("update", `sys/mounts/${type}`, { body: { type } });
+        await node.call("update", `${type}/a`, { body: { n: 1 } });
+        expect([await read(`sys/mounts/${type}`), (await read("sys/mounts"))[`${type}/`]]).toMatchObject([
+          { type: shown },
+          { type: shown },
+        ]);
+        expect(await read(`${type}/a`)).toEqual({ n: 1 });
+      }
+    });
+
     it("returns no internal options of an engine", async () => {
       await node.call("update", "sys/mounts/kv", { body: { type: "kv-v1" } });
       await node.call("update", "kv/a", { body: { n: 1 } });

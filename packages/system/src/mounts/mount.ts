@@ -103,7 +103,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
             const what = auth ? `No auth engine at ${at.slice(AUTH_PREFIX.length)}` : `No secret engine mount at ${at}`;
             throw refused(what);
           }
-          return { kind: "data", data: mountBody(entry) };
+          return { kind: "data", data: mountBody(mounts.asWritten(entry)) };
         },
       },
       update: {
@@ -132,7 +132,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
             path: at,
             type: resolved.type,
             uuid: randomUuid(entropy),
-            accessor: `${auth ? "auth_" : ""}${resolved.type}_${toHex(entropy.bytes(4))}`,
+            accessor: `${auth ? "auth_" : ""}${mounts.keptType(type)}_${toHex(entropy.bytes(4))}`,
             description: fields.get("description"),
             options: Object.fromEntries(resolved.options),
             local: fields.get("local"),

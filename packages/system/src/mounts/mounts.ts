@@ -26,7 +26,7 @@ function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategor
       read: {
         summary: auth ? "All auth methods." : "All secrets engines.",
         handler: (context) => {
-          const entries = mountEntries(mounts, context.transaction, category);
+          const entries = mountEntries(mounts, context.transaction, category).map((entry) => mounts.asWritten(entry));
           return { kind: "data", data: mountBodies(entries, auth ? AUTH_PREFIX : "") };
         },
       },

@@ -89,6 +89,15 @@ class Operations:
     async def copy(self, path, to):
         await call(self.kv.put, to, dict(await call(self.kv.get, path)))
 
+    async def setPort(self, path, kind, json):
+        if kind == "read":
+            data = (await call(self.client.read, f"secret/data/{path}")).data["data"]
+            await call(self.client.write, f"secret/data/{path}", {"data": {**data, "port": json}})
+        elif kind == "get":
+            await call(self.kv.put, path, {**await call(self.kv.get, path), "port": json})
+        else:
+            await call(self.kv.put_many, {path: {**(await call(self.kv.get_many, [path]))[path], "port": json}})
+
     async def delete(self, path):
         await call(self.kv.delete, path)
 

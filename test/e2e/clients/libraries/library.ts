@@ -48,6 +48,8 @@ export interface Client {
   putMany(writes: { paths: string[]; json: string; cas: number }): Promise<number[]>;
   /** Reads a secret in the language's form that keeps digits, and writes that. */
   copy(from: At & { to: string }): Promise<unknown>;
+  /** Reads a secret in one of the library's ways, sets its key `port` to the text `json`, and writes the result. */
+  setPort(change: At & { kind: "get" | "getMany" | "read"; json: string }): Promise<unknown>;
   delete(at: At): Promise<unknown>;
   list(at: At): Promise<readonly string[]>;
   /** Counts the versions in the secret's metadata. */

@@ -54,6 +54,15 @@ function callsOf(client: StrongroomClient): Client {
     putMany: async ({ paths, json, cas }) =>
       (await kv.putMany(paths.map((path) => ({ path, data: utf8(json), cas })))).map(({ number }) => number),
     copy: async ({ path, to }) => kv.put(to, found((await kv.get(path))?.bytes)),
+    async setPort({ path, kind, json: port }) {
+      if (kind === "read") {
+        const { data } = found(await logical.read<{ data: object }>(`secret/data/${path}`)).data;
+        return logical.write(`secret/data/${path}`, { data: { ...data, port } });
+      }
+      if (kind === "get") return kv.put(path, { ...found(await kv.get(path)).data, port });
+      const [result] = await kv.getMany([path]);
+      return kv.putMany([{ path, data: { ...found(result?.secret).data, port } }]);
+    },
     delete: ({ path }) => kv.delete(path),
     list: ({ path }) => kv.list(path),
     versions: async ({ path }) => found(await kv.metadata(path)).versions.length,

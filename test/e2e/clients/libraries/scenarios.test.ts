@@ -6,7 +6,9 @@ import { rootCertificates } from "node:tls";
 import { LocalCluster } from "@strongroom/cli";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
+import fc from "fast-check";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { ALL_AWKWARD, awkwardMembers, jsonOf, valuesOf } from "../../../clients/awkward-json.ts";
 import { hasCommit, installRelease } from "../../../upgrade/release.ts";
 import { portBlock } from "../../port-block.ts";
 import { runFirstProgram } from "./first-programs.ts";
@@ -70,6 +72,34 @@ describe("calls", () => {
       expect((await client.get({ path: `${path}-copy` })).json).toBe(json);
       const long = (i: number) => JSON.stringify({ text: "x".repeat(10_000 + 500 * i) });
       expect(await times(24, (i) => client.put({ path: `${path}-${i}`, json: long(i) }))).toEqual(Array(24).fill(1));
+    }));
+
+  it("keep each value of awkward JSON through a read, a change of another key and a write", () =>
+    world.each(async (library) => {
+      const [client, caching] = [await world.connect(library), await world.connect(library, { cache: true })];
+      const path = `app/awkward/${library.name}`;
+      const ways = [
+        [client, "get"],
+        [caching, "get"],
+        [client, "getMany"],
+        [client, "read"],
+      ] as const;
+      await startWatch(client, path);
+      const property = fc.asyncProperty(awkwardMembers, async (members) => {
+        // The cache has the version of its own write at once.
+        await caching.put({ path, json: jsonOf(members) });
+        for (const [port, [user, kind]] of ways.entries()) {
+          await user.setPort({ path, kind, json: String(port) });
+          const { json, version } = await client.get({ path });
+          const expected = valuesOf(jsonOf([...members, ["port", `"${port}"`]]));
+          expect(valuesOf(json), kind).toBe(expected);
+          const watched = async () => (await changes(client)).find((event) => event.version === version)?.json;
+          // Node's driver reports the data through JSON.stringify, which has no negative zero.
+          const unsigned = (values: string) => values.replaceAll("-0e0", "0e0");
+          await expect.poll(async () => unsigned(valuesOf((await watched()) ?? "null"))).toBe(unsigned(expected));
+        }
+      });
+      await fc.assert(property, { seed: 1, numRuns: 10, examples: [[ALL_AWKWARD]], endOnFailure: true });
     }));
 
   it("reach any path, transit and leases", async () => {
