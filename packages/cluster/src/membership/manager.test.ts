@@ -4,7 +4,7 @@ import type { CommandDraft, Verdict } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
-import { MembershipManager } from "./manager.ts";
+import { isCaughtUp, MembershipManager } from "./manager.ts";
 
 const RECORD = {
   name: "n",
@@ -81,6 +81,14 @@ function managerOf(members: readonly ClusterMember[]): { manager: MembershipMana
   });
   return { manager, log };
 }
+
+describe("isCaughtUp", () => {
+  it("is false for a member that still waits for its snapshot, however short the log is", () => {
+    const status = { commitIndex: 20 } as ClusterStatus;
+    expect(isCaughtUp(member(2, { match: 0 }), status)).toBe(false);
+    expect(isCaughtUp(member(2, { match: 1 }), status)).toBe(true);
+  });
+});
 
 describe("MembershipManager", () => {
   it("adds a node once, as a learner, and recognizes it by its key", async () => {

@@ -218,9 +218,13 @@ export class MembershipManager {
   }
 }
 
-/** True if a member's log is close enough to the leader's. Needs the leader's status. */
+/**
+ * True if a member's log is close enough to the leader's. Needs the leader's status. A member that has acknowledged
+ * nothing may still wait for its snapshot, however short the log is.
+ */
 export function isCaughtUp(member: ClusterMember, status: ClusterStatus): boolean {
-  return member.online && member.match !== undefined && member.match + CAUGHT_UP_ENTRIES >= status.commitIndex;
+  const { online, match = 0 } = member;
+  return online && match > 0 && match + CAUGHT_UP_ENTRIES >= status.commitIndex;
 }
 
 function mostAdvanced({ members }: ClusterStatus): ClusterMember | undefined {
