@@ -1,8 +1,8 @@
 /** A cluster of Strongroom, with an audit device that writes to a file on each node. */
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
-import type { Network } from "./network/network.ts";
+import { announceProxies } from "./network/proxy-network.ts";
 import { type Call, type ClusterOptions, prepare, type Servers, type Subject } from "./subject.ts";
 
 /** The result's `addresses` are those of the gRPC listeners. */
@@ -21,15 +21,6 @@ export async function startStrongroom(
   } catch (error) {
     await cluster.close();
     throw error;
-  }
-}
-
-/** Makes each node listen on its own cluster port, and announce its proxy to the others. */
-export function announceProxies(cluster: LocalCluster, network: Network): void {
-  for (const { index, configFile, clusterAddress } of cluster.nodes) {
-    const config = JSON.parse(readFileSync(configFile, "utf8")) as { readonly listener: readonly { tcp: object }[] };
-    const listener = config.listener.map(({ tcp }) => ({ tcp: { ...tcp, cluster_address: clusterAddress } }));
-    writeFileSync(configFile, JSON.stringify({ ...config, listener, cluster_addr: network.clusterAddress(index) }));
   }
 }
 

@@ -9,9 +9,9 @@ import { LocalCluster, ServerApi } from "@strongroom/cli";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
-import { ProxyNetwork } from "./network/proxy-network.ts";
+import { announceProxies, ProxyNetwork } from "./network/proxy-network.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { announceProxies, callOf } from "./strongroom.ts";
+import { callOf } from "./strongroom.ts";
 
 const NODES = 3;
 const WARM_UP_SECONDS = 3;

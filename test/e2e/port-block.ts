@@ -14,9 +14,9 @@ import { afterAll, afterEach } from "vitest";
 const FIRST_PORT = 25_000;
 const BLOCKS = 77;
 const PORTS_A_BLOCK = 100;
-/** The layout of `LocalCluster`: node n has three ports from `basePort + 10n` on. */
+/** The layout of `LocalCluster`: node n has three ports from `basePort + 10n` on. A proxy may take the next. */
 const PORTS_BETWEEN_NODES = 10;
-const PORTS_A_NODE = 3;
+const PORTS_A_NODE = 4;
 
 /**
  * Call at the top of a test file. Returns the file's base port, the same at each call, and prints it if a test fails.

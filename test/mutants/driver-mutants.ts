@@ -326,8 +326,8 @@ export const DRIVER_MUTANTS: readonly Mutant[] = [
     name: "reads-never-asked-again",
     breaks: "a read whose request was lost is never confirmed",
     file: `${CLUSTER}/replica/read-service.ts`,
-    find: "nowMs - this.#round.askedAtMs >= this.#retryMs",
-    replace: "nowMs - this.#round.askedAtMs < 0",
+    find: "nowMs - this.#askedAtMs >= this.#retryMs",
+    replace: "nowMs - this.#askedAtMs < 0",
     tests: ["replica/read-service"],
   },
   {

@@ -1,7 +1,9 @@
-/** Mutants of the Raft core's linearizable reads. */
+/** Mutants of linearizable reads: the Raft core's, and a replica's rounds. */
 
 import { CORE } from "./core-mutants.ts";
-import type { Mutant } from "./mutant.ts";
+import { type Mutant, mutantsOf } from "./mutant.ts";
+
+const REPLICA = "packages/cluster/src/replica";
 
 export const READ_MUTANTS: readonly Mutant[] = [
   {
@@ -58,4 +60,29 @@ export const READ_MUTANTS: readonly Mutant[] = [
     find: "(id === from && term === raft.term)",
     replace: "id === from",
   },
+  {
+    name: "read-round-abandoned",
+    breaks: "a repeated round makes the older ones void, so that distant nodes serve no read",
+    file: `${REPLICA}/read-service.ts`,
+    find: "this.#isRetryDue = nowMs",
+    replace: "if (nowMs - this.#askedAtMs >= this.#retryMs) this.retryAll();\n    this.#isRetryDue = nowMs",
+    tests: ["test/simulation/schedules/distance.test.ts"],
+  },
+  ...mutantsOf({ file: `${REPLICA}/read-service.ts`, test: `${REPLICA}/read-service.test.ts` }, [
+    ["read-by-older-round", "an answer confirms a newer round", " && round.context <= context"],
+    ["read-by-own-round-only", "an answer leaves older rounds open", "context <= context", "context === context"],
+    ["read-by-earlier-run", "an answer from before a restart counts", "if (context >= this.#nextContext) return [];"],
+    ["read-rounds-unbounded", "unanswered rounds pile up", "this.#rounds.length < MAX_READ_ROUNDS", "true"],
+    ["read-oldest-round-moved", "slow answers find no round", "this.#rounds.pop()", "this.#rounds.shift()"],
+    ["read-lost-with-round", "a round beyond the limit loses its reads", "moved?.requests.concat(this.#waiting) ?? "],
+    ["read-rounds-outlive-leader", "a new leader is not asked at once", "    this.#rounds = [];\n"],
+  ]),
+  ...mutantsOf({ file: `${REPLICA}/read-witnesses.ts`, test: `${REPLICA}/peer-outbox.test.ts` }, [
+    [
+      "witness-of-newest-round-only",
+      "a faster follower is overlooked while several rounds are under way",
+      "(this.#ahead.get(from) ?? this.#confirmed)",
+      "Math.max(this.#confirmed, ...[...this.#ahead.values()].map((position) => position - 1))",
+    ],
+  ]),
 ];

@@ -46,6 +46,8 @@ interface Link {
 
 const NOTICE_CUT_MS = 1_500;
 const RECONNECT_MS = 100;
+/** TCP, TLS and the first ping take a round trip each. */
+const CONNECTING_TRIPS = 6;
 const MAX_HELD = 100;
 
 export class ReplicaNetwork {
@@ -54,6 +56,8 @@ export class ReplicaNetwork {
   readonly #links = new Map<number, Link>();
   readonly #room = new Uint8Array(64 * 1024);
   lossPercent = 0;
+  /** Every message takes this long, and up to `maxDelayMs` more. */
+  distanceMs = 0;
   maxDelayMs = 0;
 
   constructor(parts: ReplicaNetworkParts) {
@@ -151,7 +155,7 @@ export class ReplicaNetwork {
 
   #transmit(link: Link, batch: Batch): void {
     const { time, choices } = this.#parts;
-    const delay = (1 + choices.below(this.maxDelayMs * 10)) / 10;
+    const delay = this.distanceMs + (1 + choices.below(this.maxDelayMs * 10)) / 10;
     link.arrivesAt = Math.max(link.arrivesAt, time.now + delay);
     const { connection } = link;
     time.at(link.arrivesAt, () => {
@@ -177,7 +181,8 @@ export class ReplicaNetwork {
       return;
     }
     const { connection } = link;
-    this.#parts.time.after((1 + this.#parts.choices.below(RECONNECT_MS * 10)) / 10, () => {
+    const pauseMs = (1 + this.#parts.choices.below(RECONNECT_MS * 10)) / 10;
+    this.#parts.time.after(pauseMs + CONNECTING_TRIPS * this.distanceMs, () => {
       if (link.connection !== connection || link.up || link.cut || !this.#wanted(link)) return;
       link.up = true;
       this.#tell(link);

@@ -4,7 +4,6 @@
  */
 import {
   AuthenticatorGate,
-  DEFAULT_TIMINGS,
   type Effect,
   executeOperations,
   HostedWal,
@@ -14,6 +13,7 @@ import {
   StateMachine,
   SUPPORTED_VERSION,
   Ticker,
+  timingsFor,
   type WalBatch,
   type WalContents,
   type WalExecutorEvents,
@@ -31,7 +31,6 @@ import { SimulatedWorker } from "./replica-worker.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 import { violated } from "./violation.ts";
 
-const TICK_MS = 25;
 const POST_MS = 0.05;
 
 export interface ProcessParts {
@@ -73,13 +72,14 @@ export class ReplicaProcess implements Plug {
     this.gate = new AuthenticatorGate(node.keys);
     this.state = StateMachine.open(table, { authenticator: this.gate, cacheRows: world.swarm.cacheRows });
     const { swarm, nodes } = world;
+    const { tickMs, timings } = timingsFor(swarm.pace);
     const others = [...nodes.keys()].filter((id) => id !== node.id);
     this.replica = new Replica(
       {
         id: node.id,
         clusterId: () => "simulated",
         clusterAddress: `memory:${node.id}`,
-        timings: DEFAULT_TIMINGS,
+        timings,
         tailLimits: { maxBytes: swarm.tailBytes, maxEntries: swarm.tailEntries },
         flushEveryBytes: swarm.flushEveryBytes,
         seeds: others.map((id) => ({ id, address: `memory:${id}` })),
@@ -95,7 +95,7 @@ export class ReplicaProcess implements Plug {
       },
       node.clock.instant(),
     );
-    this.#ticker = new Ticker(this.replica, { tickMs: TICK_MS, nowMs: node.clock.monotonicMs() });
+    this.#ticker = new Ticker(this.replica, { tickMs, nowMs: node.clock.monotonicMs() });
     this.#wal = new HostedWal(
       wal,
       {

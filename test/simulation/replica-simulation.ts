@@ -78,6 +78,7 @@ export class ReplicaSimulation {
       onLost: (kind) => tally.fault(kind),
     });
     network.lossPercent = swarm.lossPercent;
+    network.distanceMs = swarm.distanceMs;
     network.maxDelayMs = swarm.maxDelayMs;
     this.#world = {
       time,

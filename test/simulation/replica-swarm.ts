@@ -2,6 +2,7 @@
  * The parameters of one run: size, limits, speeds and faults. Each run has only some faults, because faults that are
  * always present hide each other. All zeros: three nodes, normal limits, no faults.
  */
+import { DEFAULT_PACE, type Pace } from "@strongroom/cluster";
 import type { Choices } from "./choices.ts";
 
 const NEMESIS_ACTS = [
@@ -46,6 +47,9 @@ export interface ReplicaSwarm {
   /** The possible faults. */
   readonly acts: readonly NemesisAct[];
   readonly lossPercent: number;
+  readonly pace: Pace;
+  /** The steady delay of every message, and the largest random one on top of it. The first lasts when faults end. */
+  readonly distanceMs: number;
   readonly maxDelayMs: number;
   readonly maxTurnMs: number;
   readonly maxSyncMs: number;
@@ -75,6 +79,10 @@ export interface ReplicaSwarm {
   readonly segmentBytes: number;
 }
 
+const DELAYS = [
+  ...[1, 5, 20, 60, 150].map((maxDelayMs) => ({ distanceMs: 0, maxDelayMs })),
+  { distanceMs: 90, maxDelayMs: 10 },
+];
 const VOTERS = [3, 3, 3, 5, 3, 5, 1, 2, 4, 7];
 /** Milestones lie at multiples of 1,024. */
 const FIRST_INDICES = [1, 1, 1000, 1010, 2030];
@@ -95,7 +103,8 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
     nemesisMs: choices.pick([700, 250, 2_000]),
     acts,
     lossPercent: choices.some(50, 20),
-    maxDelayMs: choices.pick([1, 5, 20, 60, 150]),
+    pace: DEFAULT_PACE,
+    ...choices.pick(DELAYS),
     maxTurnMs: choices.pick([0, 0, 1, 10]),
     maxSyncMs: choices.pick([1, 3, 20, 100]),
     maxWriteMs: choices.pick([1, 3, 40]),

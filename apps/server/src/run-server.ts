@@ -1,6 +1,6 @@
 /** `strongroom server`: reads the configuration, starts the node, and runs until it is asked to stop. */
 import { writeFileSync } from "node:fs";
-import { formatHostPort, NodeIdentity } from "@strongroom/cluster/node";
+import { formatHostPort, NodeIdentity, roundTripMsFor } from "@strongroom/cluster/node";
 import type { Subsystem } from "@strongroom/core";
 import {
   asError,
@@ -45,6 +45,7 @@ type Reloaders = Readonly<Record<Subsystem, () => boolean>>;
 
 /** A member must hear of a node that has just joined before it certifies it. */
 const CERTIFICATE_WAIT_MS = 10_000;
+const CERTIFICATE_ROUND_TRIPS = 20;
 
 /** Returns the process's exit code when the node has ended. Throws a typed error if it cannot start. */
 export async function runServer(args: ServerArguments): Promise<number> {
@@ -119,8 +120,10 @@ export async function runServer(args: ServerArguments): Promise<number> {
   });
   certificates.start();
   // Clients that know the cluster's CA can then reach the node as soon as it reports that it has started.
-  if (joinsNow && settings.certificateHosts !== undefined)
-    await Promise.race([certified.promise, sleep(nodeTimers, CERTIFICATE_WAIT_MS)]);
+  if (joinsNow && settings.certificateHosts !== undefined) {
+    const waitMs = Math.max(CERTIFICATE_WAIT_MS, CERTIFICATE_ROUND_TRIPS * roundTripMsFor(settings.pace));
+    await Promise.race([certified.promise, sleep(nodeTimers, waitMs)]);
+  }
   certificates.reload();
   if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}\n`);
   const caFingerprint = generatedCaFingerprint(config, world);

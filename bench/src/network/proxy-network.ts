@@ -3,8 +3,9 @@
  * the process that holds the other end of the socket (/proc). A cut direction either delays bytes until the cut ends,
  * or loses them, which ends the connection afterwards. A connection that is opened across a cut hangs.
  */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { connect, createServer, type Server, type Socket } from "node:net";
+import type { LocalCluster } from "@strongroom/cli";
 import type { SeededRandom } from "@strongroom/runtime/testing";
 import { type Network, type Ports, portsOf } from "./network.ts";
 
@@ -17,6 +18,9 @@ interface Link {
   outbound: Socket | undefined;
   /** Bytes were lost: the stream cannot continue after the cut. */
   holed: boolean;
+  /** The number of delayed chunks. They still arrive after one side has closed. */
+  inFlight: number;
+  isClosing: boolean;
 }
 
 interface Direction {
@@ -128,11 +132,13 @@ export class ProxyNetwork implements Network {
       inbound,
       outbound: undefined,
       holed: false,
+      inFlight: 0,
+      isClosing: false,
     };
     this.#links.add(link);
     inbound.setNoDelay(true);
     inbound.on("error", () => this.#end(link));
-    inbound.on("close", () => this.#end(link));
+    inbound.on("close", () => this.#closed(link));
     if (this.#isCut(link)) return;
     this.#dial(link);
   }
@@ -146,7 +152,7 @@ export class ProxyNetwork implements Network {
     const outbound = connect({ host: HOST, port: this.#ports[link.target]?.cluster ?? 0, noDelay: true });
     link.outbound = outbound;
     outbound.on("error", () => this.#end(link));
-    outbound.on("close", () => this.#end(link));
+    outbound.on("close", () => this.#closed(link));
     outbound.on("connect", () => {
       this.#pass(link, link.inbound, outbound, () => this.#direction(link.dialler, link.target));
       this.#pass(link, outbound, link.inbound, () => this.#direction(link.target, link.dialler));
@@ -163,11 +169,13 @@ export class ProxyNetwork implements Network {
         late.shift();
         this.#delayed.chunks += 1;
         this.#delayed.totalMs += performance.now() - sinceMs;
-        if (sink.writable) sink.write(chunk);
+        if (sink.writable) sink.write(chunk, () => this.#arrived(link));
+        else this.#arrived(link);
       }
       if (late[0] !== undefined) setTimeout(deliver, late[0].dueMs - performance.now());
     };
     source.on("data", (chunk: Buffer) => {
+      if (link.isClosing) return;
       const { mode, delayMs } = direction();
       if (mode === "lose") {
         link.holed = true;
@@ -175,6 +183,7 @@ export class ProxyNetwork implements Network {
       }
       if (delayMs > 0 || late.length > 0) {
         const sinceMs = performance.now();
+        link.inFlight += 1;
         late.push({ chunk, sinceMs, dueMs: sinceMs + delayMs });
         if (late.length === 1) setTimeout(deliver, delayMs);
       } else if (!sink.write(chunk)) {
@@ -182,7 +191,7 @@ export class ProxyNetwork implements Network {
         sink.once("drain", () => this.#flow(link));
       }
     });
-    source.on("end", () => this.#end(link));
+    source.on("end", () => this.#closed(link));
   }
 
   #flow({ dialler, target, inbound, outbound }: Link): void {
@@ -192,10 +201,29 @@ export class ProxyNetwork implements Network {
     set(outbound, this.#direction(target, dialler).mode);
   }
 
+  #arrived(link: Link): void {
+    link.inFlight -= 1;
+    if (link.isClosing) this.#closed(link);
+  }
+
+  #closed(link: Link): void {
+    link.isClosing = true;
+    if (link.inFlight === 0) this.#end(link);
+  }
+
   #end(link: Link): void {
     if (!this.#links.delete(link)) return;
     link.inbound.destroy();
     link.outbound?.destroy();
+  }
+}
+
+/** Makes each node listen on its own cluster port, and announce its proxy to the others. */
+export function announceProxies(cluster: LocalCluster, network: Network): void {
+  for (const { index, configFile, clusterAddress } of cluster.nodes) {
+    const config = JSON.parse(readFileSync(configFile, "utf8")) as { readonly listener: readonly { tcp: object }[] };
+    const listener = config.listener.map(({ tcp }) => ({ tcp: { ...tcp, cluster_address: clusterAddress } }));
+    writeFileSync(configFile, JSON.stringify({ ...config, listener, cluster_addr: network.clusterAddress(index) }));
   }
 }
 

@@ -7,7 +7,7 @@ export { writeFileDurably } from "./disk/durable-file.ts";
 export { NodeIdentity } from "./identity/identity.ts";
 export { certificateSource, readNodeCertificate } from "./identity/node-certificates.ts";
 export { hasSnapshotState, refuseUnfinishedRestore } from "./offline/restore-directory.ts";
-export { DEFAULT_PACE, type Pace } from "./replica/options.ts";
+export { DEFAULT_PACE, type Pace, roundTripMsFor } from "./replica/options.ts";
 export { refuseQuarantined } from "./replica/quarantine.ts";
 export { formatHostPort, type HostPort, isWildcardHost, parseHostPort } from "./transport/address.ts";
 export { NodeWalDisk } from "./wal/node-wal-disk.ts";

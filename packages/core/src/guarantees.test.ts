@@ -22,6 +22,7 @@ import { describe, expect, it } from "vitest";
 class OtherNodeStore implements ReplicatedStore {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly timings: ReplicatedStore["timings"];
   readonly #store: MemoryStore;
   readonly #listeners = new Set<(event: Invalidation) => void>();
   #untold: Invalidation[] = [];
@@ -31,6 +32,7 @@ class OtherNodeStore implements ReplicatedStore {
     this.#store = store;
     this.clock = store.clock;
     this.timers = store.timers;
+    this.timings = store.timings;
     store.onInvalidation((event) => {
       if (this.#old === undefined) this.#tell(event);
       else this.#untold.push(event);

@@ -1,6 +1,6 @@
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { Claims, MAX_CLAIM_MS } from "./claims.ts";
+import { Claims, LONGEST_CLAIM } from "./claims.ts";
 import { raiseClusterVersion } from "./cluster-version-row.ts";
 import { KEY_KIND } from "./keys.ts";
 import { runTransaction } from "./run-transaction.ts";
@@ -22,7 +22,7 @@ async function cluster(version = 7) {
   const time = new VirtualTime();
   const leader = new MemoryStore({ clock: time, timers: time });
   const wait = (limitMs = 10_000) => ({ deadlineMs: time.monotonicMs() + limitMs });
-  const write = (store: ReplicatedStore, body: (tx: Transaction) => void, limitMs?: number) =>
+  const write = (store: ReplicatedStore, body: (tx: Transaction) => unknown, limitMs?: number) =>
     runTransaction(store, body, { mode: "write", ...wait(limitMs) });
   await write(leader, (tx) => raiseClusterVersion(tx, version));
   const sleep = (ms: number) => new Promise<void>((resolve) => time.after(ms, resolve));
@@ -50,6 +50,18 @@ describe("a transaction on a distant node", () => {
     await beside([HOT], write(far, increment(HOT)));
     expect(far.lost).toHaveLength(3);
     expect(await claimRows()).toEqual([]);
+  });
+
+  it("gets such a row from another continent, also if each attempt begins with a read", async () => {
+    const { leader, write, beside } = await cluster();
+    leader.timings = { ...leader.timings, roundTripMs: 1_000 };
+    const far = new DistantStore(leader, 1_000);
+    const slowly = async (tx: Transaction): Promise<void> => {
+      (await far.linearizableSnapshot()).release();
+      increment(HOT)(tx);
+    };
+    await beside([HOT], write(far, slowly, 30_000));
+    expect(far.lost).toHaveLength(3);
   });
 
   it("gets through if it only depends on such rows, also on several", async () => {
@@ -89,7 +101,7 @@ describe("the claim of a node that died", () => {
     await claims.claim([HOT], { age: 0, attemptMs: 60_000 }, wait());
     await write(leader, increment(COLD));
     await time.advanceUntil(write(leader, increment(HOT)));
-    expect(time.monotonicMs()).toBe(MAX_CLAIM_MS);
+    expect(time.monotonicMs()).toBe(LONGEST_CLAIM.leastMs);
     const next = await claims.claim([OTHER], { age: 1, attemptMs: 1 }, wait());
     expect((await claimRows()).map(({ key }) => [...key])).toEqual(next.map((key) => [...key]));
   });

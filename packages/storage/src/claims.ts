@@ -10,12 +10,13 @@ import { compareKeys, KEY_KIND, makeKey, mapKey, prefixRange } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import type { Row } from "./row.ts";
 import type { Invalidation, ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
+import { limitMs, type TimeLimit } from "./time-limit.ts";
 
 /** The cluster version from which on all members respect claims. */
 const CLAIMS = 7;
 
 /** The longest life of a claim, and the longest time that one transaction waits for the claims of others. */
-export const MAX_CLAIM_MS = 3_000;
+export const LONGEST_CLAIM: TimeLimit = { leastMs: 3_000, roundTrips: 10 };
 const MIN_CLAIM_MS = 100;
 /** A claim lasts for this many attempts: its own commit, the next attempt, and a margin. */
 const CLAIMED_ATTEMPTS = 6;
@@ -58,7 +59,7 @@ export class Claims {
   ): Promise<readonly Uint8Array[]> {
     const store = this.#store;
     if (this.#read((state) => decodeClusterVersion(state.get(CLUSTER_VERSION_KEY)?.value)) < CLAIMS) return [];
-    const lifeMs = Math.min(MAX_CLAIM_MS, MIN_CLAIM_MS + CLAIMED_ATTEMPTS * attemptMs);
+    const lifeMs = Math.min(limitMs(LONGEST_CLAIM, store.timings), MIN_CLAIM_MS + CLAIMED_ATTEMPTS * attemptMs);
     const value = new ByteWriter(6).u48(Math.ceil(store.logTimeMs() + lifeMs)).finish();
     const rows = keys
       .filter(({ length }) => HEADER_BYTES + length <= LIMITS.keyBytes)
@@ -72,7 +73,7 @@ export class Claims {
 
   /** Deletes claims. If that fails they lapse, and the next claim of any transaction deletes them. */
   release(rows: readonly Uint8Array[]): Promise<void> {
-    const deadlineMs = this.#store.clock.monotonicMs() + MAX_CLAIM_MS;
+    const deadlineMs = this.#store.clock.monotonicMs() + limitMs(LONGEST_CLAIM, this.#store.timings);
     return this.#commit(
       rows.map((key) => ({ kind: "delete", key })),
       { deadlineMs },
@@ -95,8 +96,8 @@ export class Claims {
     });
   }
 
-  /** Resolves at the next change of a claim, after `limitMs`, or when `signal` is aborted. */
-  changed(limitMs: number, signal: AbortSignal | undefined): Promise<void> {
+  /** Resolves at the next change of a claim, after `waitMs`, or when `signal` is aborted. */
+  changed(waitMs: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
         cancel();
@@ -105,7 +106,7 @@ export class Claims {
         signal?.removeEventListener("abort", done);
         resolve();
       };
-      const cancel = this.#store.timers.after(limitMs, done);
+      const cancel = this.#store.timers.after(waitMs, done);
       // The constructor's listener does the work. This one only makes the release of a claim arrive at once.
       const unsubscribe = this.#store.onInvalidation(() => {}, "awaited");
       signal?.addEventListener("abort", done);

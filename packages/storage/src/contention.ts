@@ -3,12 +3,13 @@
  * take turns (`conflict-queue.ts`). A transaction that keeps losing claims the row from all workers (`claims.ts`).
  */
 import { equalBytes } from "@strongroom/runtime";
-import { Claims, MAX_CLAIM_MS } from "./claims.ts";
+import { Claims, LONGEST_CLAIM } from "./claims.ts";
 import type { CommandDraft, Guard } from "./command.ts";
 import { ConflictQueue, type Place } from "./conflict-queue.ts";
 import { LeadershipLostError, NotCommittedError } from "./errors.ts";
 import { EPOCH_KEY, KEY_KIND, mapKey } from "./keys.ts";
 import type { ReplicatedStore, WaitOptions } from "./store.ts";
+import { limitMs } from "./time-limit.ts";
 
 const LOSSES_BEFORE_CLAIM = 3;
 /** A transaction claims the rows of this many of its last losses. */
@@ -109,7 +110,8 @@ export class Contention {
     const claimedMs = this.#worker.claims.claimedForMs(draft, this.#age);
     if (claimedMs === 0) return 0;
     const nowMs = this.#store.clock.monotonicMs();
-    this.#yieldsUntilMs ??= nowMs + Math.min(MAX_CLAIM_MS, (this.#wait.deadlineMs - nowMs) / 2);
+    const longestMs = limitMs(LONGEST_CLAIM, this.#store.timings);
+    this.#yieldsUntilMs ??= nowMs + Math.min(longestMs, (this.#wait.deadlineMs - nowMs) / 2);
     return Math.min(claimedMs, this.#yieldsUntilMs - nowMs);
   }
 

@@ -7,6 +7,7 @@ import type { CommandDraft, Verdict } from "./command.ts";
 import type { KeyRange } from "./keys.ts";
 import type { Row } from "./row.ts";
 import type { TableImage } from "./table.ts";
+import type { ClusterTimings } from "./time-limit.ts";
 
 /**
  * An immutable state of this node, with a reference count: release it once for each time that it was obtained or
@@ -52,6 +53,7 @@ export interface ReplicatedStore {
   /** The clock that deadlines refer to. */
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly timings: ClusterTimings;
   /** The newest state whose invalidations were delivered. The caller releases it. */
   localSnapshot(): SnapshotReader;
   /**

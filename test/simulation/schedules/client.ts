@@ -34,6 +34,12 @@ export interface Ticket {
   verdicts: number;
 }
 
+/** One linearizable read. */
+export interface Reading {
+  /** Its read index; undefined until the replica has confirmed it. */
+  index: number | undefined;
+}
+
 const DELAY_MS = 0.05;
 let lastWorker = 1_000;
 
@@ -43,6 +49,7 @@ export class Client {
   readonly #worker: number;
   readonly #opens: boolean;
   readonly #tickets = new Map<number, Ticket>();
+  readonly #readings = new Map<number, Reading>();
   #attached: Extract<ReplicaToWorker, { type: "attached" }> | undefined;
   #next = 1;
   #nextId = 1;
@@ -96,8 +103,12 @@ export class Client {
   }
 
   /** Requests a read index. */
-  read(): void {
-    this.#post({ type: "read", id: this.#nextId++ });
+  read(): Reading {
+    const id = this.#nextId++;
+    const reading: Reading = { index: undefined };
+    this.#readings.set(id, reading);
+    this.#post({ type: "read", id });
+    return reading;
   }
 
   watch(isWatching: boolean): void {
@@ -214,6 +225,8 @@ export class Client {
         this.applied = message.index;
         return;
       case "read-index":
+        present(this.#readings.get(message.id), "read indexes are told of what was read").index = message.index;
+        return;
       case "leader":
       case "control-reply":
       case "call-reply":

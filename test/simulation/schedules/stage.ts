@@ -30,6 +30,8 @@ import { Client } from "./client.ts";
 export interface StageOptions {
   readonly voters: number;
   readonly swarm?: Partial<ReplicaSwarm>;
+  /** Makes election timeouts and the delays within the swarm's limits random. */
+  readonly seed?: number;
 }
 
 /** Decides whether a message is lost. */
@@ -55,8 +57,8 @@ export class Stage {
   loses: Loss = () => false;
   readonly #nodes = new Machines();
 
-  constructor({ voters, swarm = {} }: StageOptions) {
-    const choices = Choices.given([]);
+  constructor({ voters, swarm = {}, seed }: StageOptions) {
+    const choices = seed === undefined ? Choices.given([]) : Choices.seeded(seed);
     const ids = Array.from({ length: voters }, (_, i) => toNodeId(i + 1));
     const tally = new Tally();
     const { time } = this;
@@ -68,7 +70,8 @@ export class Stage {
       latestLogTimeMs: () => Number.POSITIVE_INFINITY,
       earliestLogTimeMs: () => 0,
     });
-    const drawn: ReplicaSwarm = { ...drawReplicaSwarm(choices), workers: 0, ...swarm };
+    const drawn: ReplicaSwarm = { ...drawReplicaSwarm(Choices.given([])), workers: 0, ...swarm };
+    network.distanceMs = drawn.distanceMs;
     this.world = {
       time,
       choices,

@@ -324,6 +324,7 @@ async function joinByToken({
       grpcAddress,
       nonVoter,
       timeoutMs: JOIN_TIMEOUT_MS,
+      roundTripMs: timingsFor(settings.pace).timings.roundTripMs,
     },
     { transport, clock, timers, random, logger },
   );

@@ -44,7 +44,7 @@ import {
   Operations,
   sealTo,
 } from "@strongroom/seal";
-import { CLUSTER_KEY, SEAL_RECORD_KEY, Transaction } from "@strongroom/storage";
+import { CLUSTER_KEY, limitMs, SEAL_RECORD_KEY, type TimeLimit, Transaction } from "@strongroom/storage";
 import { callServed } from "./call-served.ts";
 import { KEY_CHANGE_METHOD } from "./key-service-duty.ts";
 import { encodeOwnGiven, openOwnReply } from "./operation-messages.ts";
@@ -77,9 +77,10 @@ export interface NodeSealGateParts {
   readonly logger: Logger;
 }
 
-const ASK_TIMEOUT_MS = 5_000;
 /** The status does not wait longer for a key service that is silent. */
 const KEY_CHANGE_TIMEOUT_MS = 2_000;
+/** The worker that handles the seal may call the collector twice. */
+const ASK_LIMIT: TimeLimit = { leastMs: 5_000, roundTrips: 25 };
 const CLUSTER_ID_BYTES = 16;
 
 export class NodeSealGate implements SealGate {
@@ -219,7 +220,11 @@ export class NodeSealGate implements SealGate {
    * Just after the start of a node or its workers, the one that handles the seal may be ready a moment later, so the
    * call is repeated. A worker that is about to end does not wait for its successor.
    */
-  #callHost(method: string, payload: Uint8Array, timeoutMs = ASK_TIMEOUT_MS): Promise<Uint8Array> {
+  #callHost(
+    method: string,
+    payload: Uint8Array,
+    timeoutMs = limitMs(ASK_LIMIT, this.#parts.store.timings),
+  ): Promise<Uint8Array> {
     const { cluster, store, turnover } = this.#parts;
     if (turnover.number === this.#turnover)
       return callServed(this.#parts, { to: store.nodeId, method, payload, timeoutMs });

@@ -54,7 +54,15 @@ import {
   type SealFilter,
   StateUnprovenError,
 } from "@strongroom/seal";
-import { CLUSTER_KEY, CUSTODIANS_KEY, KEYRING_KEY, localRow, SEAL_RECORD_KEY } from "@strongroom/storage";
+import {
+  CLUSTER_KEY,
+  CUSTODIANS_KEY,
+  KEYRING_KEY,
+  limitMs,
+  localRow,
+  SEAL_RECORD_KEY,
+  type TimeLimit,
+} from "@strongroom/storage";
 import type { NodeDirectory } from "../wiring/node-directory.ts";
 import { callServed } from "./call-served.ts";
 import { encodeOwnReply, openOwnGiven } from "./operation-messages.ts";
@@ -104,10 +112,11 @@ export const OWN_METHOD = {
 
 export const SHARE_CONTEXT: Uint8Array = utf8("strongroom share within its node v1");
 
-const CALL_TIMEOUT_MS = 5_000;
+/** Before it answers the last share, the collector calls each member twice, which may ask for an attestation. */
+const CALL_LIMIT: TimeLimit = { leastMs: 5_000, roundTrips: 20 };
 const PUBLISH_ATTEMPTS = 50;
-/** Shorter in total than the timeout of a call between nodes. */
-const RECORD_ATTEMPTS = 200;
+/** Shorter than `CALL_LIMIT`. The leader must connect, find out that the log is empty, and send a snapshot. */
+const RECORD_WAIT: TimeLimit = { leastMs: 4_000, roundTrips: 10 };
 const PAUSE_MS = 20;
 
 /** Sent between a node's own workers. */
@@ -240,7 +249,10 @@ export class SealHost {
       bootCounter: store.incarnation,
       peers: {
         call: (to, method, payload) =>
-          callServed({ cluster, clock, timers }, { to, method, payload, timeoutMs: CALL_TIMEOUT_MS }),
+          callServed(
+            { cluster, clock, timers },
+            { to, method, payload, timeoutMs: limitMs(CALL_LIMIT, store.timings) },
+          ),
       },
       collector: () => (store.leaderId === 0 ? undefined : store.leaderId),
       members: () => nodes.nodes,
@@ -329,7 +341,7 @@ export class SealHost {
   /** The rows that are needed for unsealing; a node that has just joined may not have them yet. */
   async #records(): Promise<{ sealRecord: Uint8Array; keyringRecord: Uint8Array; clusterRecord: Uint8Array }> {
     const { store, timers } = this.#parts;
-    for (let attempt = 1; attempt <= RECORD_ATTEMPTS; attempt++) {
+    for (let leftMs = limitMs(RECORD_WAIT, store.timings); leftMs > 0; leftMs -= PAUSE_MS) {
       const sealRecord = readValue(store, SEAL_RECORD_KEY);
       const keyringRecord = readValue(store, KEYRING_KEY);
       const clusterRecord = readValue(store, CLUSTER_KEY);

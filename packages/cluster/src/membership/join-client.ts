@@ -19,6 +19,7 @@ import {
   sleep,
   type Timers,
 } from "@strongroom/runtime";
+import { limitMs, type TimeLimit } from "@strongroom/storage";
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
@@ -47,6 +48,8 @@ export interface JoinOptions {
   readonly nonVoter?: boolean | undefined;
   /** How long to keep trying nodes that are sealed or unreachable. */
   readonly timeoutMs: number;
+  /** See `ClusterTimings`. Default: the nodes are near. */
+  readonly roundTripMs?: number;
 }
 
 export interface JoinDependencies {
@@ -67,7 +70,8 @@ export interface JoinResult {
   readonly open: boolean;
 }
 
-const CALL_TIMEOUT_MS = 10_000;
+/** Two connections are opened, and the node that answers reads twice and commits. */
+const CALL_LIMIT: TimeLimit = { leastMs: 10_000, roundTrips: 20 };
 /** A timer may fire slightly early. */
 const CUT_SHORT_MS = 5;
 const BACKOFF = { minMs: 250, maxMs: 2000 } as const;
@@ -91,6 +95,7 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
   const payload = requestPayload(token, options);
   const { clock, timers, logger } = dependencies;
   const deadlineMs = clock.monotonicMs() + options.timeoutMs;
+  const callMs = limitMs(CALL_LIMIT, { roundTripMs: options.roundTripMs ?? 0 });
   let rounds = 0;
   let last: PeerCallError | undefined;
   try {
@@ -98,7 +103,7 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
       for (const address of token.addresses) {
         const remainingMs = deadlineMs - clock.monotonicMs();
         if (remainingMs <= 0) break;
-        const timeoutMs = Math.min(CALL_TIMEOUT_MS, remainingMs);
+        const timeoutMs = Math.min(callMs, remainingMs);
         try {
           const to = { address, caFingerprint: token.caFingerprint };
           const answer = await dependencies.transport.call(to, JOIN_METHOD, payload, { timeoutMs });

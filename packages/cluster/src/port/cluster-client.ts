@@ -3,6 +3,7 @@
  * keys, and calls between nodes over the control plane.
  */
 import { asError, type Clock, fromUtf8, present, StrongroomError, sleep, type Timers, utf8 } from "@strongroom/runtime";
+import { limitMs } from "@strongroom/storage";
 import type { Milestone } from "../state/types.ts";
 import type { ClusterStatus, StateDigest } from "./cluster-status.ts";
 import type { CallOutcome, CallTarget, ControlReply, ControlRequest, ReplicaToWorker } from "./messages.ts";
@@ -42,6 +43,8 @@ interface Asked<Reply> {
 const CONTROL_TIMEOUT_MS = 10_000;
 /** Added to a call's own deadline, which the transport enforces. */
 const CALL_GRACE_MS = 1_000;
+/** Five for a call on a new connection, and the rest for a read and a commit of the node that answers. */
+const CALL_ROUND_TRIPS = 10;
 const TRANSFER_POLL_MS = 5;
 const STATUS_METHOD = "status";
 const STATUS_TIMEOUT_MS = 5_000;
@@ -52,6 +55,7 @@ export class ClusterClient {
   readonly #calls = new Map<number, Asked<CallOutcome>>();
   readonly #served = new Map<string, ServedMethod>();
   #nextId = 1;
+  #attached: Extract<ReplicaToWorker, { type: "attached" }> | undefined;
 
   constructor(parts: ClusterClientParts) {
     this.#parts = parts;
@@ -157,14 +161,18 @@ export class ClusterClient {
     await this.#control({ type: "authenticator", state: "sealed" });
   }
 
-  /** Calls `method` of another node. Throws `ClusterRequestError` with the code of the side that refused or failed. */
+  /**
+   * Calls `method` of a node. A call to another node gets more than `timeoutMs` if the distance needs it. Throws
+   * `ClusterRequestError` with the code of the side that refused or failed.
+   */
   async call(
     to: CallTarget,
     method: string,
     payload: Uint8Array,
     options: { readonly timeoutMs: number },
   ): Promise<Uint8Array> {
-    const { timeoutMs } = options;
+    const roundTripMs = to === this.#attached?.nodeId ? 0 : (this.#attached?.timings.roundTripMs ?? 0);
+    const timeoutMs = limitMs({ leastMs: options.timeoutMs, roundTrips: CALL_ROUND_TRIPS }, { roundTripMs });
     const outcome = await this.#ask(this.#calls, timeoutMs + CALL_GRACE_MS, (id) =>
       // A copy: transferring a view would move the whole buffer behind it to the other thread.
       this.#parts.port.post({ type: "call", id, to, method, payload: new Uint8Array(payload), timeoutMs }),
@@ -213,6 +221,7 @@ export class ClusterClient {
     if (message.type === "control-reply") settle(this.#controls, message.id, message.reply);
     else if (message.type === "call-reply") settle(this.#calls, message.id, message.outcome);
     else if (message.type === "serve-call") void this.#serveCall(message);
+    else if (message.type === "attached") this.#attached = message;
   }
 
   async #serveCall(message: Extract<ReplicaToWorker, { type: "serve-call" }>): Promise<void> {

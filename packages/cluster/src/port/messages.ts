@@ -4,7 +4,7 @@
  * generation before anything that was applied on top of it.
  */
 import type { ConfChangeV2 } from "@strongroom/raft";
-import type { Verdict } from "@strongroom/storage";
+import type { ClusterTimings, Verdict } from "@strongroom/storage";
 import type { Milestone } from "../state/types.ts";
 import type { DropReason } from "../transport/message.ts";
 import type { ClusterStatus, LeaderContact, StateDigest } from "./cluster-status.ts";
@@ -61,6 +61,7 @@ export type ReplicaToWorker =
       readonly index: number;
       /** The memory of the node's `SharedReadLease`. */
       readonly readLease: SharedArrayBuffer;
+      readonly timings: ClusterTimings;
     }
   /** The groups up to `index` are in the table; `keys` are the keys that they changed. */
   | { readonly type: "applied"; readonly index: number; readonly keys: Packed }

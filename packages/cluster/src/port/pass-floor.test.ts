@@ -37,7 +37,8 @@ async function worker(replica: (command: Command) => ReplicaToWorker): Promise<W
     }
   });
   const readLease = new SharedReadLease().buffer;
-  replicaEnd.post([{ type: "attached", nodeId: 1, incarnation: 1, alive: [1], generation: "g", index: 1, readLease }]);
+  const worker = { nodeId: 1, incarnation: 1, alive: [1], timings: { roundTripMs: 0, patienceMs: 3_000 } };
+  replicaEnd.post([{ type: "attached", ...worker, generation: "g", index: 1, readLease }]);
   return WorkerStore.open({
     port: new WorkerPort(workerEnd, { timers: nodeTimers }),
     signer: new TestKeys(),

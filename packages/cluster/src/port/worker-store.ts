@@ -8,6 +8,7 @@ import type { ConfChangeV2 } from "@strongroom/raft";
 import { type Clock, copyBytes, type Logger, type Timers } from "@strongroom/runtime";
 import {
   attachMac,
+  type ClusterTimings,
   type CommandDraft,
   commandMacInput,
   encodeCommand,
@@ -59,6 +60,7 @@ const GRACE_MS = 500;
 export class WorkerStore implements ReplicatedStore {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly timings: ClusterTimings;
   readonly #parts: WorkerStoreParts;
   readonly #attached: Attached;
   readonly #shelf: SnapshotShelf;
@@ -83,6 +85,7 @@ export class WorkerStore implements ReplicatedStore {
     this.#parts = parts;
     this.clock = parts.clock;
     this.timers = parts.timers;
+    this.timings = attached.timings;
     this.#time = new WorkerTime(parts.clock);
     this.#attached = attached;
     this.#lease = new SharedReadLease(attached.readLease);

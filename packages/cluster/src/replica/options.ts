@@ -1,22 +1,24 @@
 /** The parts of a replica and their defaults. */
 import type { LogStorage, NodeId, RaftConfig } from "@strongroom/raft";
 import type { Random } from "@strongroom/runtime";
+import type { ClusterTimings } from "@strongroom/storage";
 import type { Peer } from "../transport/transport.ts";
 import type { AppliedState } from "./applied-state.ts";
 import type { AuthenticatorGate } from "./authenticator-gate.ts";
 import type { LogTailLimits, LogTailStart } from "./log-tail.ts";
 
 /** The timings of a replica, in ticks, or in milliseconds of the clock that `turn` is given. */
-export interface ReplicaTimings {
+export interface ReplicaTimings extends ClusterTimings {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** After this long without a leader that responds, requests fail instead of waiting for one. */
+  /** `patienceMs` in ticks. */
   readonly patienceTicks: number;
   readonly statusTicks: number;
   /** How often a sealed leader looks for an unsealed successor. */
   readonly handoverTicks: number;
   /** A proposal without an answer is sent again after this long. */
   readonly resendMs: number;
+  /** A round of reads without an answer is followed by another after this long. */
   readonly readRetryMs: number;
 }
 
@@ -32,12 +34,19 @@ export const DEFAULT_TIMINGS: ReplicaTimings = {
   handoverTicks: 40,
   resendMs: 500,
   readRetryMs: 150,
+  roundTripMs: 200,
+  patienceMs: 3_000,
 };
 
 export const DEFAULT_TICK_MS = 25;
 
 /** The longest election timeout twice, and a tied vote. */
 const PATIENCE_ELECTIONS = 5;
+/** A follower's proposal has its verdict after two round trips. */
+const RESEND_ROUND_TRIPS = 2.5;
+const READ_RETRY_HEARTBEATS = 3;
+/** Pings and handshakes have fixed limits, and a delay counts as an error of the sender's clock. */
+const LONGEST_ROUND_TRIP_MS = 1_000;
 
 export interface Pace {
   /** Interval of a leader's heartbeats. */
@@ -48,16 +57,29 @@ export interface Pace {
 
 export const DEFAULT_PACE: Pace = { heartbeatMs: 50, electionMs: 300 };
 
-/** Converts a pace into ticks, two a heartbeat. Durations that do not depend on the pace stay the same. */
+/**
+ * The longest round trip that a pace is meant for. A new leader must hear from a majority within one election timeout,
+ * and the last third of it is left for disks and processors.
+ */
+export function roundTripMsFor(pace: Pace): number {
+  return Math.min(LONGEST_ROUND_TRIP_MS, Math.floor((2 * pace.electionMs) / 3));
+}
+
+/** Derives the timings from a pace, with two ticks a heartbeat. Durations that do not depend on it stay the same. */
 export function timingsFor(pace: Pace): { readonly tickMs: number; readonly timings: ReplicaTimings } {
   const tickMs = pace.heartbeatMs / 2;
   const ticks = (timeMs: number): number => Math.max(1, Math.round(timeMs / tickMs));
   const defaultMs = (timeTicks: number): number => timeTicks * DEFAULT_TICK_MS;
+  const roundTripMs = roundTripMsFor(pace);
+  const patienceMs = Math.max(DEFAULT_TIMINGS.patienceMs, PATIENCE_ELECTIONS * pace.electionMs);
   const timings = {
-    ...DEFAULT_TIMINGS,
+    roundTripMs,
+    patienceMs,
+    resendMs: Math.max(DEFAULT_TIMINGS.resendMs, RESEND_ROUND_TRIPS * roundTripMs),
+    readRetryMs: READ_RETRY_HEARTBEATS * pace.heartbeatMs,
     heartbeatTicks: 2,
     electionTicks: ticks(pace.electionMs),
-    patienceTicks: ticks(Math.max(defaultMs(DEFAULT_TIMINGS.patienceTicks), PATIENCE_ELECTIONS * pace.electionMs)),
+    patienceTicks: ticks(patienceMs),
     statusTicks: ticks(defaultMs(DEFAULT_TIMINGS.statusTicks)),
     handoverTicks: ticks(defaultMs(DEFAULT_TIMINGS.handoverTicks)),
   };

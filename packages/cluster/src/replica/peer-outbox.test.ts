@@ -101,6 +101,16 @@ describe("a heartbeat for reads", () => {
     expect(ask(3)).toEqual([3]);
   });
 
+  it("goes to faster followers also if they answer different rounds, and ignores the slower ones", () => {
+    const { ask, answer } = leader([1, 2, 3, 4, 5]);
+    answer(1, 2, 3);
+    answer(2, 4);
+    answer(3, 4);
+    answer(2, 5);
+    answer(2, 2, 3);
+    expect(ask(4)).toEqual([4, 5]);
+  });
+
   it("goes to all if it is a regular one, and while the voters change", () => {
     const { ask, answer, outbox } = leader([1, 2, 3]);
     answer(1, 2);

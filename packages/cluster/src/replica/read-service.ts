@@ -1,9 +1,11 @@
 /**
- * Batched ReadIndex. As in etcd, one round runs at a time, and all requests that arrive meanwhile share the next one. A
+ * Batched ReadIndex. All requests that wait share the next round. As in etcd, that round waits for the running one: a
  * second concurrent round would save a quarter of a round trip but halve the batches, which costs more when the
- * processor is busy. A context number only answers requests that arrived before it was requested. Reads can be lost (no
- * leader, a dropped message), so an unanswered round is repeated with a new number: with a reused one, an old answer
- * could confirm a new read.
+ * processor is busy.
+ *
+ * A message can be lost, so a round that stays unanswered is followed by another. The older one stays valid, since its
+ * answer may only be slow. Each round has a new, higher context number. An answer confirms the requests that arrived
+ * before its number was sent: those of its own round and of all older ones, never those of a newer one.
  */
 import { assert } from "@strongroom/runtime";
 
@@ -14,15 +16,20 @@ export interface ReadRequest {
 
 interface Round {
   readonly context: number;
-  readonly requests: ReadRequest[];
-  readonly askedAtMs: number;
+  readonly requests: readonly ReadRequest[];
 }
+
+/** Beyond this number, the newest round moves into the next. The older ones stay, so that slow answers still count. */
+export const MAX_READ_ROUNDS = 64;
 
 export class ReadService {
   readonly #retryMs: number;
   #nextContext: number;
   #waiting: ReadRequest[] = [];
-  #round: Round | undefined;
+  /** The unanswered rounds that have requests, oldest first. */
+  #rounds: Round[] = [];
+  #askedAtMs = 0;
+  #isRetryDue = false;
 
   /** `firstContext`: chosen so that no earlier run of this node used the numbers that follow it. */
   constructor(options: { readonly firstContext: number; readonly retryMs: number }) {
@@ -33,49 +40,60 @@ export class ReadService {
 
   /** True if requests are unanswered. */
   get isWaiting(): boolean {
-    return this.#waiting.length > 0 || (this.#round?.requests.length ?? 0) > 0;
+    return this.#waiting.length > 0 || this.#rounds.length > 0;
   }
 
   request(request: ReadRequest): void {
     this.#waiting.push(request);
   }
 
-  /** A number that no other request of this node has. */
+  /** A number above that of every earlier request of this run. */
   newContext(): number {
     return this.#nextContext++;
   }
 
-  /** The number to request now, if requests wait and no round is running. */
+  /** The number to request now, if a round is due. */
   next(nowMs: number): number | undefined {
-    if (this.#waiting.length === 0 || this.#round !== undefined) return undefined;
-    this.#round = { context: this.newContext(), requests: this.#waiting, askedAtMs: nowMs };
+    const isDue = this.#rounds.length === 0 ? this.#waiting.length > 0 : this.#isRetryDue;
+    if (!isDue) return undefined;
+    const context = this.newContext();
+    this.#askedAtMs = nowMs;
+    this.#isRetryDue = false;
+    if (this.#waiting.length === 0) return context;
+    const moved = this.#rounds.length < MAX_READ_ROUNDS ? undefined : this.#rounds.pop();
+    this.#rounds.push({ context, requests: moved?.requests.concat(this.#waiting) ?? this.#waiting });
     this.#waiting = [];
-    return this.#round.context;
+    return context;
   }
 
-  /** Raft's answer: returns the requests that it confirms; none if the number was abandoned. */
+  /** Raft's answer to any number of `newContext`: returns the requests that it confirms. */
   resolve(context: number): readonly ReadRequest[] {
-    const round = this.#round;
-    if (round?.context !== context) return [];
-    this.#round = undefined;
-    return round.requests;
+    // An earlier run of this node may have used higher numbers.
+    if (context >= this.#nextContext) return [];
+    let confirmed: readonly ReadRequest[] = [];
+    for (let round = this.#rounds[0]; round !== undefined && round.context <= context; round = this.#rounds[0]) {
+      confirmed = confirmed.concat(round.requests);
+      this.#rounds.shift();
+    }
+    return confirmed;
   }
 
-  /** Abandons the round if it is too old. */
+  /** Makes a further round due if the newest has been unanswered for too long. */
   retryOld(nowMs: number): void {
-    if (this.#round !== undefined && nowMs - this.#round.askedAtMs >= this.#retryMs) this.retryAll();
+    this.#isRetryDue = nowMs - this.#askedAtMs >= this.#retryMs;
   }
 
-  /** Abandons the round because its leader is gone. */
+  /** Abandons the rounds because their leader is gone. Their requests share the next one. */
   retryAll(): void {
-    if (this.#round === undefined) return;
-    this.#waiting = [...this.#round.requests, ...this.#waiting];
-    this.#round = undefined;
+    this.#waiting = [...this.#rounds.flatMap(({ requests }) => requests), ...this.#waiting];
+    this.#rounds = [];
   }
 
   removeWorker(worker: number): void {
     const stays = (request: ReadRequest) => request.worker !== worker;
     this.#waiting = this.#waiting.filter(stays);
-    if (this.#round !== undefined) this.#round = { ...this.#round, requests: this.#round.requests.filter(stays) };
+    this.#rounds = this.#rounds
+      .map(({ context, requests }) => ({ context, requests: requests.filter(stays) }))
+      .filter(({ requests }) => requests.length > 0);
   }
 }

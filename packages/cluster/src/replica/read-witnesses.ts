@@ -8,9 +8,10 @@ export class ReadWitnesses {
   readonly #confState: () => ConfState;
   /** The voters that answered the last confirmed round first. */
   #witnesses: readonly NodeId[] = [];
-  #position = 0;
-  /** The voters that have answered the round at `#position`, in order. */
-  #answered: NodeId[] = [];
+  /** The position of that round. */
+  #confirmed = 0;
+  /** The newest position that each voter has answered, if it is above `#confirmed`. */
+  readonly #ahead = new Map<NodeId, number>();
 
   constructor(confState: () => ConfState) {
     this.#confState = confState;
@@ -24,11 +25,14 @@ export class ReadWitnesses {
     return !suffice || this.#witnesses.includes(peer);
   }
 
+  /** An answer counts for its own round and all older ones: at a distance, several are under way. */
   heard({ from, readPosition }: MsgHeartbeatResp): void {
     const { voters } = this.#confState();
-    if (readPosition === 0 || readPosition < this.#position || !voters.includes(from)) return;
-    if (readPosition > this.#position) [this.#position, this.#answered] = [readPosition, []];
-    if (this.#answered.includes(from)) return;
-    if (this.#answered.push(from) === Math.floor(voters.length / 2)) this.#witnesses = [...this.#answered];
+    if (readPosition <= (this.#ahead.get(from) ?? this.#confirmed) || !voters.includes(from)) return;
+    this.#ahead.set(from, readPosition);
+    if (this.#ahead.size < Math.floor(voters.length / 2)) return;
+    this.#witnesses = [...this.#ahead.keys()];
+    this.#confirmed = Math.min(...this.#ahead.values());
+    for (const [id, position] of this.#ahead) if (position === this.#confirmed) this.#ahead.delete(id);
   }
 }

@@ -89,11 +89,12 @@ export class Reads {
     if (context !== undefined) raft.readIndex(context);
   }
 
+  /** A grant of a lease is a read index too, and confirms the rounds before it. Only its own answer grants a lease. */
   answer({ context, index }: ReadState): void {
     const { leadership, workers } = this.#parts;
     const requests = this.rounds.resolve(context);
     if (requests.length > 0) leadership.answered();
-    else this.holder.confirmed(context);
+    if (this.#hasLeases) this.holder.confirmed(context);
     for (const { worker, id } of requests) workers.post(worker, { type: "read-index", id, index });
   }
 

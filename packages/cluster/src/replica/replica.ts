@@ -159,6 +159,7 @@ export class Replica {
     });
     this.#workerInput = new WorkerInput({
       id,
+      timings,
       workers: this.#workers,
       proposals: this.#proposals,
       reads: this.#reads,

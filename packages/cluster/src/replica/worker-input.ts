@@ -1,5 +1,6 @@
 /** Attaches workers to a replica, and passes each of their messages to the part that handles it. */
 import type { NodeId } from "@strongroom/raft";
+import type { ClusterTimings } from "@strongroom/storage";
 import type { WorkerToReplica } from "../port/messages.ts";
 import type { Instant } from "../state/log-clock.ts";
 import type { Control, ControlView } from "./control.ts";
@@ -12,6 +13,7 @@ import type { WorkerRegistry } from "./worker-registry.ts";
 
 export interface WorkerInputParts {
   readonly id: NodeId;
+  readonly timings: ClusterTimings;
   readonly workers: WorkerRegistry;
   readonly proposals: Proposals;
   readonly reads: Reads;
@@ -34,13 +36,13 @@ export class WorkerInput {
   }
 
   attach(worker: number, incarnation: number, now: Instant): void {
-    const { id: nodeId, workers, proposals, reads, storage, time, leadership } = this.#parts;
+    const { id: nodeId, timings, workers, proposals, reads, storage, time, leadership } = this.#parts;
     const alive = [...proposals.tracker.incarnations(), incarnation];
     proposals.tracker.addWorker(worker, incarnation);
     const { generation, written } = storage;
     const { index } = written;
     const readLease = reads.holder.shared.buffer;
-    const attached = { type: "attached", incarnation, alive, nodeId, generation, index, readLease } as const;
+    const attached = { type: "attached", incarnation, alive, nodeId, generation, index, readLease, timings } as const;
     const applied = { type: "applied", index, keys: NO_BYTES } as const;
     workers.add(worker, incarnation, [attached, time.message(now), leadership.message(), applied]);
   }

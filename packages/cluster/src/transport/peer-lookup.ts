@@ -18,10 +18,10 @@ export interface ResolvedAddress {
 
 const MAX_RUNNING = 2;
 /**
- * For each address except the last: much longer than a round trip, and short enough to reach the next one within a
- * handshake's timeout.
+ * For each address except the last: longer than the round trip of any pace, and short enough to reach the next one
+ * within a handshake's timeout.
  */
-const ATTEMPT_MS = 1_000;
+const ATTEMPT_MS = 1_250;
 const REACH_MS = 5_000;
 
 type Resolve = (hostname: string) => Promise<readonly ResolvedAddress[]>;

@@ -4,14 +4,23 @@
  */
 import type { Barrier } from "@strongroom/barrier";
 import { type Cancel, type Entropy, fromUtf8, utf8 } from "@strongroom/runtime";
-import { KEY_KIND, makeKey, prefixRange, type ReplicatedStore, runTransaction } from "@strongroom/storage";
+import {
+  KEY_KIND,
+  limitMs,
+  makeKey,
+  prefixRange,
+  type ReplicatedStore,
+  runTransaction,
+  type TimeLimit,
+} from "@strongroom/storage";
 import { type Demand, EXCHANGE_MS, type RateLimiter, type Usage } from "./rate-limiter.ts";
 
 const INDEX = Uint8Array.of(0x94);
 const PURPOSE = "request-demand";
 /** Rows of workers that have ended are ignored after this time, and deleted after the second. */
-const STALE_MS = 3_000;
+const STALE: TimeLimit = { leastMs: 3_000, roundTrips: 8 };
 const ABANDONED_MS = 60_000;
+const COMMIT_LIMIT: TimeLimit = { leastMs: 2 * EXCHANGE_MS, roundTrips: 5 };
 const WORKER_ID_BYTES = 8;
 const ROWS_AT_ONCE = 256;
 
@@ -63,7 +72,7 @@ export class DemandExchange {
 
   async #publish(demand: Demand): Promise<void> {
     const report: Report = { atMs: Math.floor(this.#store.logTimeMs()), demand: Object.fromEntries(demand) };
-    const deadlineMs = this.#store.clock.monotonicMs() + EXCHANGE_MS * 2;
+    const deadlineMs = this.#store.clock.monotonicMs() + limitMs(COMMIT_LIMIT, this.#store.timings);
     await runTransaction(
       this.#store,
       (tx) => {
@@ -89,7 +98,7 @@ export class DemandExchange {
           if (own.equals(key)) continue;
           const report = JSON.parse(fromUtf8(this.#barrier.openValue(key, PURPOSE, row))) as Report;
           if (nowMs - report.atMs > ABANDONED_MS) abandoned.push(key);
-          if (nowMs - report.atMs > STALE_MS) continue;
+          if (nowMs - report.atMs > limitMs(STALE, this.#store.timings)) continue;
           for (const [client, demand] of Object.entries(report.demand)) {
             const { perSecond = 0, allowed = 0 } = sums.get(client) ?? {};
             sums.set(client, { perSecond: perSecond + demand.perSecond, allowed: allowed + demand.allowed });
@@ -102,7 +111,7 @@ export class DemandExchange {
       snapshot.release();
     }
     if (abandoned.length > 0) {
-      const deadlineMs = this.#store.clock.monotonicMs() + EXCHANGE_MS * 2;
+      const deadlineMs = this.#store.clock.monotonicMs() + limitMs(COMMIT_LIMIT, this.#store.timings);
       const remove = (tx: { delete(key: Uint8Array): void }): void => {
         for (const key of abandoned) tx.delete(key);
       };

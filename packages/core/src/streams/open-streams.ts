@@ -63,8 +63,6 @@ const SMALL_MESSAGE_BYTES = 4096;
 const MESSAGE_MS = 0.05;
 const CHECK_MS = 1_000;
 const STREAM_CHECK_MS = 0.015;
-/** Longer than an election, so that a failover ends no stream on the surviving nodes. */
-const UNCONFIRMED_MS = 4_000;
 
 export class OpenStreams {
   readonly #parts: OpenStreamsParts;
@@ -198,12 +196,14 @@ export class OpenStreams {
   async #confirmLeader(): Promise<void> {
     const { store } = this.#parts;
     const startMs = store.clock.monotonicMs();
+    // Longer than an election, so that a failover ends no stream on the surviving nodes.
+    const unconfirmedMs = store.timings.patienceMs + CHECK_MS;
     try {
-      const deadlineMs = Math.max(startMs + CHECK_MS, this.#confirmedMs + UNCONFIRMED_MS);
+      const deadlineMs = Math.max(startMs + CHECK_MS, this.#confirmedMs + unconfirmedMs);
       (await store.linearizableSnapshot({ deadlineMs })).release();
       this.#confirmedMs = Math.max(this.#confirmedMs, startMs);
     } catch (cause) {
-      if (store.clock.monotonicMs() - this.#confirmedMs < UNCONFIRMED_MS) return;
+      if (store.clock.monotonicMs() - this.#confirmedMs < unconfirmedMs) return;
       const error = new UnavailableError("this node has no contact with a leader; connect to another node", { cause });
       for (const [stream, { outlivesLeader }] of this.#open) if (outlivesLeader !== true) stream.end(error);
     }

@@ -3,10 +3,12 @@ import type { Clock, Timers } from "@strongroom/runtime";
 import type { CommandDraft, Verdict } from "../command.ts";
 import type { Invalidation, ReplicatedStore, SnapshotReader, WaitOptions } from "../store.ts";
 import type { TableImage } from "../table.ts";
+import type { ClusterTimings } from "../time-limit.ts";
 
 export class DistantStore implements ReplicatedStore {
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly timings: ClusterTimings;
   /** The commands that lost a conflict. */
   readonly lost: CommandDraft[] = [];
   /** The commands that took effect. */
@@ -20,6 +22,7 @@ export class DistantStore implements ReplicatedStore {
   constructor(leader: ReplicatedStore, delayMs: number) {
     this.clock = leader.clock;
     this.timers = leader.timers;
+    this.timings = leader.timings;
     this.#leader = leader;
     this.#delayMs = delayMs;
     this.#local = leader.localSnapshot();

@@ -3,6 +3,7 @@
  * codec and the real rule of the state machine, packs the commits of one turn into one entry as a leader does, and can
  * simulate the failures of a cluster.
  */
+
 import type { Clock, Timers } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { applyCommand } from "../apply.ts";
@@ -15,6 +16,7 @@ import { decodeRow, type Row } from "../row.ts";
 import { openSnapshotReader } from "../snapshot-reader.ts";
 import type { Invalidation, KeyedRow, ReplicatedStore, SnapshotReader, WaitOptions } from "../store.ts";
 import type { TableImage, TableSnapshot } from "../table.ts";
+import type { ClusterTimings } from "../time-limit.ts";
 
 /**
  * How a commit can fail: every leader drops it; its response is lost, with or without its effect; or there is no
@@ -32,6 +34,7 @@ const ALL_KEYS = { gte: new Uint8Array(0), lt: Uint8Array.of(0xff) };
 export class MemoryStore implements ReplicatedStore {
   readonly clock: Clock;
   readonly timers: Timers;
+  timings: ClusterTimings = { roundTripMs: 0, patienceMs: 3_000 };
   readonly #table = new MemoryTable();
   readonly #listeners = new Set<(event: Invalidation) => void>();
   #failures: CommitFailure[] = [];

@@ -169,6 +169,11 @@ describe("a stream whose client reads nothing", () => {
     expect(await endsAfter(2, loseLeader)).toEqual(all(undefined));
   });
 
+  it("stays open through the longer election of distant nodes", async () => {
+    world.node.store.timings = { roundTripMs: 1_000, patienceMs: 7_500 };
+    expect(await endsAfter(7, loseLeader)).toEqual(all(undefined));
+  });
+
   it("ends within five seconds on a node without a leader, except for the log", async () => {
     expect(await endsAfter(5, loseLeader)).toEqual(["unavailable", "unavailable", "unavailable", undefined]);
   });
