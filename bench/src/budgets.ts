@@ -11,7 +11,8 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { LocalCluster } from "@strongroom/cli";
 import type { LoadOrder } from "./budgets/load-process.ts";
-import { LARGE, LOADS, MANY_KEYS, NAMESPACE, POLICY_NAME, type Scenario } from "./budgets/loads.ts";
+import { LARGE, MANY_KEYS, NAMESPACE, POLICY_NAME } from "./budgets/loads.ts";
+import { GROUPS, SCENARIOS } from "./budgets/scenarios.ts";
 import { builtPackage } from "./built-package.ts";
 import { HttpsPool } from "./https-pool.ts";
 import { machine } from "./machine.ts";
@@ -46,14 +47,14 @@ interface Bench {
 
 export async function budgetsBench(args: readonly string[]): Promise<void> {
   const { scenario, size, seconds, rate, port, json } = benchOptions(args, {
-    scenario: ["all", `all, or one of ${Object.keys(LOADS).join(", ")}`],
+    scenario: ["all", `one of ${Object.keys({ ...GROUPS, ...SCENARIOS }).join(", ")}`],
     size: [0, "copies of the load; 0 runs 1 and then 10"],
     seconds: [12, "length of each load"],
     rate: [50, "requests of the other tenant in a second"],
     port: [25_600, "first port of the cluster"],
     json: ["bench/results/budgets.json", "where the figures are written"],
   });
-  const scenarios = (Object.keys(LOADS) as Scenario[]).filter((name) => scenario === "all" || scenario === name);
+  const scenarios = Object.keys(SCENARIOS).filter((name) => name === scenario || GROUPS[scenario]?.includes(name));
   if (scenarios.length === 0) throw new UsageError(`there is no scenario "${scenario}"\n--help lists them.`);
   const directory = mkdtempSync(join(tmpdir(), "strongroom-budgets-bench-"));
   const options = { launcher: builtPackage(), workers: CHART.workers, config: { audit_stream: AUDIT_STREAM } };
@@ -74,6 +75,7 @@ export async function budgetsBench(args: readonly string[]): Promise<void> {
     ]);
     const rows = [];
     for (const name of scenarios) {
+      await fill(bench, name);
       for (const copies of size === 0 ? [1, 10] : [size]) {
         const row = await measure(bench, name, copies);
         const peaks = row.peaksMib.map((mib) => mib.toFixed(0)).join(" / ");
@@ -120,7 +122,22 @@ async function prepare(cluster: LocalCluster): Promise<Pick<Bench, "ca" | "token
   return { ca, tokens };
 }
 
-async function measure(bench: Bench, scenario: Scenario, size: number) {
+/** Stores the data of a scenario that needs some. */
+async function fill({ cluster, ca, tokens }: Bench, scenario: string): Promise<void> {
+  const leader = String(cluster.nodes[await cluster.leader()]?.apiAddress);
+  const pools = new Map<string, HttpsPool>();
+  try {
+    await SCENARIOS[scenario]?.fill?.((path, body, token = tokens.greedy) => {
+      const pool = pools.get(token) ?? new HttpsPool({ ca, token });
+      pools.set(token, pool);
+      return pool.send(leader, `${NAMESPACE}/${path}`, body && JSON.stringify(body));
+    });
+  } finally {
+    for (const pool of pools.values()) pool.close();
+  }
+}
+
+async function measure(bench: Bench, scenario: string, size: number) {
   const { cluster, ca, tokens } = bench;
   const leader = await cluster.leader();
   const { apiAddress = "", grpcAddress = "" } = cluster.nodes[leader] ?? {};

@@ -34,6 +34,20 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
       }),
     );
   },
+  budgets() {
+    if (!existsSync(resolve(root, "bench/results/budgets-stored.json"))) return "No figures are recorded yet.";
+    type Run = Figures<"size" | "p99Ms"> & { scenario: string; peaksMib: number[]; failures: string[] };
+    return table(
+      ["load", "copies", "p99 ms of the other tenant", "its failed requests", "peak MiB of a node"],
+      result<{ rows: readonly Run[] }>("budgets-stored").rows.map((run) => [
+        run.scenario,
+        run.size,
+        run.p99Ms,
+        run.failures.length,
+        Math.max(...run.peaksMib),
+      ]),
+    );
+  },
   cpu() {
     if (!existsSync(resolve(root, "bench/results/cpu.json"))) return "No figures are recorded yet.";
     const { machine: own, rows } = parse<{ rows: readonly Row[] }>("cpu");

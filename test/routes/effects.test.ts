@@ -1,4 +1,5 @@
 /** Compares what each write declares with what it does: the rows that it changes, and its way through a gate. */
+
 import { CATALOGUE, routeOf } from "@strongroom/catalogue";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { effectPathsOf, targetOf } from "@strongroom/core/endpoint";
@@ -6,6 +7,7 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import { effectOf, type Operation, parseJson } from "@strongroom/logical";
 import { matchesPattern, parsePattern } from "@strongroom/policy";
 import { toHex, utf8 } from "@strongroom/runtime";
+import { UNPACED } from "@strongroom/storage";
 import { authOf, wrapOf } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
@@ -60,18 +62,20 @@ async function rowsChangedBy(table: RouteTable, { operation, path, body }: Write
 /** Returns the paths whose gates a write meets. */
 function declaredPaths({ node }: RouteTable, { operation, path, body }: Write): Promise<readonly string[]> {
   const { services, core } = node;
-  return requestCommands(node.store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY }).read((tx) => {
-    const target = targetOf(core.systems, services.mounts.table(tx, "read"), path);
-    const fields = isWrite(operation) ? parseJson(utf8(JSON.stringify(body))).object() : undefined;
-    const scope = { services, systems: core.systems, tx, home: ROOT_NAMESPACE };
-    const request = { body: fields, query: new Map() };
-    try {
-      const found = target && effectPathsOf(scope, { namespace: ROOT_NAMESPACE, target, operation, request });
-      return [path, ...(found ?? []).map((each) => each.path)];
-    } catch {
-      return [path];
-    }
-  });
+  return requestCommands(node.store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY, pacer: UNPACED }).read(
+    (tx) => {
+      const target = targetOf(core.systems, services.mounts.table(tx, "read"), path);
+      const fields = isWrite(operation) ? parseJson(utf8(JSON.stringify(body))).object() : undefined;
+      const scope = { services, systems: core.systems, tx, home: ROOT_NAMESPACE };
+      const request = { body: fields, query: new Map() };
+      try {
+        const found = target && effectPathsOf(scope, { namespace: ROOT_NAMESPACE, target, operation, request });
+        return [path, ...(found ?? []).map((each) => each.path)];
+      } catch {
+        return [path];
+      }
+    },
+  );
 }
 
 async function reopen(table: RouteTable, path: string): Promise<void> {

@@ -9,7 +9,7 @@ import { asError, type Cancel, fromUtf8 } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { bodyOf, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { bodyOf, setClusterVersion, TestNode, type TestNodeOptions } from "@strongroom/system/testing";
 import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME } from "./samples.ts";
 
 export interface Route {
@@ -52,29 +52,26 @@ class StoppedTime extends VirtualTime {
 }
 
 export class RouteTable {
-  readonly #time = new StoppedTime();
-  readonly node = new TestNode(BACKENDS, {
-    store: new MemoryStore({ clock: this.#time, timers: this.#time }),
-    kdf: PLAIN_HASHER,
-    background: false,
-  });
+  readonly time: VirtualTime = new StoppedTime();
+  readonly node: TestNode;
+
+  /** A node that is not initialized. */
+  constructor(options: Pick<TestNodeOptions, "pauses"> = {}) {
+    const store = new MemoryStore({ clock: this.time, timers: this.time });
+    this.node = new TestNode(BACKENDS, { ...options, store, kdf: PLAIN_HASHER, background: false });
+  }
 
   /** Starts a node with the mount at `mount` and the objects of `samples.ts`. Call `cutOffNetwork` first. */
   static async open(mount: string): Promise<RouteTable> {
-    const table = new RouteTable();
-    await table.node.initialize();
-    await setClusterVersion(table.node, 9);
-    const { type, category, name, options } = MOUNTS.find(({ path }) => path === mount) ?? {};
-    if (type !== undefined && type !== "cubbyhole") {
-      await table.#require(`sys/${category === "auth" ? "auth" : "mounts"}/${name}`, { type, options });
-    }
-    const routes = new Map(table.routes(mount).map((route) => [route.name, route]));
-    for (const each of Object.keys(SAMPLE_BODIES).filter((pattern) => pattern.startsWith(mount))) {
-      const route = routes.get(each);
-      if (route === undefined) throw new Error(`the sample ${each} has no route`);
-      await table.#require(pathOf(route), route.sample);
-    }
-    return table;
+    return await new RouteTable().start([mount]);
+  }
+
+  /** Works like `open`, for several mounts. */
+  async start(mounts: readonly string[]): Promise<this> {
+    await this.node.initialize();
+    await setClusterVersion(this.node, 9);
+    for (const mount of mounts) await this.#fill(mount);
+    return this;
   }
 
   routes(mount: string): readonly Route[] {
@@ -122,11 +119,24 @@ export class RouteTable {
 
   /** Lets time pass for a request to `path` that waits for the leader's work, which this node does not do. */
   awaited<T>(path: string, request: Promise<T>): Promise<T> {
-    return path.startsWith("sys/") ? this.#time.advanceUntil(request) : request;
+    return path.startsWith("sys/") ? this.time.advanceUntil(request) : request;
   }
 
   close(): Promise<void> {
     return this.node.core.close();
+  }
+
+  async #fill(mount: string): Promise<void> {
+    const { type, category, name, options } = MOUNTS.find(({ path }) => path === mount) ?? {};
+    if (type !== undefined && type !== "cubbyhole") {
+      await this.#require(`sys/${category === "auth" ? "auth" : "mounts"}/${name}`, { type, options });
+    }
+    const routes = new Map(this.routes(mount).map((route) => [route.name, route]));
+    for (const each of Object.keys(SAMPLE_BODIES).filter((pattern) => pattern.startsWith(mount))) {
+      const route = routes.get(each);
+      if (route === undefined) throw new Error(`the sample ${each} has no route`);
+      await this.#require(pathOf(route), route.sample);
+    }
   }
 
   async #require(path: string, body: Readonly<Record<string, unknown>>): Promise<void> {

@@ -1,9 +1,10 @@
 /** Runs one load of the greedy tenant, so that its own work is not part of the other tenant's latency. */
 import { once, setMaxListeners } from "node:events";
-import { LOADS, type Scenario, type Target } from "./loads.ts";
+import type { Target } from "./loads.ts";
+import { SCENARIOS } from "./scenarios.ts";
 
 export interface LoadOrder extends Target {
-  readonly scenario: Scenario;
+  readonly scenario: string;
 }
 
 process.send?.("ready");
@@ -11,5 +12,5 @@ const [order] = (await once(process, "message")) as [LoadOrder];
 const stop = new AbortController();
 setMaxListeners(0, stop.signal);
 process.once("disconnect", () => stop.abort());
-await LOADS[order.scenario](order, stop.signal);
+await SCENARIOS[order.scenario]?.run(order, stop.signal);
 process.exit(0);

@@ -1,4 +1,4 @@
-/** The loads of the greedy tenant. Each is repeated in rounds until its signal is aborted. */
+/** The floods of the greedy tenant. Each is repeated in rounds until its signal is aborted. */
 import { once, setMaxListeners } from "node:events";
 import { createServer } from "node:http";
 import { type ClientHttp2Session, connect } from "node:http2";
@@ -32,11 +32,11 @@ export interface Target {
   readonly size: number;
 }
 
-type Load = (target: Target, signal: AbortSignal) => Promise<unknown>;
+export type Load = (target: Target, signal: AbortSignal) => Promise<unknown>;
 
 const ROUND_MS = 3000;
 
-export const LOADS = {
+export const FLOODS = {
   /** One message of 512 `GetMany` calls, each of which names the large secret 8 times. */
   grpc: inRounds(async (target, signal, reads) => {
     const { getMany } = KvService.method;
@@ -100,8 +100,6 @@ export const LOADS = {
   ),
 } as const satisfies Record<string, Load>;
 
-export type Scenario = keyof typeof LOADS;
-
 /** Each round has new connections, and the client reads its responses in every second one. */
 function inRounds(start: (target: Target, signal: AbortSignal, reads: boolean) => Promise<void>): Load {
   return async (target, signal) => {
@@ -116,7 +114,7 @@ function inRounds(start: (target: Target, signal: AbortSignal, reads: boolean) =
 }
 
 /** Sends the next request as soon as the last one is answered. */
-function repeated(send: (target: Target, signal: AbortSignal) => Promise<number>): Load {
+export function repeated(send: (target: Target, signal: AbortSignal) => Promise<number>): Load {
   const client: Load = async (target, signal) => {
     while (!signal.aborted) {
       const status = await send(target, signal);
@@ -126,7 +124,7 @@ function repeated(send: (target: Target, signal: AbortSignal) => Promise<number>
   return (target, signal) => Promise.all(Array.from({ length: target.size }, () => client(target, signal)));
 }
 
-function requireSuccess(status: number): void {
+export function requireSuccess(status: number): void {
   if (status < 200 || status > 299) throw new Error(`a request of the load has the status ${status}`);
 }
 
@@ -139,7 +137,7 @@ function trusting(ca: string): { readonly secureContext: SecureContext; readonly
 }
 
 /** Resolves with the status when the connection closes; with 0 if there was no response. */
-function post(
+export function post(
   { apiAddress, ca, token }: Target,
   path: string,
   body: object,

@@ -1,9 +1,9 @@
 /**
  * A mount's rows under their clear names. Everything goes through one transaction: reads are guarded and writes are
- * buffered.
+ * buffered. Each value that is returned is charged to the transaction's pacer, since its caller will parse it.
  */
-import type { Row, Transaction } from "@strongroom/storage";
-import { keyAfter, mapKey, prefixRange } from "@strongroom/storage";
+import type { Pacer, Row, Transaction } from "@strongroom/storage";
+import { BYTES_A_STEP, KEPT_ROW_BYTES, keyAfter, mapKey, prefixRange, STEPS_OF_A_ROW } from "@strongroom/storage";
 import { TAG_BYTES } from "./aead.ts";
 import { type DecodedRows, MAX_DECODED_BYTES } from "./decoded-rows.ts";
 import { Directory, nameBelow } from "./directory.ts";
@@ -68,9 +68,14 @@ export class BarrierView {
   readonly #parts: ViewParts;
   /** The last decrypted rows by path: a request often reads a row to decide and again to act. */
   readonly #opened = new Map<string, { readonly row: Row; readonly value: Uint8Array }>();
+  #openedBytes = 0;
 
   constructor(parts: ViewParts) {
     this.#parts = parts;
+  }
+
+  get pacer(): Pacer {
+    return this.#parts.tx.pacer;
   }
 
   /** The value, which must not be changed, or `undefined`. Guards the row or its absence. */
@@ -86,9 +91,15 @@ export class BarrierView {
     const cached = cache?.get(id, tx.appliedIndex);
     const row = cached ?? tx.get(storageKey, id);
     if (row === undefined) return undefined;
+    tx.pacer.charge(row.value.length / BYTES_A_STEP + (cached === undefined ? 0 : STEPS_OF_A_ROW));
     const opened = this.#opened.get(path);
     if (opened?.row === row) return opened.value;
     const value = openHiddenValue(sealer, storageKey, path, row);
+    this.#openedBytes += value.length;
+    if (this.#openedBytes > KEPT_ROW_BYTES) {
+      this.#opened.clear();
+      this.#openedBytes = 0;
+    }
     this.#opened.set(path, { row, value });
     if (cache !== undefined && cached === undefined) keepRow(cache, id, tx.appliedIndex, row);
     return value;
@@ -157,6 +168,7 @@ export class BarrierView {
     // This transaction's own writes are not cached.
     const useCache = listings !== undefined && !tx.dirty;
     const children = useCache ? await listings.names(key, directory) : await readNames(directory);
+    await tx.pacer.step(Math.min(children.length, options.limit ?? children.length));
     sealer.assertOpen();
     if (children.length > maxListEntries) throw new ListTooLargeError(maxListEntries);
     const { after, limit = children.length } = options;
@@ -173,7 +185,7 @@ export class BarrierView {
     const segments = directorySegments(prefix);
     return await this.#walk(segments, page, (key, row) => {
       const path = this.#pathOf(segments, key, row);
-      return { path, storageKey: key, value: () => openHiddenValue(this.#parts.sealer, key, path, row) };
+      return { path, storageKey: key, value: () => this.#walkedValue(key, path, row) };
     });
   }
 
@@ -184,7 +196,7 @@ export class BarrierView {
     const walked = await this.#walk(segments, page, (key, row) => ({
       storageKey: key,
       tag: mapKey(row.value.subarray(-TAG_BYTES)),
-      value: () => openHiddenValue(sealer, key, this.#pathOf(segments, key, row), row),
+      value: () => this.#walkedValue(key, this.#pathOf(segments, key, row), row),
     }));
     sealer.assertOpen();
     return walked;
@@ -209,6 +221,11 @@ export class BarrierView {
     } finally {
       await rows.close();
     }
+  }
+
+  #walkedValue(key: Uint8Array, path: string, row: Row): Uint8Array {
+    this.#parts.tx.pacer.charge(row.value.length / BYTES_A_STEP);
+    return openHiddenValue(this.#parts.sealer, key, path, row);
   }
 
   #pathOf(directory: readonly string[], key: Uint8Array, row: Row): string {

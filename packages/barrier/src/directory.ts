@@ -63,8 +63,9 @@ export class Directory implements DirectorySource {
     }
   }
 
-  readChild(hash: string, known: string | undefined): Promise<string | undefined> | string | undefined {
+  async readChild(hash: string, known: string | undefined): Promise<string | undefined> {
     const { tx, key: directory } = this.#parts;
+    await tx.pacer.step();
     const key = Buffer.concat([directory, Buffer.from(hash, "latin1")]);
     if (isDirectoryHash(key[directory.length] as number)) return this.#directoryBelow(key);
     const row = tx.peek(key);

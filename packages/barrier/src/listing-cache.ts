@@ -29,7 +29,7 @@ export interface DirectorySource {
   /** Adds all children to `names`, by hash. */
   readAll(names: Map<string, string>): Promise<void>;
   /** The child's name, or undefined if it does not exist. `known`: the name if it existed before. */
-  readChild(hash: string, known: string | undefined): Promise<string | undefined> | string | undefined;
+  readChild(hash: string, known: string | undefined): Promise<string | undefined>;
 }
 
 interface Entry {
@@ -126,10 +126,7 @@ export class ListingCache {
     const removed: string[] = [];
     const added: string[] = [];
     const read: [hash: string, name: string | undefined][] = [];
-    for (const hash of entry.changed.keys()) {
-      const found = source.readChild(hash, entry.byHash.get(hash));
-      read.push([hash, found instanceof Promise ? await found : found]);
-    }
+    for (const hash of entry.changed.keys()) read.push([hash, await source.readChild(hash, entry.byHash.get(hash))]);
     for (const [hash, name] of read) {
       const known = entry.byHash.get(hash);
       if (name === undefined) entry.byHash.delete(hash);

@@ -3,7 +3,7 @@
  * the encrypted bytes, bound to the key and to a purpose.
  */
 import type { Row, Transaction } from "@strongroom/storage";
-import { KEY_KIND, makeKey } from "@strongroom/storage";
+import { BYTES_A_STEP, KEY_KIND, makeKey } from "@strongroom/storage";
 import { SEALED_OVERHEAD } from "./aead.ts";
 import { IntegrityError, UnknownFormatError } from "./errors.ts";
 import { beforeWrite } from "./fences.ts";
@@ -51,7 +51,9 @@ export class SealedRows {
   /** The value in its own buffer. Guards the row or its absence. */
   get(key: Uint8Array): Uint8Array | undefined {
     const row = this.#tx.get(key);
-    return row === undefined ? undefined : openRowValue(this.#sealer, key, this.#purpose, row);
+    if (row === undefined) return undefined;
+    this.#tx.pacer.charge(row.value.length / BYTES_A_STEP);
+    return openRowValue(this.#sealer, key, this.#purpose, row);
   }
 
   put(key: Uint8Array, plaintext: Uint8Array): void {

@@ -67,7 +67,7 @@ export class Core {
     const { store, barrier, timers, logger, metrics } = dependencies;
     this.#dependencies = dependencies;
     this.#endpoints = endpoints;
-    this.background = new BackgroundWork({ store, barrier, logger, metrics });
+    this.background = new BackgroundWork({ store, barrier, budgets: dependencies.budgets, logger, metrics });
     const services = createServices(dependencies, endpoints, this.background, (request) => this.handle(request));
     this.#services = services;
     this.systems = endpoints.backends(services);

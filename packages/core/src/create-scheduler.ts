@@ -47,11 +47,20 @@ export interface SchedulerServices
 
 /** Register the tasks with the background work. */
 export function createScheduler(services: SchedulerServices): readonly BackgroundTask[] {
-  const { dependencies, rows, planner } = services;
+  const { dependencies, rows, planner, budgets, namespaces } = services;
   const { store, timers, logger } = dependencies;
   const metrics = jobMetrics(dependencies.metrics);
   const owners = ownersOf(services);
-  const runner = new JobRunner({ rows, planner, owners, metrics, timers, logger });
+  const runner = new JobRunner({
+    rows,
+    planner,
+    owners,
+    metrics,
+    timers,
+    logger,
+    pacerOf: (mount, signal) =>
+      budgets.pacer(accountIn(namespaces.latest.ownerOf(mount) ?? ROOT_NAMESPACE, mount.uuid), { signal }),
+  });
   const upgrade = new JobUpgrade({ rows, owners, logger });
   return [
     new Scheduler({ runner, upgrade, timers, nowMs: () => store.logTimeMs() }),
@@ -122,9 +131,9 @@ function inCore(services: SchedulerServices, namespace: Namespace, { info }: Mou
   const { dependencies, budgets, mounts, passwordPolicies, leases } = services;
   return {
     ...kind,
-    run: async ({ store, signal }, name) => {
+    run: async ({ store, pacer, signal }, name) => {
       const commands = untilLocked(services.namespaces, store, namespace);
-      const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, commands });
+      const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, pacer, commands });
       const memory = new Hold(budgets.jobs, accountIn(namespace, info.uuid));
       const context: JobContext = {
         ...work.withLease(undefined),

@@ -53,7 +53,7 @@ interface SnapshotSupport<S extends FieldSchemas> {
 
 type Recovery<S extends FieldSchemas> = {
   /** `mode` is the text after a colon in the snapshot's id, which says when to write. */
-  write(context: RequestContext, target: Fields<S>, mode: string | undefined): LogicalResponse;
+  write(context: RequestContext, target: Fields<S>, mode: string | undefined): Promise<LogicalResponse>;
 }["write"];
 
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {

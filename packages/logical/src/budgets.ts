@@ -1,14 +1,4 @@
-/** The budgets of a worker, as long computations and jobs see them. */
-
-/** Divides a long computation into slices, so that the worker serves other requests in between. */
-export interface Pacer {
-  /**
-   * Counts `count` steps, each of which is about one comparison. Await the result at least once a millisecond of work: it
-   * is a promise when the computation must pause. Throws `LogicalError` after the request's deadline, and the reason of
-   * the request's signal.
-   */
-  step(count?: number): Promise<void> | undefined;
-}
+/** The budgets of a worker, as jobs see them. */
 
 /** The memory of one run of a job, on the account of its namespace. All of it is returned when the run ends. */
 export interface JobMemory {

@@ -2,11 +2,13 @@
  * The reports of consumers: which version of a secret each of them has delivered. They are rows of the secret's mount, so
  * they move and end with it, and its engine can read them. `docs/formats/consumers.md` describes the rows.
  */
+
 import { createHash } from "node:crypto";
 import type { SecretVersion } from "./change.ts";
 import type { EngineTransactions } from "./effect.ts";
 import { refused } from "./errors.ts";
 import type { JobKind, RowReader } from "./job.ts";
+import { flatMapPaced } from "./paced.ts";
 import { JsonRow } from "./rows/json-row.ts";
 import { NamedRows } from "./rows/named-rows.ts";
 import type { LogicalStorage } from "./storage.ts";
@@ -141,7 +143,9 @@ export async function reportsAbout(
   const found: (readonly [ReportPlace, ConsumerReport])[] = [];
   for (let start = 0; start < leaves.length; start += ROWS_PER_TRANSACTION) {
     const places = leaves.slice(start, start + ROWS_PER_TRANSACTION).map((leaf) => ReportPlace.at(folder + leaf));
-    const reports = await work.read((storage) => places.map((place) => [place, place.read(storage)] as const));
+    const reports = await work.read((storage) =>
+      flatMapPaced(storage.pacer, places, (place) => [[place, place.read(storage)] as const]),
+    );
     for (const [place, report] of reports) if (report !== undefined) found.push([place, report]);
   }
   return found;

@@ -3,6 +3,7 @@
  * make them itself: it commits what it intends and returns a function that runs once, after the commit.
  */
 import { type Entropy, StrongroomError, type Timers } from "@strongroom/runtime";
+import type { Pacer } from "@strongroom/storage";
 import type { HeldLease } from "./grant.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { MountInfo } from "./request.ts";
@@ -14,6 +15,8 @@ export interface EngineTransactions {
   readonly mount: MountInfo;
   readonly entropy: Entropy;
   readonly timers: Pick<Timers, "after">;
+  /** The pacer of the request or job, for long work between its transactions. */
+  readonly pacer: Pacer;
   /** Aborted at the deadline, and when the node is sealed or closed. */
   readonly signal: AbortSignal;
   /** The log's time in milliseconds since 1970. */

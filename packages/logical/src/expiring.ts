@@ -27,7 +27,7 @@ export interface Authority extends Reported {
 
 /** A mount's part in a search for secrets that are due by their age. */
 export interface AgeSurvey {
-  readonly storage: Pick<LogicalStorage, "get" | "decoded"> & {
+  readonly storage: Pick<LogicalStorage, "get" | "decoded" | "pacer"> & {
     /** Returns a page of the rows below a folder, at any depth. `after` is the `storageKey` of the previous page's last. */
     walk(
       folder: string,

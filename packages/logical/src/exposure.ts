@@ -29,9 +29,9 @@ type Context = Pick<RequestContext, "storage" | "mount" | "nowMs">;
 /** `path` is that of the reads, below the mount. It need not name a secret. */
 export interface ExposureHooks {
   /** Returns undefined if the reads have returned no value that is still current. */
-  assess(context: Context, path: string, reads: readonly PastRead[]): Exposure | undefined;
+  assess(context: Context, path: string, reads: readonly PastRead[]): Promise<Exposure | undefined>;
   /** Makes the secret due until the values of these reads are replaced. Requires cluster version 9. */
-  markDue(context: Context, path: string, reads: readonly PastRead[]): void;
+  markDue(context: Context, path: string, reads: readonly PastRead[]): Promise<void>;
   /** Withdraws `markDue`. Returns false if the secret is not marked. */
   dismiss(context: Context, path: string): boolean;
 }

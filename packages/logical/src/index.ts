@@ -27,6 +27,7 @@ export {
   scanJson,
   UNAUTHENTICATED_JSON_LIMITS,
 } from "@strongroom/runtime/json";
+export type { Pacer } from "@strongroom/storage";
 export type {
   AliasCase,
   Backend,
@@ -39,7 +40,7 @@ export type {
 } from "./backend.ts";
 export { defineBackend, definePath } from "./backend.ts";
 export { checkBodyPath } from "./body-path.ts";
-export type { JobMemory, Pacer } from "./budgets.ts";
+export type { JobMemory } from "./budgets.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
 export { coerceField } from "./coerce.ts";
@@ -111,7 +112,6 @@ export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from 
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
 export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
-export { nextTurn } from "./next-turn.ts";
 export { objectFields } from "./object-fields.ts";
 export type { Operation } from "./operation.ts";
 export { OPERATIONS } from "./operation.ts";
@@ -126,6 +126,7 @@ export type {
   TouchContext,
 } from "./operation-effect.ts";
 export { effectOf, NEW_NAME, pathOfName, relatedRoutes, staticEffectOf } from "./operation-effect.ts";
+export { flatMapPaced } from "./paced.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";

@@ -7,7 +7,7 @@ import type { MountInfo } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 export interface PrepareContext {
-  readonly storage: Pick<LogicalStorage, "get" | "decoded" | "list">;
+  readonly storage: Pick<LogicalStorage, "get" | "decoded" | "list" | "pacer">;
   /** The log's time. */
   readonly nowMs: number;
   readonly mount: MountInfo;

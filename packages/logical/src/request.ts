@@ -1,5 +1,5 @@
 /** The input of a handler: the request, and what it may access. */
-import type { Entropy, Timers } from "@strongroom/runtime";
+import type { Entropy } from "@strongroom/runtime";
 import type { JsonNode } from "@strongroom/runtime/json";
 import type { ClientCertificates } from "./client-certificates.ts";
 import type { Delegation, Mandate, Permission } from "./delegation.ts";
@@ -80,8 +80,6 @@ export interface RequestContext {
   readonly nowMs: number;
   readonly mount: MountInfo;
   readonly entropy: Entropy;
-  /** Lets a handler that computes for long yield to other requests. It is absent where no request runs. */
-  readonly timers?: Pick<Timers, "immediate">;
   /** The result of the operation's `prepare` for this attempt, if it declares one. */
   readonly prepared?: unknown;
   /** A new password by the policy of `sys/policies/password` with this name. Throws `LogicalError` if there is none. */

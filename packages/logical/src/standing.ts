@@ -62,7 +62,7 @@ export interface StandingAccess {
   /** Returns the reason why it cannot run with these permissions at all, or undefined. */
   obstacle?(mandate: Mandate): string | undefined;
   /** Returns the reason why a reference that may run cannot follow its sources, or undefined. */
-  fault?(): string | undefined;
+  fault?(): Promise<string | undefined>;
   /** Returns false if it leaves out a path although the mandate has the capability there. */
   reaches?(mandate: Mandate, path: string): boolean;
 }
@@ -77,7 +77,7 @@ export interface Follower {
   readonly mountUuid: string;
   readonly name: string;
   /** False while it lacks a change of a source. */
-  isCurrent(): boolean;
+  isCurrent(): Promise<boolean>;
 }
 
 /** Selects secrets of a mount: those among `name` and the secrets below it that `covers` accepts. */
@@ -88,10 +88,9 @@ export interface SecretSelection {
 
 /** The standing access of a mount. `path` is below the mount, and the result is false if there is nothing at it. */
 export interface StandingHooks {
-  /** Awaits `pause` after each row, so that the worker can serve other requests. */
-  list(context: StandingScope, pause: () => Promise<void>): Promise<readonly StandingAccess[]>;
-  /** The secrets that follow the selected ones, directly or through others. Awaits `pause` like `list`. */
-  followers(context: StandingScope, of: SecretSelection, pause: () => Promise<void>): Promise<readonly Follower[]>;
+  list(context: StandingScope): Promise<readonly StandingAccess[]>;
+  /** The secrets that follow the selected ones, directly or through others. */
+  followers(context: StandingScope, of: SecretSelection): Promise<readonly Follower[]>;
   rebind(context: StandingContext, path: string, change: (before: Delegation | undefined) => Delegation): boolean;
   remove(context: StandingContext, path: string): boolean;
 }

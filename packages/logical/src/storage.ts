@@ -1,3 +1,4 @@
+import type { Pacer } from "@strongroom/storage";
 import type { SecretChange } from "./change.ts";
 
 /**
@@ -5,6 +6,11 @@ import type { SecretChange } from "./change.ts";
  * a pure function of (storage, request, time, entropy) and have no other effect than its writes here.
  */
 export interface LogicalStorage {
+  /**
+   * The pacer of the request or job, which is charged for each row that is read. A loop that reads a row in each round awaits
+   * `pacer.step()`; tests fail if it reads too much without that. `list` pauses by itself.
+   */
+  readonly pacer: Pacer;
   /** The value at `path`, which the caller must not change. Includes the transaction's own writes. */
   get(path: string): Uint8Array | undefined;
   /**

@@ -63,6 +63,7 @@ export { LevelTable } from "./level-table.ts";
 export { LIMITS } from "./limits.ts";
 export { localRow } from "./local-row.ts";
 export { MemoryTable } from "./memory-table.ts";
+export { BYTES_A_STEP, type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
 export { READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "./read-leases-row.ts";
 export type { Revision } from "./revision.ts";
@@ -76,5 +77,5 @@ export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotRead
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 export { PAGE_BYTES } from "./table.ts";
 export { type ClusterTimings, limitMs, type TimeLimit } from "./time-limit.ts";
-export { Transaction } from "./transaction.ts";
+export { KEPT_ROW_BYTES, Transaction } from "./transaction.ts";
 export { onNextChange } from "./watch-path.ts";

@@ -9,6 +9,7 @@ import type { CommandDraft, Guard } from "./command.ts";
 import { Contention } from "./contention.ts";
 import { CommandRejectedError } from "./errors.ts";
 import { EPOCH_KEY } from "./keys.ts";
+import type { TransactionPacer } from "./pacer.ts";
 import { ABSENT_REVISION, equalRevisions, type Revision } from "./revision.ts";
 import type { ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
 import { Transaction } from "./transaction.ts";
@@ -21,6 +22,8 @@ export interface TransactionOptions extends WaitOptions {
    * needs this if its response depends on more than its guards prove, such as a LIST.
    */
   readonly fresh?: boolean;
+  /** The pacer of the request or job. Each run of the body first gives way to other work. */
+  readonly pacer?: TransactionPacer;
 }
 
 export interface TransactionResult<T> {
@@ -42,7 +45,10 @@ export async function runTransaction<T>(
 ): Promise<TransactionResult<T>> {
   options.signal?.throwIfAborted();
   if (options.mode === "write") return runWrite(store, body, options);
-  const answer = await runOnce(await store.linearizableSnapshot(options), body, { readOnly: true });
+  const answer = await runOnce(await store.linearizableSnapshot(options), body, {
+    readOnly: true,
+    pacer: options.pacer,
+  });
   return { result: answer.give() };
 }
 
@@ -50,9 +56,10 @@ export async function runTransaction<T>(
 export async function readSnapshot<T>(
   snapshot: SnapshotReader,
   body: (transaction: Transaction) => Promise<T> | T,
+  pacer?: TransactionPacer,
 ): Promise<T> {
   snapshot.retain();
-  return (await runOnce(snapshot, body, { readOnly: true })).give();
+  return (await runOnce(snapshot, body, { readOnly: true, pacer })).give();
 }
 
 /** The outcome of one run of the body. */
@@ -83,7 +90,7 @@ async function runWrite<T>(
   try {
     for (;;) {
       const startMs = store.clock.monotonicMs();
-      const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost });
+      const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer: options.pacer });
       const { draft } = answer;
       if (draft === undefined) {
         const isFinal = view.linearizable || answer.isAbandoned === true;
@@ -134,6 +141,8 @@ async function runOnce<T>(
   const { appliedIndex } = snapshot;
   const transaction = new Transaction(snapshot, kind);
   try {
+    const turn = kind?.pacer?.giveWay();
+    if (turn !== undefined) await turn;
     const result = await body(transaction);
     const give = (): T => result;
     if (transaction.dirty) return { appliedIndex, draft: transaction.draft(), give };

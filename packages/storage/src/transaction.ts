@@ -14,13 +14,26 @@ import { TooLargeError } from "./errors.ts";
 import { feedPlaceholder } from "./feed-key.ts";
 import { EPOCH_KEY, type KeyRange, mapKey, replicatedKeyProblem } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
+import { type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
 import { ABSENT_REVISION, type Revision } from "./revision.ts";
 import type { Row } from "./row.ts";
 import type { KeyedRow, RowIterator, SnapshotReader } from "./store.ts";
 
+/** A long transaction forgets the rows that it has read when they exceed this. */
+export const KEPT_ROW_BYTES: number = 4 * LIMITS.rowBytes;
+const ROWS_A_PAGE = 256;
+
+interface TransactionKind {
+  readonly readOnly?: boolean;
+  readonly contended?: boolean;
+  readonly pacer?: TransactionPacer | undefined;
+}
+
 export class Transaction {
   /** True after `abandon`. */
   isAbandoned = false;
+  /** Is charged for each row that is read. Iterators pause with it after each page. */
+  pacer: TransactionPacer;
   /** True if the transaction has no command and keeps no guards. */
   readonly readOnly: boolean;
   /** True if an earlier run lost a conflict. Many exact guards are then worth more than a few broad ones. */
@@ -28,8 +41,9 @@ export class Transaction {
   readonly #snapshot: SnapshotReader;
   /** By `mapKey`, whose order is the keys' own. */
   readonly #guards = new Map<string, Guard>();
-  /** The rows read so far, so that each is decoded once and every caller gets the same object. */
+  /** The rows read lately, so that each is decoded once and every caller gets the same object. */
   readonly #rows = new Map<string, Row | undefined>();
+  #rowBytes = 0;
   readonly #writes = new Map<string, Mutation>();
   readonly #iterators = new Set<RowIterator>();
   #guarding: boolean;
@@ -40,8 +54,9 @@ export class Transaction {
   #ended = false;
 
   /** Reads `snapshot`, which the caller releases. */
-  constructor(snapshot: SnapshotReader, options: { readonly readOnly?: boolean; readonly contended?: boolean } = {}) {
+  constructor(snapshot: SnapshotReader, options: TransactionKind = {}) {
     this.#snapshot = snapshot;
+    this.pacer = options.pacer ?? UNPACED;
     this.readOnly = options.readOnly ?? false;
     this.contended = options.contended ?? false;
     this.#guarding = !this.readOnly;
@@ -80,7 +95,10 @@ export class Transaction {
 
   /** Guards a row like `get`, for a caller that already knows it: `row` is what the snapshot has at `key`. */
   know(key: Uint8Array, row: Row | undefined, id: string = mapKey(key)): void {
-    if (!this.#rows.has(id)) this.#rows.set(id, row);
+    if (!this.#rows.has(id)) {
+      this.pacer.charge(STEPS_OF_A_ROW);
+      this.#rows.set(id, row);
+    }
     this.get(key, id);
   }
 
@@ -199,11 +217,27 @@ export class Transaction {
    */
   iterate(range: KeyRange): RowIterator {
     this.#assertRunning();
-    const iterator = new MergedIterator(this.#snapshot.iterate(range), range, this.#writes, (closed) =>
+    const iterator = new MergedIterator(this.#snapshot.iterate(range), range, this.#writes, this.pacer, (closed) =>
       this.#iterators.delete(closed),
     );
     this.#iterators.add(iterator);
     return iterator;
+  }
+
+  /** Yields the rows of `iterate` one at a time, and pauses after each. */
+  async *rows(range: KeyRange): AsyncGenerator<KeyedRow> {
+    const iterator = this.iterate(range);
+    try {
+      for (let page = await iterator.next(ROWS_A_PAGE); page.length > 0; page = await iterator.next(ROWS_A_PAGE)) {
+        for (const row of page) {
+          yield row;
+          const turn = this.pacer.step();
+          if (turn !== undefined) await turn;
+        }
+      }
+    } finally {
+      await iterator.close();
+    }
   }
 
   /** The command to commit: the term, the epochs, then each row once, in key order. Throws `TooLargeError`. */
@@ -229,7 +263,13 @@ export class Transaction {
   #read(id: string, key: Uint8Array): Row | undefined {
     let row = this.#rows.get(id);
     if (row === undefined && !this.#rows.has(id)) {
+      this.pacer.charge(STEPS_OF_A_ROW);
       row = this.#snapshot.get(key);
+      this.#rowBytes += row?.value.length ?? 0;
+      if (this.#rowBytes > KEPT_ROW_BYTES) {
+        this.#rows.clear();
+        this.#rowBytes = 0;
+      }
       this.#rows.set(id, row);
     }
     return row;
@@ -273,6 +313,7 @@ function inKeyOrder<T>(byKey: ReadonlyMap<string, T>): T[] {
 class MergedIterator implements RowIterator {
   readonly #base: RowIterator;
   readonly #writes: ReadonlyMap<string, Mutation>;
+  readonly #pacer: Pacer;
   readonly #onClosed: (closed: RowIterator) => void;
   readonly #start: string;
   readonly #end: string;
@@ -287,10 +328,12 @@ class MergedIterator implements RowIterator {
     base: RowIterator,
     range: KeyRange,
     writes: ReadonlyMap<string, Mutation>,
+    pacer: Pacer,
     onClosed: (closed: RowIterator) => void,
   ) {
     this.#base = base;
     this.#writes = writes;
+    this.#pacer = pacer;
     this.#onClosed = onClosed;
     this.#start = mapKey(range.gte);
     this.#end = mapKey(range.lt);
@@ -326,6 +369,7 @@ class MergedIterator implements RowIterator {
       const row = rowOf(written.mutation);
       if (row !== undefined) rows.push({ key: written.mutation.key, row });
     }
+    if (rows.length > 0) await this.#pacer.step(rows.length * STEPS_OF_A_ROW);
     return rows;
   }
 

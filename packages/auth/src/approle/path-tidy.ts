@@ -21,10 +21,13 @@ export const pathTidy: PathDefinition = definePath({
     update: {
       summary: "Delete expired secret IDs.",
       prepare: (context) => findGarbage(context),
-      handler: (context) => {
+      handler: async (context) => {
         const rows = context.prepared as readonly Row[];
         let removed = 0;
-        for (const { path, owned } of rows) removed += removeRow(context.storage, path, owned, context.nowMs) ? 1 : 0;
+        for (const { path, owned } of rows) {
+          if (removeRow(context.storage, path, owned, context.nowMs)) removed++;
+          await context.storage.pacer.step();
+        }
         const more = rows.length === AT_ONCE ? " There may be more; run it again." : "";
         return {
           kind: "data",
@@ -44,6 +47,7 @@ async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly
   for (const name of await storage.list(ROLES.folder)) {
     const role = ROLES.read(storage, name);
     if (role !== undefined) numbers.add(role.number);
+    await storage.pacer.step();
   }
   const rows: Row[] = [];
   for (const directory of await storage.list("secret-id/")) {
@@ -53,6 +57,7 @@ async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly
       const row = SECRET_ID.read(storage, path);
       if (row !== undefined && (!owned || isExpired(row, nowMs))) rows.push({ path, owned });
       if (rows.length === AT_ONCE) return rows;
+      await storage.pacer.step();
     }
   }
   for (const directory of await storage.list(SETTLED_FOLDER)) {

@@ -28,6 +28,7 @@ export async function settledAccessors(storage: LogicalStorage, role: RoleRow): 
   for (const name of await storage.list(pathOf(role, ""))) {
     const accessor = ROW.read(storage, pathOf(role, name))?.accessor;
     if (accessor !== undefined) names.set(accessor, name);
+    await storage.pacer.step();
   }
   return names;
 }

@@ -42,6 +42,7 @@ export async function admit(
   let isTrusted = false;
   let reason = UNTRUSTED;
   for (const name of names) {
+    await storage.pacer.step();
     const role = ROLES.read(storage, name);
     const chain = role && chainFor(role, presented, nowMs);
     if (typeof chain === "string") reason = chain;

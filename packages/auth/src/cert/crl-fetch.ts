@@ -1,6 +1,13 @@
 /** Loads revocation lists from their URLs: when the operator names one, and then regularly on the leader. */
 import { isDeepStrictEqual } from "node:util";
-import { boundedWait, type EngineTransactions, type JobKind, type PrepareContext, refused } from "@strongroom/logical";
+import {
+  boundedWait,
+  type EngineTransactions,
+  flatMapPaced,
+  type JobKind,
+  type PrepareContext,
+  refused,
+} from "@strongroom/logical";
 import { sendHttp } from "@strongroom/logical/http";
 import { isSignedBy, type PeerCertificate } from "@strongroom/x509";
 import { CRLS, type CrlRow } from "./crl-row.ts";
@@ -11,8 +18,8 @@ const REFRESH_EVERY_MS = 5 * 60_000;
 
 /** The CAs of all roles. */
 export async function authoritiesOf(storage: PrepareContext["storage"]): Promise<readonly PeerCertificate[]> {
-  const roles = (await storage.list(ROLES.folder)).flatMap((name) => ROLES.read(storage, name) ?? []);
-  return roles.flatMap(certificatesOf).filter(({ x509 }) => x509.ca);
+  const certificates = await flatMapPaced(storage.pacer, await ROLES.all(storage), ([, role]) => certificatesOf(role));
+  return certificates.filter(({ x509 }) => x509.ca);
 }
 
 /** Lists usually come without TLS, so their issuer among `authorities` must have signed them. Throws `LogicalError`. */

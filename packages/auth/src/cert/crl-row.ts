@@ -20,8 +20,8 @@ export async function isRevoked(
   storage: PrepareContext["storage"],
   certificates: readonly PeerCertificate[],
 ): Promise<boolean> {
-  const crls = (await storage.list(CRLS.folder)).flatMap((name) => CRLS.read(storage, name) ?? []);
+  const crls = await CRLS.all(storage);
   return certificates.some(({ issuerName, serialNumber }) =>
-    crls.some((crl) => crl.issuerName === issuerName && crl.serials.includes(serialNumber)),
+    crls.some(([, crl]) => crl.issuerName === issuerName && crl.serials.includes(serialNumber)),
   );
 }

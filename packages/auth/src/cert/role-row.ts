@@ -2,6 +2,7 @@
 
 import {
   type Authority,
+  flatMapPaced,
   type LogicalStorage,
   NamedRows,
   type PublicPart,
@@ -74,7 +75,7 @@ export function trustedBy(role: CertRole): readonly PeerCertificate[] {
 
 /** The certificates that the roles of a mount trust, for `sys/expiring`. */
 export async function trustedCertificates(storage: LogicalStorage): Promise<readonly Authority[]> {
-  return (await ROLES.all(storage)).flatMap(([name, role]) =>
+  return await flatMapPaced(storage.pacer, await ROLES.all(storage), ([name, role]) =>
     trustedBy(role).map(({ x509 }) => ({
       paths: [`certs/${name}`] as const,
       name: x509.subject?.replaceAll("\n", ", ") ?? "",

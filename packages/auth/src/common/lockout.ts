@@ -5,7 +5,14 @@
  * of rows, in which the latest names each have a count of their own.
  */
 import { createHash } from "node:crypto";
-import { JsonRow, LogicalError, type LogicalStorage, type RequestContext, type UserLockout } from "@strongroom/logical";
+import {
+  flatMapPaced,
+  JsonRow,
+  LogicalError,
+  type LogicalStorage,
+  type RequestContext,
+  type UserLockout,
+} from "@strongroom/logical";
 import { segmentOf } from "./external-names.ts";
 
 interface Failures {
@@ -101,7 +108,10 @@ export async function lockedNames(
   const locked: string[] = [];
   for (const folder of ["lockout/known/", UNCONFIRMED]) {
     const rows = await context.storage.list(folder);
-    for (const { name, count, lastMs } of rows.flatMap((row) => readFailures(context.storage, folder + row))) {
+    const failures = await flatMapPaced(context.storage.pacer, rows, (row) =>
+      readFailures(context.storage, folder + row),
+    );
+    for (const { name, count, lastMs } of failures) {
       if (count >= thresholdCount && context.nowMs - lastMs < durationSeconds * 1000) locked.push(name);
     }
   }

@@ -2,6 +2,7 @@
 import {
   canonicalPolicyName,
   definePath,
+  flatMapPaced,
   JsonRow,
   LogicalError,
   type LogicalStorage,
@@ -99,7 +100,9 @@ export function mappedRoleHooks({ users, groups, configPath, settingsOf }: Mappe
   const rolesOf = async (storage: LogicalStorage, kind: MappingKind | undefined): Promise<readonly LoginRole[]> =>
     kind === undefined
       ? []
-      : (await storage.list(`${kind.noun}/`)).flatMap(
+      : await flatMapPaced(
+          storage.pacer,
+          await storage.list(`${kind.noun}/`),
           (segment) => roleAt(storage, folderOf(kind) + decodeURIComponent(segment)) ?? [],
         );
   return {

@@ -3,6 +3,7 @@ import { VirtualTime } from "@strongroom/runtime/testing";
 import { KEY_KIND } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { describe, expect, it } from "vitest";
+import { Budgets } from "../budgets/budgets.ts";
 import { BackgroundWork } from "./background-work.ts";
 import type { LeaderStore } from "./leader-store.ts";
 
@@ -22,7 +23,13 @@ function world(run: (store: LeaderStore) => Promise<void>, everyMs = 1000): Worl
   const store = new MemoryStore({ clock: time, timers: time });
   const barrier = { sealed: false };
   const metrics = new MetricsRegistry();
-  const work = new BackgroundWork({ store, barrier, logger: silentLogger, metrics });
+  const work = new BackgroundWork({
+    store,
+    barrier,
+    budgets: new Budgets({ clock: store.clock, timers: store.timers, metrics }),
+    logger: silentLogger,
+    metrics,
+  });
   const wakesOn = (event: { type: string }): boolean => event.type === "all";
   work.register({ name: "t", everyMs, wakesOn, run });
   return { time, store, barrier, metrics, work };

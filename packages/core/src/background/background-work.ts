@@ -7,6 +7,8 @@
 import type { Barrier } from "@strongroom/barrier";
 import { assert, type Cancel, type Logger, type Metrics, PeriodicDuty } from "@strongroom/runtime";
 import { type Invalidation, LeadershipLostError, type ReplicatedStore } from "@strongroom/storage";
+import type { Budgets } from "../budgets/budgets.ts";
+import { UPKEEP } from "../budgets/turns.ts";
 import { type TaskMetrics, taskMetrics } from "./background-metrics.ts";
 import { LeaderStore } from "./leader-store.ts";
 
@@ -28,6 +30,7 @@ export interface BackgroundTask {
 export interface BackgroundWorkParts {
   readonly store: ReplicatedStore;
   readonly barrier: Pick<Barrier, "sealed">;
+  readonly budgets: Pick<Budgets, "pacer">;
   readonly logger: Logger;
   readonly metrics: Metrics;
 }
@@ -105,14 +108,15 @@ class TaskDuty extends PeriodicDuty {
   }
 
   protected override async pass(): Promise<void> {
-    const { store, barrier } = this.#parts;
+    const { store, barrier, budgets } = this.#parts;
     if (!store.isLeaderNode() || barrier.sealed) {
       this.task.standBy?.();
       return;
     }
     const startMs = store.clock.monotonicMs();
     try {
-      await this.task.run(new LeaderStore(store, this.signal));
+      const { signal } = this;
+      await this.task.run(new LeaderStore(store, signal).pacedBy(() => budgets.pacer(UPKEEP, { signal })));
     } finally {
       this.#metrics.durations.observe(store.clock.monotonicMs() - startMs);
     }

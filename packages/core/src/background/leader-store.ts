@@ -9,6 +9,8 @@ import {
   type ReplicatedStore,
   runTransaction,
   Transaction,
+  type TransactionPacer,
+  UNPACED,
   type WaitOptions,
 } from "@strongroom/storage";
 import { firstRows } from "../common/first-rows.ts";
@@ -29,6 +31,7 @@ export class LeaderStore {
   readonly signal: AbortSignal;
   readonly #store: ReplicatedStore;
   #namespace = ROOT_NAMESPACE;
+  #pacerOf: () => TransactionPacer = () => UNPACED;
 
   constructor(store: ReplicatedStore, signal: AbortSignal, raftTerm: number = store.raftTerm()) {
     this.#store = store;
@@ -40,6 +43,14 @@ export class LeaderStore {
   in(namespace: Namespace): LeaderStore {
     const store = new LeaderStore(this.#store, this.signal, this.raftTerm);
     store.#namespace = namespace;
+    store.#pacerOf = this.#pacerOf;
+    return store;
+  }
+
+  /** The same work. Each of its transactions takes its pacer from `pacerOf`. */
+  pacedBy(pacerOf: () => TransactionPacer): LeaderStore {
+    const store = this.in(this.#namespace);
+    store.#pacerOf = pacerOf;
     return store;
   }
 
@@ -72,13 +83,14 @@ export class LeaderStore {
       tx.guardRaftTerm(this.raftTerm);
       return body(enterNamespace(tx, this.#namespace));
     };
-    return (await runTransaction(this.#store, guarded, { mode: "write", ...this.#wait() })).result;
+    return (await runTransaction(this.#store, guarded, { mode: "write", pacer: this.#pacerOf(), ...this.#wait() }))
+      .result;
   }
 
   /** Reads a state at least as new as this call. */
   async read<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
     const bound = (tx: Transaction): Promise<T> | T => body(enterNamespace(tx, this.#namespace));
-    return (await runTransaction(this.#store, bound, { mode: "read", ...this.#wait() })).result;
+    return (await runTransaction(this.#store, bound, { mode: "read", pacer: this.#pacerOf(), ...this.#wait() })).result;
   }
 
   /**
@@ -87,7 +99,7 @@ export class LeaderStore {
    */
   async readLocally<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
     const snapshot = this.#store.localSnapshot();
-    const tx = new Transaction(snapshot, { readOnly: true });
+    const tx = new Transaction(snapshot, { readOnly: true, pacer: this.#pacerOf() });
     try {
       return await body(enterNamespace(tx, this.#namespace));
     } finally {

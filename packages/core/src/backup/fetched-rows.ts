@@ -12,6 +12,7 @@ import {
   type RowIterator,
   type SnapshotReader,
   Transaction,
+  type TransactionPacer,
 } from "@strongroom/storage";
 
 export type FetchRows = (range: KeyRange, count: number) => Promise<readonly KeyedRow[]>;
@@ -35,10 +36,11 @@ export class FetchedRows implements SnapshotReader {
   }
 
   /** Runs `body`, which must have no effect, until it has all rows that it reads. */
-  async read<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
+  async read<T>(body: (tx: Transaction) => Promise<T> | T, pacer?: TransactionPacer): Promise<T> {
     for (;;) {
-      const tx = new Transaction(this, { readOnly: true });
+      const tx = new Transaction(this, { readOnly: true, pacer });
       try {
+        await pacer?.giveWay();
         return await body(tx);
       } catch (error) {
         if (!(error instanceof RowNeeded)) throw error;

@@ -23,3 +23,8 @@ export function budgetRefusals(metrics: Metrics, resource: Resource, scope: Budg
 export function budgetWaits(metrics: Metrics): Counter {
   return metrics.counter("strongroom_budget_waits_total", "Times that work waited for its tenant's turn on the CPU.");
 }
+
+export function budgetOverruns(metrics: Metrics): Counter {
+  const help = "Times that a request or job read more than 2,500 rows or 8 MB without a pause for other tenants.";
+  return metrics.counter("strongroom_budget_overruns_total", help);
+}

@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { MetricsRegistry, metricsText } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
+import { STEPS_OF_A_ROW } from "@strongroom/storage";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -222,7 +223,7 @@ describe("a pacer", () => {
   const request = { deadlineMs: 60_000 };
 
   it("lets a short computation finish without a pause", () => {
-    const pacer = ledger().budgets.pacer({ namespace: TENANT, token: token("one"), request });
+    const pacer = ledger().budgets.pacer(accountIn(TENANT, "one"), request);
     expect(pacer.step(1000)).toBeUndefined();
   });
 
@@ -231,7 +232,7 @@ describe("a pacer", () => {
     const workedMs = new Map<string, number>();
     let isOver = false;
     const compute = async (namespace: Namespace, accessor: string): Promise<void> => {
-      const pacer = budgets.pacer({ namespace, token: token(accessor, namespace.id), request });
+      const pacer = budgets.pacer(accountIn(namespace, accessor), request);
       for (await pacer.step(); !isOver; await pacer.step()) {
         time.advance(1);
         workedMs.set(namespace.id, (workedMs.get(namespace.id) ?? 0) + 1);
@@ -239,7 +240,8 @@ describe("a pacer", () => {
     };
     for (let index = 0; index < 100; index++) void compute(TENANT, `t${index}`);
     void compute(child(ROOT_NAMESPACE, "b"), "one");
-    await turn();
+    // The first steps of all computations run at once. The other tenant then counts as light for a second.
+    while (time.monotonicMs() < 1500) await turn();
     workedMs.clear();
     for (let count = 0; count < 50; count++) {
       const beforeMs = time.monotonicMs();
@@ -251,15 +253,39 @@ describe("a pacer", () => {
     expect(workedMs.get("a")).toBeGreaterThan(40);
   });
 
+  it("charges the rows that were read, even if the clock stands still", () => {
+    const pacer = ledger().budgets.pacer(accountIn(TENANT, "one"), request);
+    pacer.charge(200 * STEPS_OF_A_ROW);
+    expect(pacer.step()).toBeInstanceOf(Promise);
+  });
+
+  it("charges neither the time in which its work waits, nor that of other work", async () => {
+    const { budgets, time, turn } = ledger();
+    const [own, other] = [accountIn(TENANT, "one"), accountIn(child(ROOT_NAMESPACE, "b"), "one")];
+    await budgets.pacer(own, request).timed(async () => {
+      time.advance(100);
+      await turn();
+    });
+    expect(budgets.turns.isBusy(own)).toBe(false);
+    await budgets.pacer(own, request).timed(() => budgets.pacer(other, request).timed(() => time.advance(100)));
+    expect([budgets.turns.isBusy(own), budgets.turns.isBusy(other)]).toEqual([false, true]);
+  });
+
+  it("counts each stretch that reads too much without a pause, and lets it go on", async () => {
+    const { budgets, metrics, turn } = ledger();
+    const pacer = budgets.pacer(accountIn(TENANT, "one"), request);
+    for (const rows of [2500, 2500, 2501, 9000]) {
+      for (let row = 0; row < rows; row++) pacer.charge(STEPS_OF_A_ROW);
+      await Promise.all([pacer.step(), turn()]);
+    }
+    expect(metricsText([metrics.snapshot()])).toContain("strongroom_budget_overruns_total 2\n");
+  });
+
   it("ends a computation at its deadline and when its client cancels", () => {
     const { budgets, time } = ledger();
     const abort = new AbortController();
-    const late = budgets.pacer({ namespace: TENANT, token: token("one"), request: { deadlineMs: 10 } });
-    const cancelled = budgets.pacer({
-      namespace: TENANT,
-      token: token("one"),
-      request: { ...request, signal: abort.signal },
-    });
+    const late = budgets.pacer(accountIn(TENANT, "one"), { deadlineMs: 10 });
+    const cancelled = budgets.pacer(accountIn(TENANT, "one"), { ...request, signal: abort.signal });
     time.advance(11);
     abort.abort(new Error("cancelled"));
     expect(() => late.step()).toThrow("max_request_duration");

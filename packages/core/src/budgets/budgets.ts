@@ -2,18 +2,25 @@
  * The ledger of one worker. Whatever grows with a client's input draws on it before it allocates, so that no tenant and
  * no client can take what the others need.
  */
-import type { Pacer } from "@strongroom/logical";
 import { type Clock, type Metrics, Slots, type Timers } from "@strongroom/runtime";
 import { type Namespace, outermost, ROOT_NAMESPACE } from "../common/namespace.ts";
-import { deadlinePassed } from "./budget-error.ts";
+import { budgetOverruns } from "./budget-metrics.ts";
 import { type BudgetLimits, defaultBudgetLimits } from "./limits.ts";
 import { type Account, Hold, Pool, RatePool } from "./pool.ts";
-import { SLICE_MS, Turns } from "./turns.ts";
+import { Turns } from "./turns.ts";
+import { type PacerParts, type WorkLimits, WorkPacer } from "./work-pacer.ts";
 
 interface BudgetsParts {
   readonly clock: Clock;
   readonly timers: Pick<Timers, "after" | "immediate">;
   readonly metrics: Metrics;
+}
+
+/** The limit on what work reads between two chances to pause. Only tests change it. */
+export interface PauseRule {
+  readonly stepsMax?: number;
+  /** Is called in the read that passes the limit. The work goes on unless this throws. */
+  readonly onOverrun?: () => void;
 }
 
 /** The members of a token's entry that decide its account. */
@@ -28,11 +35,10 @@ interface Holder {
 interface Computation {
   readonly namespace: Namespace;
   readonly token: Holder;
-  readonly request: { readonly deadlineMs: number; readonly signal?: AbortSignal };
 }
 
-/** The least charge for a step of a computation, whatever the clock says. */
-const STEP_MS = 0.0001;
+/** About 50 ms: 2,500 rows, or 8 MB. */
+const UNPAUSED_STEPS_MAX = 500_000;
 const FAN_OUT_MS = 0.1;
 
 export const NEVER_ABORTED: AbortSignal = new AbortController().signal;
@@ -51,8 +57,9 @@ export class Budgets {
   readonly #fanOutsOfClient = new Slots(4);
   readonly #fanOutsOfTenant = new Slots(8);
   readonly #fanOutBytesMax: number;
+  readonly #pacerParts: PacerParts;
 
-  constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}) {
+  constructor({ clock, timers, metrics }: BudgetsParts, given: Partial<BudgetLimits> = {}, rule: PauseRule = {}) {
     const limits = { ...defaultBudgetLimits(1), ...given };
     this.responses = new Pool("responses", limits.responses, metrics);
     this.streams = new Pool("streams", limits.streams, metrics);
@@ -63,6 +70,16 @@ export class Budgets {
     this.turns = new Turns(clock, timers, metrics);
     this.clock = clock;
     this.#fanOutBytesMax = limits.responses / 16;
+    const overruns = budgetOverruns(metrics);
+    this.#pacerParts = {
+      turns: this.turns,
+      clock,
+      unpausedStepsMax: rule.stepsMax ?? UNPAUSED_STEPS_MAX,
+      overrun() {
+        overruns.add();
+        rule.onOverrun?.();
+      },
+    };
   }
 
   /**
@@ -89,30 +106,9 @@ export class Budgets {
     return new Hold(this.responses, accountOfToken(namespace, token));
   }
 
-  /** Returns the pacer for one long computation of a request. A `SystemContext` is such a computation. */
-  pacer({ namespace, token, request }: Computation): Pacer {
-    const account = accountOfToken(namespace, token);
-    let sinceMs = 0;
-    /** The work since the computation last asked for its turn. Its first step asks. */
-    let sliceMs = SLICE_MS;
-    const check = (): void => {
-      request.signal?.throwIfAborted();
-      sinceMs = this.clock.monotonicMs();
-      if (sinceMs > request.deadlineMs) throw deadlinePassed();
-    };
-    check();
-    return {
-      step: (count = 1) => {
-        const beforeMs = sinceMs;
-        check();
-        const workedMs = Math.max(sinceMs - beforeMs, count * STEP_MS);
-        this.turns.spend(account, workedMs);
-        sliceMs += workedMs;
-        if (sliceMs < SLICE_MS) return undefined;
-        sliceMs = 0;
-        return this.turns.isBusy(account) ? this.turns.wait(account, check) : undefined;
-      },
-    };
+  /** Returns the pacer for one request or one run of a job. */
+  pacer(account: Account, limits: WorkLimits): WorkPacer {
+    return new WorkPacer(this.#pacerParts, account, limits);
   }
 }
 

@@ -1,10 +1,10 @@
 /** The draws of one request on the ledger: its memory, its CPU time and its audit records. */
 import type { PasswordHasher } from "@strongroom/logical";
-import type { Cancel } from "@strongroom/runtime";
 import { deadlinePassed } from "./budget-error.ts";
 import { type Budgets, NEVER_ABORTED } from "./budgets.ts";
 import type { Account } from "./pool.ts";
-import { type Progress, SLICE_MS } from "./turns.ts";
+import { SLICE_MS } from "./turns.ts";
+import type { WorkPacer } from "./work-pacer.ts";
 
 /** Memory that stays on a client's account until the listener has sent the response, or the client has gone. */
 export interface ResponseHold {
@@ -34,15 +34,16 @@ const BODY_BYTES_A_MS = 20_000;
 const RESULT_BYTES_A_MS = 500_000;
 
 export class Meter implements ResponseHold {
+  readonly pacer: WorkPacer;
   readonly #budgets: Budgets;
   readonly #account: Account;
   readonly #request: MeteredRequest;
   #heldBytes: number;
   #resultBytes = 0;
-  #startMs = 0;
 
   /** Throws `BudgetError` if the account has no room for another request. */
   constructor(budgets: Budgets, account: Account, request: MeteredRequest) {
+    this.pacer = budgets.pacer(account, request);
     this.#budgets = budgets;
     this.#account = account;
     this.#request = request;
@@ -65,22 +66,6 @@ export class Meter implements ResponseHold {
       if (clock.monotonicMs() > deadlineMs) throw deadlinePassed();
       turns.spend(this.#account, costMs);
     });
-  }
-
-  /** Begins to time a stage, which must follow without another `await`. Returns a promise if the request must wait first. */
-  startStage(stage: Progress): Promise<void> | undefined {
-    const { turns, clock } = this.#budgets;
-    this.#startMs = clock.monotonicMs();
-    if (!turns.isBusy(this.#account)) return undefined;
-    const resume = (): void => {
-      this.#startMs = clock.monotonicMs();
-    };
-    return turns.wait(this.#account, resume, stage);
-  }
-
-  /** Charges the time since `startStage`. */
-  endStage(): void {
-    this.#budgets.turns.spend(this.#account, this.#budgets.clock.monotonicMs() - this.#startMs);
   }
 
   /** Charges the size of the request's audit records. */
@@ -128,18 +113,6 @@ export class Meter implements ResponseHold {
   release(): void {
     if (this.#heldBytes > 0) this.#budgets.responses.add(this.#account, -this.#heldBytes);
     this.#heldBytes = 0;
-  }
-
-  /** Works like that of `Timers`, for handlers that pause: their next slice waits for the turn of the client. */
-  immediate(callback: () => void): Cancel {
-    let isCancelled = false;
-    void this.#budgets.turns.wait(this.#account, () => {
-      this.#budgets.turns.spend(this.#account, SLICE_MS);
-      if (!isCancelled) callback();
-    });
-    return () => {
-      isCancelled = true;
-    };
   }
 
   /** Returns a hasher that uses the client's share of the queue, in which tenants alternate. */

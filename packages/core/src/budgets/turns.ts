@@ -41,6 +41,8 @@ export class Turns {
   /** The work that waits, by tenant and client. Both maps are in the order of service. */
   readonly #waiting = new Map<string, Queues>();
   #isScheduled = false;
+  #turnAtMs = Number.NEGATIVE_INFINITY;
+  #claimedUntilMs = Number.NEGATIVE_INFINITY;
   /** When the last turn began, if it served work that waited. */
   #servedAtMs: number | undefined;
   /** When a tenant last worked beside a busy one. */
@@ -67,7 +69,7 @@ export class Turns {
     const queue = clients.get(client) ?? { new: [], handler: [], response: [] };
     this.#waiting.set(tenant, clients.set(client, queue));
     this.#waits.add();
-    this.#schedule();
+    this.schedule();
     return new Promise((resolve, reject) => {
       queue[progress].push(() => {
         try {
@@ -96,23 +98,35 @@ export class Turns {
     const spentMs = (this.#spentMs.get(tenant) ?? 0) + ms;
     this.#spentMs.set(tenant, spentMs);
     this.#totalMs += ms;
-    if (spentMs >= TURN_MS / 2) this.#schedule();
+    if (spentMs >= TURN_MS / 2) this.schedule();
+  }
+
+  /**
+   * Returns the time since `sinceMs` that no other work has claimed. If a turn has begun meanwhile, the work has waited for
+   * an unknown part of that time, and the result is 0.
+   */
+  claim(sinceMs: number, nowMs: number): number {
+    const fromMs = Math.max(sinceMs, this.#claimedUntilMs);
+    this.#claimedUntilMs = nowMs;
+    return sinceMs < this.#turnAtMs ? 0 : Math.max(0, nowMs - fromMs);
+  }
+
+  /** Begins a new turn as soon as the event loop has one. Work that may wait calls it, so that `claim` notices the wait. */
+  schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    this.#timers.immediate(() => void this.#turn());
   }
 
   #hasCompany(nowMs: number): boolean {
     return nowMs - this.#lightAtMs < PRESENT_MS;
   }
 
-  #schedule(): void {
-    if (this.#isScheduled) return;
-    this.#isScheduled = true;
-    this.#timers.immediate(() => void this.#turn());
-  }
-
   /** The tenants that wait share one `TURN_MS`, so a turn does not grow with their number. */
   async #turn(): Promise<void> {
     this.#isScheduled = false;
     const startMs = this.#clock.monotonicMs();
+    this.#turnAtMs = startMs;
     const lastTurnMs = startMs - (this.#servedAtMs ?? startMs);
     const lightMs = this.#fade() * LIGHT_SHARE;
     if (this.#hasLightTenant(lightMs)) this.#lightAtMs = startMs;
@@ -131,7 +145,7 @@ export class Turns {
       this.#waiting.delete(tenant);
       if (clients.size > 0) this.#waiting.set(tenant, clients);
     }
-    if (this.#servedAtMs !== undefined) this.#schedule();
+    if (this.#servedAtMs !== undefined) this.schedule();
   }
 
   /** Adds the last turn to the tenants' past work, and returns that of the busiest one. */
@@ -176,7 +190,7 @@ export class Turns {
     for (const tenant of busy) this.#resting.add(tenant);
     this.#timers.after(Math.min(2 * turnMs, REST_MS_MAX), () => {
       for (const tenant of busy) this.#resting.delete(tenant);
-      this.#schedule();
+      this.schedule();
     });
   }
 

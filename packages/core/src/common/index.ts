@@ -2,6 +2,7 @@
 
 export { randomBase62, randomUuid } from "./base62.ts";
 export { hasNarrowEpochs, NARROW_EPOCHS } from "./epochs.ts";
+export { firstRows } from "./first-rows.ts";
 export {
   enclosingOwner,
   enterNamespace,

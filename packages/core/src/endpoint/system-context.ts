@@ -1,7 +1,7 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
 import type { JsonObject, LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
-import type { Revision, Transaction } from "@strongroom/storage";
+import type { Revision, Transaction, TransactionPacer } from "@strongroom/storage";
 import { accountOfToken } from "../budgets/budgets.ts";
 import type { Account } from "../budgets/pool.ts";
 import { type Namespace, ownerId } from "../common/namespace.ts";
@@ -26,6 +26,8 @@ export class SystemContext implements RequestContext {
   readonly nowMs: number;
   readonly mount: MountInfo;
   readonly entropy: Entropy;
+  /** The pacer of the request, and of its transaction. */
+  readonly pacer: TransactionPacer;
   /** The request without its headers: a handler gets those that its path declares, in `LogicalRequest.headers`. */
   readonly request: Omit<CoreRequest, "header">;
   /** The namespace that the request runs in. */
@@ -55,6 +57,7 @@ export class SystemContext implements RequestContext {
     readonly nowMs: number;
     readonly mount: MountInfo;
     readonly entropy: Entropy;
+    readonly pacer: TransactionPacer;
     readonly request: CoreRequest;
     readonly namespace: Namespace;
     readonly transaction?: Transaction | undefined;
@@ -67,6 +70,7 @@ export class SystemContext implements RequestContext {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
     this.entropy = parts.entropy;
+    this.pacer = parts.pacer;
     this.request = parts.request;
     this.namespace = parts.namespace;
     this.prepared = parts.prepared;
@@ -171,6 +175,7 @@ const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");
 };
 export const NO_STORAGE: LogicalStorage = {
+  pacer: { step: noStorage },
   get: noStorage,
   decoded: noStorage,
   put: noStorage,

@@ -9,7 +9,7 @@ export function authoritySource(parts: MountSourceParts): Source {
     kinds: ["ca"],
     countEveryMs: 60_000,
     async search(survey) {
-      for (const { factory, storage, at } of reachedMounts(parts, survey, "authorities")) {
+      for await (const { factory, storage, at } of reachedMounts(parts, survey, "authorities")) {
         for (const { paths, name, notAfterMs } of (await factory.authorities?.(storage, survey.nowMs)) ?? []) {
           if (notAfterMs > survey.untilMs || !paths.some((path) => survey.viewer.may("read", at(path)))) continue;
           survey.add({ kind: "ca", name: at(paths[0]), timeMs: notAfterMs, detail: name });

@@ -1,5 +1,5 @@
 /** The entries of `sys/expiring`, and the question that each of their sources answers. */
-import type { Transaction } from "@strongroom/storage";
+import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
 import { isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
 
 export type EntryKind =
@@ -60,24 +60,13 @@ export function pathTo({ namespace }: Survey, inner: Namespace | undefined): str
 }
 
 export const MOST_ROWS = 100_000;
-const ROWS_PER_PAGE = 128;
 
-type Rows = ReturnType<Transaction["iterate"]>;
-
-/** Visits at most `MOST_ROWS` rows, and closes the iterator. Returns false if there are more. */
-export async function visitRows(
-  rows: Rows,
-  visit: (row: Awaited<ReturnType<Rows["next"]>>[number]) => void,
-): Promise<boolean> {
-  try {
-    for (let count = 0; count <= MOST_ROWS; ) {
-      const page = await rows.next(ROWS_PER_PAGE);
-      if (page.length === 0) return true;
-      for (const row of page) visit(row);
-      count += page.length;
-    }
-    return false;
-  } finally {
-    await rows.close();
+/** Visits at most `MOST_ROWS` rows of the range. Returns false if there are more. */
+export async function visitRows(tx: Transaction, range: KeyRange, visit: (row: KeyedRow) => void): Promise<boolean> {
+  let count = 0;
+  for await (const row of tx.rows(range)) {
+    if (++count > MOST_ROWS) return false;
+    visit(row);
   }
+  return true;
 }

@@ -31,8 +31,8 @@ export function jobSource(rows: JobRows, owners: JobOwners): Source {
     async search(survey) {
       const { tx, nowMs, untilMs } = survey;
       const mounts = new Map<string, Reached | undefined>();
-      const due = tx.iterate(DUE_JOBS.until(Math.max(untilMs, nowMs + LOOK_AHEAD_MS)));
-      const isComplete = await visitRows(due, ({ key }) => {
+      const due = DUE_JOBS.until(Math.max(untilMs, nowMs + LOOK_AHEAD_MS));
+      const isComplete = await visitRows(tx, due, ({ key }) => {
         const id = DUE_JOBS.idOf(key);
         const { namespaceId, uuid } = mountOfJob(id);
         const name = `${namespaceId}/${uuid}`;

@@ -14,11 +14,11 @@ export interface MountSourceParts {
   readonly namespaceKeys: NamespaceKeys;
 }
 
-export function* reachedMounts(
+export async function* reachedMounts(
   { backends, mounts, namespaces, namespaceKeys }: MountSourceParts,
   survey: Survey,
   hook: "authorities" | "agedSecrets",
-): Generator<{ factory: BackendFactory; storage: BarrierView; at: (path: string) => string }> {
+): AsyncGenerator<{ factory: BackendFactory; storage: BarrierView; at: (path: string) => string }> {
   const factories = new Map(backends.filter((each) => hook in each).map((each) => [each.type, each]));
   const [tree, all] = [namespaces.tree(survey.tx, "read"), mounts.all(survey.tx, "read")];
   for (const entry of all.entries.parts.flatMap(({ state }) => state.mounts)) {
@@ -30,12 +30,13 @@ export function* reachedMounts(
     if (!mount) continue;
     const storage = inNamespace(survey.tx, namespace, () => mounts.storage(survey.tx, mount));
     yield { factory, storage, at: (path) => `${prefix}${entry.path}${path}` };
+    await survey.tx.pacer.step();
   }
 }
 
 export function ageSource(parts: MountSourceParts): Source {
   const search: Source["search"] = async (survey) => {
-    for (const { factory, storage, at } of reachedMounts(parts, survey, "agedSecrets")) {
+    for await (const { factory, storage, at } of reachedMounts(parts, survey, "agedSecrets")) {
       const add: AgeSurvey["add"] = ({ paths, dueMs: timeMs, detail }) =>
         paths.some((path) => survey.viewer.may("read", at(path))) &&
         survey.add({ kind: "old_secret", name: at(paths[0]), timeMs, detail });

@@ -17,7 +17,7 @@ export function standingSource(standing: StandingService, namespaces: NamespaceS
         for await (const each of standing.list(tx, namespace, (mount) => viewer.reaches(prefix + mount))) {
           const isStopped = each.state === "stopped";
           if (!viewer.may("read", prefix + each.path)) continue;
-          const fault = isStopped ? undefined : each.fault?.();
+          const fault = isStopped ? undefined : await each.fault?.();
           if (fault !== undefined)
             survey.add({ kind: "broken_reference", name: prefix + each.path, timeMs: nowMs, detail: fault });
           if (!isStopped && each.owner !== undefined) continue;

@@ -23,7 +23,7 @@ export function tokenSource(tokens: TokenStore, namespaces: NamespaceStore): Sou
         if (prefix !== undefined && viewer.may("list", `${prefix}auth/token/accessors/`)) visible.set(each, prefix);
       }
       if (visible.size === 0) return;
-      const isComplete = await visitRows(tx.iterate(TOKENS), ({ key, row }) => {
+      const isComplete = await visitRows(tx, TOKENS, ({ key, row }) => {
         const token = tokens.openUncached(key, row);
         const { accessor, expireTimeMs, ttlSeconds, displayName, policies } = token;
         const prefix = visible.get(tree.ownerOf(token));

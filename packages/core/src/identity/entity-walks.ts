@@ -54,6 +54,7 @@ export class EntityWalks {
           return known.entity;
         });
         if (bytes <= CACHED_BYTES) pages.push(page);
+        await tx.pacer.step();
         yield page;
       }
       after = rows.at(-1)?.storageKey;

@@ -77,6 +77,7 @@ export class GroupStore {
     for (const id of await view.list(`${MEMBER_ENDS}${groupId}/`, { fence: view.storageKey(groupPath(groupId)) })) {
       const endMs = this.#entities.get(tx, id)?.groupEndsMs?.[groupId];
       if (endMs !== undefined) ends.set(id, endMs);
+      await tx.pacer.step();
     }
     return ends;
   }
@@ -151,6 +152,7 @@ export class GroupStore {
     for (const id of removed) {
       const entity = this.#entities.get(tx, id);
       if (entity !== undefined) this.setMember(tx, entity, groupId, "none");
+      await tx.pacer.step();
     }
     for (const id of added) {
       const entity = this.#entities.get(tx, id);
@@ -158,6 +160,7 @@ export class GroupStore {
         throw refused(`invalid entity ID ${JSON.stringify(id)}`);
       }
       this.setMember(tx, entity, groupId, "lasting");
+      await tx.pacer.step();
     }
     this.touch(tx, [groupId]);
   }

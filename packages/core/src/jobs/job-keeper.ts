@@ -1,9 +1,10 @@
 /** Makes parked jobs due again when this node can do them, and counts the jobs that are overdue. */
-import { type KeyRange, keyAfter } from "@strongroom/storage";
+import { flatMapPaced } from "@strongroom/logical";
+import { type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { PARKED_MS } from "../background/due-index.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
-import { DUE_JOBS, FAILING_JOBS, failingKey, idInJobKey, mountOfJob, UNFINISHED_JOBS } from "./job-keys.ts";
+import { DUE_JOBS, FAILING_JOBS, failingKey, idInJobKey, type JobId, mountOfJob, UNFINISHED_JOBS } from "./job-keys.ts";
 import type { JobMetrics } from "./job-metrics.ts";
 import type { JobOwners } from "./job-owner.ts";
 import type { JobRows } from "./job-rows.ts";
@@ -60,16 +61,14 @@ export class JobKeeper implements BackgroundTask {
     const { unfinished } = this.#parts.rows;
     const ids = (await store.localRows(UNFINISHED_JOBS, MOST_LATE)).map(({ key }) => idInJobKey(key));
     if (ids.length === 0) return 0;
-    return store.readLocally(
-      (tx) => ids.filter((id) => tx.peek(failingKey(id)) !== undefined && unfinished.hasPaused(tx, id)).length,
-    );
+    return countOf(store, ids, (tx, id) => tx.peek(failingKey(id)) !== undefined && unfinished.hasPaused(tx, id));
   }
 
   /** Leaves out failing jobs, and long ones that are running. */
   async #countLate(store: LeaderStore): Promise<number> {
     const late = await store.localRows(DUE_JOBS.until(store.nowMs() - LATE_MS), MOST_LATE);
     const ids = late.map(({ key }) => DUE_JOBS.idOf(key)).filter((id) => !this.#parts.runner.runsLong(id));
-    return store.readLocally((tx) => ids.filter((id) => tx.peek(failingKey(id)) === undefined).length);
+    return countOf(store, ids, (tx, id) => tx.peek(failingKey(id)) === undefined);
   }
 
   async #unpark(store: LeaderStore, { gte, lt }: KeyRange): Promise<void> {
@@ -78,13 +77,24 @@ export class JobKeeper implements BackgroundTask {
       const page = await store.rows({ gte, lt }, JOBS_PER_PAGE);
       const last = page.at(-1);
       if (last === undefined) return;
-      await store.write((tx) => {
+      await store.write(async (tx) => {
         for (const id of page.map(({ key }) => DUE_JOBS.idOf(key))) {
           const state = rows.get(tx, id);
           if (state?.dueMs === PARKED_MS) rows.put(tx, id, { ...state, dueMs: Math.floor(store.nowMs()) });
+          await tx.pacer.step();
         }
       });
       gte = keyAfter(last.key);
     }
   }
+}
+
+function countOf(
+  store: LeaderStore,
+  ids: readonly JobId[],
+  test: (tx: Transaction, id: JobId) => boolean,
+): Promise<number> {
+  return store.readLocally(
+    async (tx) => (await flatMapPaced(tx.pacer, ids, (id) => (test(tx, id) ? [id] : []))).length,
+  );
 }

@@ -2,7 +2,7 @@
 import type { BarrierView, Scope } from "@strongroom/barrier";
 import type { JobKind, NamedJob } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import type { Transaction, TransactionPacer } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { Namespace, Owned } from "../common/namespace.ts";
 import type { RowCursor } from "./job-rows.ts";
@@ -12,6 +12,8 @@ const ROWS_PER_PAGE = 256;
 interface JobRun {
   /** Bound to the namespace of the job. */
   readonly store: LeaderStore;
+  /** That of the store's transactions. */
+  readonly pacer: TransactionPacer;
   /** Aborted at the job's deadline. */
   readonly signal: AbortSignal;
 }

@@ -4,15 +4,15 @@
  * pause and is never dropped.
  */
 import { type JobPlan, jobAt, type NamedJob } from "@strongroom/logical";
-import { asError, equalBytes, type Logger, StrongroomError, type Timers } from "@strongroom/runtime";
-import { LeadershipLostError, mapKey, type Transaction } from "@strongroom/storage";
+import { asError, equalBytes, type Logger, present, StrongroomError, type Timers } from "@strongroom/runtime";
+import { LeadershipLostError, mapKey, type Transaction, type TransactionPacer } from "@strongroom/storage";
 import { PARKED_MS } from "../background/due-index.ts";
 import type { Lane } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { enterNamespace, ownerId } from "../common/namespace.ts";
 import { DUE_JOBS, isBackfill, type JobId, mountOfJob } from "./job-keys.ts";
 import type { JobMetrics } from "./job-metrics.ts";
-import { type CoreJobKind, type JobOwner, type JobOwners, jobsOf } from "./job-owner.ts";
+import { type CoreJobKind, type JobOwner, type JobOwners, jobsOf, type MountRef } from "./job-owner.ts";
 import { dueMsOf, type JobPlanner, pathOf, planOrRun, stateOf } from "./job-planner.ts";
 import type { JobRows, JobState } from "./job-rows.ts";
 import type { Unfinished } from "./unfinished-runs.ts";
@@ -37,6 +37,8 @@ export interface JobRunnerParts {
   readonly metrics: JobMetrics;
   readonly timers: Timers;
   readonly logger: Logger;
+  /** Returns a new pacer on the account of the mount. */
+  readonly pacerOf: (mount: MountRef, signal: AbortSignal) => TransactionPacer;
 }
 
 interface FoundJob {
@@ -85,11 +87,20 @@ export class JobRunner {
     }
   }
 
-  /** Resolves when each job is done or has moved. Throws the errors of `LeaderStore.write`. */
-  async run(store: LeaderStore, jobs: readonly DueJob[]): Promise<void> {
+  /** Resolves when each job of a lane's batch is done or has moved. Throws the errors of `LeaderStore.write`. */
+  async run(leader: LeaderStore, jobs: readonly DueJob[]): Promise<void> {
+    const pacer = this.#parts.pacerOf(mountOfJob(present(jobs[0], "a batch has a job").id), leader.signal);
+    const store = leader.pacedBy(() => pacer);
     try {
-      const begun = await store.write((tx) => jobs.flatMap((due) => this.#begin(tx, due, store.nowMs()) ?? []));
-      for (const each of begun) await this.#perform(store.in(each.owner.namespace), each);
+      const begun = await store.write(async (tx) => {
+        const running: (BegunJob | undefined)[] = [];
+        for (const due of jobs) {
+          await pacer.step();
+          running.push(this.#begin(tx, due, store.nowMs()));
+        }
+        return running.filter((each) => each !== undefined);
+      });
+      for (const each of begun) await this.#perform(store.in(each.owner.namespace), pacer, each);
     } catch (thrown) {
       if (thrown instanceof LeadershipLostError || !store.isCurrent()) throw thrown;
       for (const due of jobs) await (jobs.length > 1 ? this.run(store, [due]) : this.#fail(store, due, thrown));
@@ -148,7 +159,7 @@ export class JobRunner {
     return undefined;
   }
 
-  async #perform(store: LeaderStore, begun: BegunJob): Promise<void> {
+  async #perform(store: LeaderStore, pacer: TransactionPacer, begun: BegunJob): Promise<void> {
     const { rows, timers, metrics, logger } = this.#parts;
     const { job, due, owner, pause } = begun;
     if (job === undefined || !("run" in job.kind)) return this.#backfill(store, begun);
@@ -162,7 +173,7 @@ export class JobRunner {
     const { limitMs = LIMIT_MS } = kind;
     if (limitMs > LIMIT_MS) this.#longRuns.add(begun);
     const result = await withLimit(timers, limitMs, (limit) =>
-      kind.run({ store, signal: AbortSignal.any([store.signal, limit]) }, name),
+      kind.run({ store, pacer, signal: AbortSignal.any([store.signal, limit]) }, name),
     ).finally(() => this.#longRuns.delete(begun));
     const againMs = typeof result === "number" ? result : 0;
     await store.write((tx) => {
@@ -181,10 +192,13 @@ export class JobRunner {
   async #backfill(store: LeaderStore, { id, owner, state }: BegunJob): Promise<void> {
     const { rows, planner } = this.#parts;
     const { jobs, next } = await store.read((tx) => jobsOf(owner.view(tx), owner.kinds, state?.cursor));
-    await store.write((tx) => {
+    await store.write(async (tx) => {
       if (rows.get(tx, id) === undefined) return;
       const view = owner.view(tx);
-      for (const job of jobs) planner.plan({ tx, scope: owner.scope, view }, job);
+      for (const job of jobs) {
+        planner.plan({ tx, scope: owner.scope, view }, job);
+        await tx.pacer.step();
+      }
       if (next === undefined) rows.remove(tx, id);
       else rows.put(tx, id, { dueMs: Math.floor(store.nowMs()), plannedMs: 0, failures: 0, cursor: next });
     });

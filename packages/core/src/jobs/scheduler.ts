@@ -37,10 +37,12 @@ export class Scheduler implements BackgroundTask {
     const { runner, upgrade, timers } = this.#parts;
     const lanes = new Lanes<DueJob>(store, timers, (jobs) => runner.run(store, jobs));
     const offer = (jobs: readonly DueJob[]): Promise<void> =>
-      store.readLocally((tx) => {
+      store.readLocally(async (tx) => {
         for (const job of isHeld(tx) ? jobs.filter(({ id }) => !isHeldJob(id)) : jobs) {
           const id = mapKey(job.id);
-          if (!lanes.has(id)) lanes.offer(runner.laneOf(tx, job, store.nowMs()), id, job);
+          if (lanes.has(id)) continue;
+          lanes.offer(runner.laneOf(tx, job, store.nowMs()), id, job);
+          await tx.pacer.step();
         }
       });
     const visit = (page: readonly KeyedRow[]): Promise<void> =>

@@ -5,6 +5,7 @@ import {
   type HeldLease,
   type LogicalStorage,
   type MountInfo,
+  type Pacer,
   refused,
 } from "@strongroom/logical";
 import type { Entropy, Logger, Timers } from "@strongroom/runtime";
@@ -21,6 +22,8 @@ export interface EngineWorkParts {
   readonly logger: Logger;
   readonly mount: MountInfo;
   readonly signal: AbortSignal;
+  /** That of the commands. */
+  readonly pacer: Pacer;
   readonly store: { logTimeMs(): number };
   readonly commands: {
     read<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T>;
@@ -45,6 +48,10 @@ export class EngineWork implements EngineTransactions {
 
   get timers(): Pick<Timers, "after"> {
     return this.#parts.timers;
+  }
+
+  get pacer(): Pacer {
+    return this.#parts.pacer;
   }
 
   get signal(): AbortSignal {
@@ -78,6 +85,7 @@ export class EngineWork implements EngineTransactions {
       mount: this.mount,
       entropy: this.entropy,
       timers: this.timers,
+      pacer: this.pacer,
       signal: this.signal,
       lease,
       nowMs: () => this.nowMs(),

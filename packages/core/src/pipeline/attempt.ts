@@ -40,6 +40,7 @@ export function runAttempt({ services, systems, state, tx, mode, preparing }: Ru
     bearer === undefined ? accountIn(namespace, request.remoteAddress) : accountOfToken(namespace, bearer.entry),
     request,
   );
+  tx.pacer = state.meter.pacer;
   const attempt = { services, systems, state, tx, mode, preparing, target, bearer, nowMs, meter: state.meter };
   const turn = isFirst ? state.meter.begin() : undefined;
   return turn === undefined ? begin(attempt) : turn.then(() => begin(attempt));
@@ -95,16 +96,20 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
   await NEXT_STAGE;
-  const turn = meter.startStage("handler");
+  const turn = meter.pacer.startStage("handler");
   if (turn !== undefined) await turn;
   let response: ReturnType<typeof callHandler>;
   try {
     state.request.batch?.requireRoom();
     response = callHandler(attempt, admitted, call);
   } finally {
-    meter.endStage();
+    meter.pacer.endStage();
   }
-  const outcome = grant(attempt, admitted, response instanceof Promise ? await response : response);
+  const outcome = grant(
+    attempt,
+    admitted,
+    response instanceof Promise ? await meter.pacer.timed(() => response) : response,
+  );
   if (outcome.kind !== "answer") return outcome;
   if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };
   // A refusal would spend a use of a limited token.

@@ -29,7 +29,7 @@ export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonO
   whole.parts ??= [];
   for (const part of whole.parts) part.end = undefined;
   for (const [path, body] of writes) {
-    await meter.startStage("handler");
+    await meter.pacer.startStage("handler");
     const number = results.length + 1;
     let part = whole.parts[number - 1];
     try {
@@ -48,7 +48,7 @@ export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonO
       if (part !== undefined) part.end = { error };
       throw naming(error, `write ${number}: ${path}`);
     } finally {
-      meter.endStage();
+      meter.pacer.endStage();
       enterNamespace(tx, whole.namespace);
     }
   }

@@ -11,7 +11,7 @@ const NO_DATA: CoreResult = { kind: "empty" };
 
 /** Records the response in its client's turn. Throws if the client must not get it. */
 export function recordResponse(state: RequestState, result: CoreResult): Promise<void> {
-  const turn = state.meter?.startStage("response");
+  const turn = state.meter?.pacer.startStage("response");
   if (turn === undefined && state.parts === undefined) return writeResponse(state, result);
   return (async () => {
     if (turn !== undefined) await turn;
@@ -64,7 +64,7 @@ function writeResponse(state: RequestState, result: CoreResult): Promise<void> {
   state.answered = result;
   const audited = state.system?.declared?.omitsAuditedData ? NO_DATA : (state.unwrapped ?? result);
   const recorded = trail.response(audited, result.kind === "data" ? result.wrap : undefined, state.tookEffect);
-  meter?.endStage();
+  meter?.pacer.endStage();
   meter?.audited(trail.bytes);
   request.batch?.audited(trail.bytes);
   return recorded;

@@ -3,19 +3,21 @@
  * committed its lease. Until the lease is confirmed, its row looks as if this node were revoking it. So if the node
  * dies at any step, the claim lapses and the leader has the engine undo what there is.
  */
+
 import { type EffectResult, NoEffectError, refused } from "@strongroom/logical";
 import { asError } from "@strongroom/runtime";
-import type { Transaction, WaitOptions } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 import type { CoreServices } from "../endpoint/services.ts";
 import { EngineTimeoutError, withDeadline } from "../mounts/engine-deadline.ts";
 import { EngineWork } from "../mounts/engine-work.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult } from "../request/result.ts";
 import { delegatedWork } from "../standing/delegated-work.ts";
+import type { Commands } from "../token/token-revoker.ts";
 import type { GrantedLease } from "./grants.ts";
 import type { EngineEffect } from "./outcome.ts";
 import { requestCommands } from "./request-commands.ts";
-import type { RequestState } from "./request-state.ts";
+import { pacerOf, type RequestState } from "./request-state.ts";
 
 /** After the deadline, before the leader undoes the effect: the other system may still finish a statement. */
 const CLAIM_MARGIN_MS = 30_000;
@@ -51,12 +53,10 @@ export async function runEngineEffect(
   const wraps = request.wrapTtlSeconds !== undefined && services.wrapper.wraps(result);
   if (granted === undefined && !wraps) return result;
   const { store } = services.dependencies;
-  const settled = await requestCommands(store, state.namespace, settleWait(services)).write(
-    (tx): CoreResult | undefined => {
-      if (granted !== undefined && !confirm(tx, services, state, effect)) return undefined;
-      return wraps ? services.wrapper.wrap(tx, result, { request, nowMs: store.logTimeMs() }) : result;
-    },
-  );
+  const settled = await settlingCommands(services, state).write((tx): CoreResult | undefined => {
+    if (granted !== undefined && !confirm(tx, services, state, effect)) return undefined;
+    return wraps ? services.wrapper.wrap(tx, result, { request, nowMs: store.logTimeMs() }) : result;
+  });
   if (settled === undefined) {
     throw refused("the token or the mount was revoked while the credential was created");
   }
@@ -66,18 +66,29 @@ export async function runEngineEffect(
 
 function perform(
   services: CoreServices,
-  { request, namespace }: RequestState,
+  state: RequestState,
   { mount, response, granted, deadlineMs }: EngineEffect,
 ): Promise<EffectResult> {
   const { dependencies, mounts, passwordPolicies } = services;
   const { store, clock, entropy, timers, logger } = dependencies;
+  const { request, namespace } = state;
+  const pacer = pacerOf(state);
   return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
-    const commands = requestCommands(store, namespace, { deadlineMs, signal });
-    const work = new EngineWork({ mounts, passwordPolicies, entropy, timers, logger, mount, signal, commands, store });
-    return response.run({
-      ...work.withLease(granted?.held),
-      delegated: delegatedWork(services, namespace, work, commands),
+    const commands = requestCommands(store, namespace, { deadlineMs, signal, pacer });
+    const work = new EngineWork({
+      mounts,
+      passwordPolicies,
+      entropy,
+      timers,
+      logger,
+      mount,
+      signal,
+      pacer,
+      commands,
+      store,
     });
+    const delegated = delegatedWork(services, namespace, work, commands);
+    return pacer.timed(() => response.run({ ...work.withLease(granted?.held), delegated }));
   });
 }
 
@@ -105,7 +116,7 @@ function confirm(
 /** Best effort: without it the claim lapses, and the leader revokes the lease. */
 async function giveUp(
   services: CoreServices,
-  { namespace }: RequestState,
+  state: RequestState,
   { info }: GrantedLease,
   error: unknown,
 ): Promise<void> {
@@ -114,7 +125,7 @@ async function giveUp(
   if (error instanceof EngineTimeoutError) return;
   const outcome = error instanceof NoEffectError ? "forget" : "revoke";
   try {
-    const commands = requestCommands(dependencies.store, namespace, settleWait(services));
+    const commands = settlingCommands(services, state);
     await commands.write((tx) => void tokens.leases.settle(tx, info.leaseId, outcome));
   } catch (failure) {
     dependencies.logger.warn("a lease whose secret was not created is revoked later", {
@@ -124,6 +135,7 @@ async function giveUp(
   }
 }
 
-function settleWait({ dependencies }: CoreServices): WaitOptions {
-  return { deadlineMs: dependencies.clock.monotonicMs() + SETTLE_LIMIT_MS };
+function settlingCommands({ dependencies: { store, clock } }: CoreServices, state: RequestState): Commands {
+  const deadlineMs = clock.monotonicMs() + SETTLE_LIMIT_MS;
+  return requestCommands(store, state.namespace, { deadlineMs, pacer: pacerOf(state) });
 }

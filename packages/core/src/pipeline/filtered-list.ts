@@ -2,9 +2,15 @@
  * Lists under a rule with `list_scan_response_keys_filter_path`. A client takes a short page for the last one, so the
  * handler runs again until enough visible keys fill the page.
  */
-import { type JsonValue, type LogicalRequest, type LogicalResponse, RawJson, refused } from "@strongroom/logical";
+import {
+  type JsonValue,
+  type LogicalRequest,
+  type LogicalResponse,
+  type Pacer,
+  RawJson,
+  refused,
+} from "@strongroom/logical";
 import { LIST_FILTER_KEY } from "@strongroom/policy";
-import type { Timers } from "@strongroom/runtime";
 
 export interface FilteredListParts {
   readonly query: LogicalRequest["query"];
@@ -13,7 +19,7 @@ export interface FilteredListParts {
   /** Runs the handler. */
   readonly list: (query: LogicalRequest["query"]) => LogicalResponse | Promise<LogicalResponse>;
   readonly shows: (key: string) => boolean;
-  readonly timers: Pick<Timers, "immediate">;
+  readonly pacer: Pacer;
 }
 
 interface Listing {
@@ -24,11 +30,11 @@ interface Listing {
 const BATCH_KEYS = 1_000;
 /** The same as for a list without pages. */
 const MAX_HIDDEN_KEYS = 100_000;
-/** Other requests run after this many keys. */
-const KEYS_A_TURN = 200;
+/** The least work of a policy check, for the pacer. */
+const STEPS_OF_A_KEY = 50;
 
 /** A list without visible keys gets the response of an empty one. Throws `LogicalError`. */
-export async function filteredList({ query, limit, list, shows, timers }: FilteredListParts): Promise<LogicalResponse> {
+export async function filteredList({ query, limit, list, shows, pacer }: FilteredListParts): Promise<LogicalResponse> {
   const keys: string[] = [];
   const info = new Map<string, JsonValue>();
   const batch = new Map(query);
@@ -40,7 +46,8 @@ export async function filteredList({ query, limit, list, shows, timers }: Filter
     const listing = listingOf(response);
     for (const key of listing.keys) {
       if (limit > 0 && keys.length === limit) break;
-      if (++checked % KEYS_A_TURN === 0) await new Promise<void>((resolve) => timers.immediate(resolve));
+      checked++;
+      await pacer.step(STEPS_OF_A_KEY);
       if (!shows(key)) continue;
       keys.push(key);
       const known = listing.info?.get(key);

@@ -37,7 +37,7 @@ export async function prepare(
     return services.identities.entities.byAliasName(tx, alias)?.disabled === true;
   };
   const preparing = Object.assign(context, { kdf, logger, metrics, isDisabled, deadlineMs, signal });
-  const value = await definition.prepare?.(preparing, asked, fields);
+  const value = await meter.pacer.timed(() => definition.prepare?.(preparing, asked, fields));
   return { kind: "restart", reason: "prepared", value };
 }
 
@@ -73,7 +73,7 @@ function filtered(
     limit: "after" in declared && "limit" in declared ? Number(fields.get("limit") ?? 0) : 0,
     list: (query) => callHandler(attempt, unfiltered, callOf(match, { ...request, query })),
     shows,
-    timers: attempt.meter,
+    pacer: attempt.meter.pacer,
   });
 }
 

@@ -4,6 +4,7 @@
  */
 import { dispatch, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { AuditTrail } from "../audit/audit-trail.ts";
+import { accountIn } from "../budgets/budgets.ts";
 import { ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
@@ -34,7 +35,15 @@ export async function runOpenRequest(
     const asked: LogicalRequest = { id, operation, path, query, body, contentType, remoteAddress };
     const { store, entropy } = services.dependencies;
     const { mount, backend } = target;
-    const context = new SystemContext({ nowMs: store.logTimeMs(), mount, entropy, request, namespace: ROOT_NAMESPACE });
+    const pacer = services.budgets.pacer(accountIn(ROOT_NAMESPACE, remoteAddress), request);
+    const context = new SystemContext({
+      nowMs: store.logTimeMs(),
+      mount,
+      entropy,
+      pacer,
+      request,
+      namespace: ROOT_NAMESPACE,
+    });
     executed = changes;
     const response = await dispatch(backend, context, asked);
     result = systemResult(response, mount.type, declaredOf(target).reply);

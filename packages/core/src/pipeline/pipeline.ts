@@ -27,7 +27,7 @@ import type { Outcome, Restart } from "./outcome.ts";
 import { checkRate } from "./rate-limit.ts";
 import { RequestBody } from "./request-body.ts";
 import { requestCommands } from "./request-commands.ts";
-import { changesState, type RequestState } from "./request-state.ts";
+import { changesState, pacerOf, type RequestState } from "./request-state.ts";
 import { enterRoute, type Route, routeTo } from "./route.ts";
 import { runEffect } from "./run-effect.ts";
 
@@ -243,8 +243,13 @@ export class Pipeline {
     }
   }
 
-  #commands({ namespace, request: { deadlineMs, signal } }: Route): Commands {
-    return requestCommands(this.#services.dependencies.store, namespace, { deadlineMs, signal });
+  #commands(state: RequestState): Commands {
+    const { deadlineMs, signal } = state.request;
+    return requestCommands(this.#services.dependencies.store, state.namespace, {
+      deadlineMs,
+      signal,
+      pacer: pacerOf(state),
+    });
   }
 }
 

@@ -1,7 +1,10 @@
 /** The state of one request, and of each run of its transaction. */
+
 import type { Operation } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import type { Meter } from "../budgets/meter.ts";
+import type { WorkPacer } from "../budgets/work-pacer.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import type { Target } from "../endpoint/target.ts";
@@ -78,4 +81,9 @@ export function changesState(operation: Operation | "help"): boolean {
 
 export function takesBody(operation: Operation): boolean {
   return operation === "create" || operation === "update" || operation === "patch";
+}
+
+/** Returns the pacer of a request that has passed the stage `budget`. */
+export function pacerOf({ meter }: RequestState): WorkPacer {
+  return present(meter, "the request has a meter").pacer;
 }

@@ -69,10 +69,7 @@ function logicalRequest(
   return bearer === undefined ? asked : { ...asked, caller: callerOf(bearer) };
 }
 
-function engineContext(
-  { services, state, tx, mode, bearer, nowMs, meter }: Attempt,
-  target: EngineTarget,
-): RequestContext {
+function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, target: EngineTarget): RequestContext {
   const { dependencies, identities, mounts, passwordPolicies, policies } = services;
   const { entropy } = dependencies;
   const entry = bearer?.entry;
@@ -82,7 +79,6 @@ function engineContext(
     nowMs,
     mount: target.mount,
     entropy,
-    timers: meter,
     generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
     renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
     others: otherPaths(
@@ -107,6 +103,7 @@ function systemContext({ services, state, tx, bearer, nowMs }: Attempt, target: 
     nowMs,
     mount: target.mount,
     entropy: services.dependencies.entropy,
+    pacer: tx.pacer,
     request: state.request,
     // An effect runs after the transaction.
     transaction: target.declared?.run === "effect" ? undefined : tx,

@@ -6,7 +6,7 @@ import { systemResult } from "../request/result.ts";
 import type { Commands } from "../token/token-revoker.ts";
 import type { ResponseWrapper } from "../wrapping/response-wrapper.ts";
 import type { SystemEffect } from "./outcome.ts";
-import type { RequestState } from "./request-state.ts";
+import { pacerOf, type RequestState } from "./request-state.ts";
 
 export async function runEffect(
   state: RequestState,
@@ -14,7 +14,7 @@ export async function runEffect(
   commands: Commands,
   wrapper: ResponseWrapper,
 ): Promise<CoreResult> {
-  const response = await dispatch(target.backend, context, asked);
+  const response = await pacerOf(state).timed(() => dispatch(target.backend, context, asked));
   const result = systemResult(response, target.mount.type, declaredOf(target).reply);
   const { request } = state;
   if (request.wrapTtlSeconds === undefined || !wrapper.wraps(result)) return result;

@@ -104,9 +104,9 @@ export async function serveFromSnapshot(
     entropy: context.entropy,
   });
   const rows = loadedSnapshots.rowsOf(snapshot);
-  if (!use.recovers) return rows.read((then) => runCall(call, past(then)));
+  if (!use.recovers) return rows.read((then) => runCall(call, past(then)), tx.pacer);
   const support = present(target.match?.route.snapshots, "the path supports snapshots");
-  const write = await rows.read((then) => support.recover?.(past(then), source.fields));
+  const write = await rows.read((then) => support.recover?.(past(then), source.fields), tx.pacer);
   if (write !== undefined) return write(context, call.fields, use.mode);
   throw new LogicalError("unsupported_path", "the snapshot holds no secret at this path", { fromState: true });
 }

@@ -164,6 +164,11 @@ export class PolicyStore {
     return this.#parsed(tx, name, this.#inForce(tx, name)?.text);
   }
 
+  /** Returns the text of the policy that `get` finds, without parsing it. */
+  textOf(tx: Transaction, name: string): string | undefined {
+    return (this.#inForce(tx, name) ?? BUILT_IN_POLICIES.get(name))?.text;
+  }
+
   /** Works like `get`, and also returns the end of the policy's row, from one read. */
   withExpiry(
     tx: Transaction,

@@ -2,7 +2,6 @@
 import { NamespaceSealedError } from "@strongroom/barrier";
 import {
   type Delegation,
-  nextTurn,
   type Operation,
   refused,
   type StandingAccess,
@@ -11,7 +10,6 @@ import {
   type StandingOwner,
   type StandingScope,
 } from "@strongroom/logical";
-import type { Clock, Timers } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { isHeld } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -22,7 +20,6 @@ import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { type Bound, type MandateParts, mandateOf } from "./mandate.ts";
 import { CUT_OFF } from "./owner-check.ts";
 
-const TURN_MS = 5;
 /** Stands for the grantor of a webhook that is stopped before it had one. */
 const NOBODY: Delegation = { policies: [], grantor: { policies: [], entityId: "" } };
 
@@ -43,7 +40,6 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
 
 interface StandingParts extends MandateParts {
   readonly namespaces: NamespaceStore;
-  readonly dependencies: MandateParts["dependencies"] & { readonly clock: Clock; readonly timers: Timers };
 }
 
 export class StandingService {
@@ -63,23 +59,17 @@ export class StandingService {
     selects: (mountPath: string) => boolean = () => true,
   ): AsyncGenerator<Standing> {
     if (isBehindSeal(namespace)) throw new NamespaceSealedError();
-    const { mounts, dependencies } = this.#parts;
-    let turnMs = dependencies.clock.monotonicMs();
-    const pause = async (): Promise<void> => {
-      if (dependencies.clock.monotonicMs() - turnMs < TURN_MS) return;
-      await nextTurn(dependencies);
-      turnMs = dependencies.clock.monotonicMs();
-    };
+    const { mounts } = this.#parts;
     const table = mounts.all(tx, "read").of(namespace.id);
     for (const uuid of table.uuids) {
       const mount = table.byUuid.get(uuid);
       if (mount?.backend.standing === undefined || !selects(mount.entry.path)) continue;
       const context = inNamespace(tx, namespace, () => this.#contextOf(tx, mount));
-      for (const access of await mount.backend.standing.list(context, pause)) {
+      for (const access of await mount.backend.standing.list(context)) {
         yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
-        await pause();
+        await tx.pacer.step();
       }
-      await pause();
+      await tx.pacer.step();
     }
   }
 
@@ -159,7 +149,7 @@ export class StandingService {
       destination,
       uses,
       policies: delegation.policies.length > 0 ? delegation.policies : delegation.grantor.policies,
-      fault: () => access.fault?.(),
+      fault: async () => access.fault?.(),
       owner: mandate.owner(),
       state: (stopped && "stopped") || (waiting && "waiting") || "running",
       reason: stopped ?? waiting ?? "",

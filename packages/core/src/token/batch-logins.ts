@@ -81,6 +81,7 @@ export class BatchLogins implements BackgroundTask {
         const row = view.get(path);
         const batch = row && decodeTokenEntry(row);
         if (batch && this.#parts.authenticator.find(tx, { hash: NO_HASH, batch }, "read", nowMs)) yield batch;
+        await tx.pacer.step();
       }
       after = page.at(-1)?.storageKey;
     } while (after !== undefined);

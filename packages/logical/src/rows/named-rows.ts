@@ -1,7 +1,10 @@
 /** The rows of one kind in one folder, such as roles, and the operations that show, delete and list them. */
+
 import type { PathDefinition } from "../backend.ts";
 import { refused } from "../errors.ts";
 import type { RowReader } from "../job.ts";
+import { flatMapPaced } from "../paced.ts";
+import type { PrepareContext } from "../prepare.ts";
 import type { LogicalRequest, RequestContext } from "../request.ts";
 import type { DataResponse, LogicalResponse } from "../response.ts";
 import type { LogicalStorage } from "../storage.ts";
@@ -66,8 +69,8 @@ export class NamedRows<T extends object> {
   }
 
   /** Returns all rows with their names. Like every listing it guards nothing, so a write calls it in `prepare`. */
-  async all(storage: RowReader & Pick<LogicalStorage, "list">): Promise<readonly (readonly [name: string, row: T])[]> {
-    return (await storage.list(this.folder)).flatMap((name) => {
+  async all(storage: PrepareContext["storage"]): Promise<readonly (readonly [name: string, row: T])[]> {
+    return await flatMapPaced(storage.pacer, await storage.list(this.folder), (name) => {
       const row = this.read(storage, name);
       return row === undefined ? [] : [[name, row] as const];
     });

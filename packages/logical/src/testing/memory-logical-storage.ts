@@ -1,8 +1,10 @@
 import { assert, compareBytes, copyBytes, utf8 } from "@strongroom/runtime";
+import { type Pacer, UNPACED } from "@strongroom/storage";
 import type { ListOptions, LogicalStorage } from "../storage.ts";
 
 /** In-memory storage that enforces every rule of `LogicalStorage`. For tests. */
 export class MemoryLogicalStorage implements LogicalStorage {
+  pacer: Pacer = UNPACED;
   readonly rows: Map<string, Uint8Array> = new Map();
   /** The paths that were read through `decoded`. */
   readonly decodedPaths: Set<string> = new Set();

@@ -143,6 +143,7 @@ export class CloudObjects<Row extends object, Item extends CloudObject> {
       const row = rows.read(storage, name);
       for (const { id } of row ? this.#kind.objectsOf(row) : []) ids.add(id);
       for (const { object } of this.#changes.read(storage, name)?.listed ?? []) ids.add(object.id);
+      await storage.pacer.step();
     }
     return [...ids];
   }

@@ -38,35 +38,35 @@ function databaseRole(settings: Partial<StaticRoleRow>) {
 }
 
 describe("the password of a static role", () => {
-  it("is known until the next rotation, even one that the log time puts before the read", () => {
+  it("is known until the next rotation, even one that the log time puts before the read", async () => {
     const { assess, markDue, rotate } = databaseRole({});
-    expect(assess()).toMatchObject({ isCertain: true, isDue: false, rotatePath: "rotate-role/app" });
-    markDue();
-    expect(assess()?.isDue).toBe(true);
+    expect(await assess()).toMatchObject({ isCertain: true, isDue: false, rotatePath: "rotate-role/app" });
+    await markDue();
+    expect((await assess())?.isDue).toBe(true);
     rotate(READ_MS - 1);
-    expect(assess()).toBeUndefined();
+    expect(await assess()).toBeUndefined();
   });
 
-  it("may be known if it was rotated just after the read", () => {
-    expect(databaseRole({ rotatedMs: READ_MS + 1 }).assess()?.isCertain).toBe(false);
-    expect(databaseRole({ rotatedMs: 2 * READ_MS }).assess()).toBeUndefined();
+  it("may be known if it was rotated just after the read", async () => {
+    expect((await databaseRole({ rotatedMs: READ_MS + 1 }).assess())?.isCertain).toBe(false);
+    expect(await databaseRole({ rotatedMs: 2 * READ_MS }).assess()).toBeUndefined();
   });
 
-  it("stays known for two rotations if the role has two users", () => {
+  it("stays known for two rotations if the role has two users", async () => {
     const { assess, markDue, rotate } = databaseRole({ alternate: { username: "b", isActive: false } });
-    markDue();
+    await markDue();
     rotate(2 * READ_MS);
-    expect(assess()).toMatchObject({ keys: ["password of a"], isDue: true });
+    expect(await assess()).toMatchObject({ keys: ["password of a"], isDue: true });
     rotate(3 * READ_MS);
-    expect(assess()).toBeUndefined();
+    expect(await assess()).toBeUndefined();
   });
 
-  it("of a directory is known until its account is rotated", () => {
+  it("of a directory is known until its account is rotated", async () => {
     const { storage, assess } = mountOf(ldapFactory, "static-cred/team/app");
     LDAP_ROLES.write(storage, "team/app", { accountId: "1" });
     ACCOUNTS.write(storage, "1", { username: "a", dn: "", owner: "", password: "p", lastPassword: "", rotatedMs: 1 });
-    expect(assess()).toMatchObject({ path: "static-cred/team/app", rotatePath: "rotate-role/team/app" });
+    expect(await assess()).toMatchObject({ path: "static-cred/team/app", rotatePath: "rotate-role/team/app" });
     ACCOUNTS.write(storage, "1", rotated(requireAccount(storage, "1"), { password: "q", nowMs: 2 * READ_MS }));
-    expect(assess()).toBeUndefined();
+    expect(await assess()).toBeUndefined();
   });
 });

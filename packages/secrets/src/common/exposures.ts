@@ -2,7 +2,7 @@
  * `exposed/NAME`: the values of a secret that an offboarded client knows, as digests. A job keeps the secret among the due
  * ones of `sys/expiring` until they are replaced. A write of the secret does not touch the row, so it costs nothing.
  */
-import { createHash } from "node:crypto";
+import { hash } from "node:crypto";
 import {
   type ExposureHooks,
   type JobKind,
@@ -37,8 +37,8 @@ export interface ExposedKind {
   /** Returns the name for a recorded path without the prefix, if such a path could once read a secret. */
   formerName?(path: string, mount: MountInfo): string | undefined;
   current(storage: RowReader, name: string, nowMs: number): readonly SecretValue[];
-  /** Is called only for a secret that has current values. */
-  seen(storage: RowReader, name: string, read: PastRead, nowMs: number): readonly Seen[];
+  /** Is called only for a secret that has current values. The caller pauses between the items. */
+  seen(storage: LogicalStorage, name: string, read: PastRead, nowMs: number): Iterable<Seen> | AsyncIterable<Seen>;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -53,7 +53,7 @@ interface ExposedRow {
 const EXPOSED = new NamedRows<ExposedRow>({ folder: "exposed/", noun: "exposure", format: 1 });
 
 export function digestOf(value: string | Uint8Array): string {
-  return createHash("sha256").update(value).digest("base64url").slice(0, 22);
+  return hash("sha256", value, "base64url").slice(0, 22);
 }
 
 /** Judges a secret that keeps only its current values, by the time at which they were written. */
@@ -74,9 +74,9 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
     return name?.split("/").includes("") === false ? name : undefined;
   };
   return {
-    assess({ storage, mount, nowMs }, path, reads) {
+    async assess({ storage, mount, nowMs }, path, reads) {
       const name = nameOf(path, mount);
-      const known = name === undefined ? [] : knownValues(kind, { storage, name, nowMs }, reads);
+      const known = name === undefined ? [] : await knownValues(kind, { storage, name, nowMs }, reads);
       if (name === undefined || known.length === 0) return undefined;
       const keys = [...new Set(known.map(({ key }) => key))].sort();
       const marked = new Set(EXPOSED.read(storage, name)?.digests);
@@ -88,12 +88,13 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
         rotatePath: kind.rotatePath(storage, name, keys),
       };
     },
-    markDue({ storage, mount, nowMs }, path, reads) {
+    async markDue({ storage, mount, nowMs }, path, reads) {
       const name = nameOf(path, mount);
       if (name === undefined) return;
       const [row, secret] = [EXPOSED.read(storage, name), { storage, name, nowMs }];
       const earlier = stillExposed(kind, secret);
-      const digests = [...new Set([...earlier, ...knownValues(kind, secret, reads).map(({ digest }) => digest)])];
+      const known = await knownValues(kind, secret, reads);
+      const digests = [...new Set([...earlier, ...known.map(({ digest }) => digest)])];
       const readsMs = [...new Set([...(row?.readsMs ?? []), ...reads.map(({ timeMs }) => timeMs)])].slice(-READS_KEPT);
       const sinceMs = row !== undefined && earlier.length > 0 ? row.sinceMs : Math.floor(nowMs);
       if (digests.length > 0) EXPOSED.write(storage, name, { sinceMs, digests, readsMs });
@@ -121,10 +122,11 @@ export function exposureJob(kind: ExposedKind): JobKind {
       return { paths: [kind.prefix + name], dueMs: sinceMs, detail: "an offboarded client knows its value" };
     },
     async run(work, name) {
-      await work.write((storage) => {
+      await work.write(async (storage) => {
         const [row, nowMs] = [EXPOSED.read(storage, name), work.nowMs()];
         if (row === undefined) return;
         const digests = stillExposed(kind, { storage, name, nowMs });
+        await storage.pacer.step();
         if (kind.current(storage, name, nowMs).length === 0) EXPOSED.delete(storage, name);
         else if (digests.length < row.digests.length) EXPOSED.write(storage, name, { ...row, digests });
       });
@@ -146,23 +148,26 @@ function stillExposed(kind: ExposedKind, { storage, name, nowMs }: Secret): read
   return marked.filter((digest) => current.has(digest));
 }
 
-function knownValues(
+async function knownValues(
   kind: ExposedKind,
-  { storage, name, nowMs }: Secret,
+  { storage, name, nowMs }: Secret & { readonly storage: LogicalStorage },
   reads: readonly PastRead[],
-): readonly (SecretValue & Pick<Seen, "isCertain">)[] {
+): Promise<readonly (SecretValue & Pick<Seen, "isCertain">)[]> {
+  await storage.pacer.step();
   const current = kind.current(storage, name, nowMs);
   if (current.length === 0) return [];
   const row = EXPOSED.read(storage, name);
   const marked = new Set(row?.digests);
   const certainty = new Map<string, boolean>();
   for (const read of reads) {
-    for (const { values, isCertain } of kind.seen(storage, name, read, nowMs)) {
+    await storage.pacer.step(current.length);
+    for await (const { values, isCertain } of kind.seen(storage, name, read, nowMs)) {
       // Only a version identifies the values of a read. For any other, the row knows better than today's timestamps.
       const isCovered = row?.readsMs.includes(read.timeMs) === true && !(isCertain && read.version > 0);
       for (const { digest } of values) {
         if (!isCovered || marked.has(digest)) certainty.set(digest, isCertain || certainty.get(digest) === true);
       }
+      await storage.pacer.step(values.length);
     }
   }
   return current.flatMap((value) => {

@@ -5,6 +5,7 @@
  */
 import { createHash } from "node:crypto";
 import {
+  flatMapPaced,
   type HeldLease,
   type JobKind,
   JsonRow,
@@ -142,7 +143,7 @@ export class RetiredSettings<T extends object> {
     const currentId = this.#currentId(storage, connectionOf(lease));
     if (currentId !== undefined && server === currentId) return [];
     const ids = (await storage.list(folder)).filter((id) => id !== currentId);
-    const rows = ids.flatMap((id) => this.#rows.read(storage, folder + id) ?? []);
+    const rows = await flatMapPaced(storage.pacer, ids, (id) => this.#rows.read(storage, folder + id) ?? []);
     return rows.filter((row) => isOlder(lease, row)).map(({ settings }) => settings);
   }
 

@@ -1,5 +1,5 @@
 /** `reset/:name` and `reload/:plugin_name`: close the connections to databases on every node. The next request opens new ones. */
-import { definePath, type PathDefinition, PreparedStaleError } from "@strongroom/logical";
+import { definePath, flatMapPaced, type PathDefinition, PreparedStaleError } from "@strongroom/logical";
 import { CONNECTIONS, requireConnection, writeConnection } from "./connection-row.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
 
@@ -30,13 +30,13 @@ export const pathReload: PathDefinition = definePath({
       summary: "Close and reopen all connections to databases of one kind.",
       // A transaction that lists names cannot write.
       prepare: ({ storage }) => storage.list(CONNECTIONS.folder),
-      handler: (context, _request, fields) => {
+      handler: async (context, _request, fields) => {
         if (context.prepared === undefined) throw new PreparedStaleError();
-        const reset = (context.prepared as readonly string[]).filter((name) => {
+        const reset = await flatMapPaced(context.storage.pacer, context.prepared as readonly string[], (name) => {
           const row = CONNECTIONS.read(context.storage, name);
-          if (row === undefined || row.plugin !== fields.get("plugin_name")) return false;
+          if (row === undefined || row.plugin !== fields.get("plugin_name")) return [];
           writeConnection(context, name, row);
-          return true;
+          return name;
         });
         return { kind: "data", data: { connections: reset, count: reset.length } };
       },

@@ -31,6 +31,7 @@ export async function agedSecrets({ storage, nowMs, untilMs, add }: AgeSurvey): 
         if (folder === METADATA) examine(name, decodeKeyMetadata(row.value()));
         // A secret from before the mount had versions has no metadata until it is written.
         else if (storage.get(METADATA + name) === undefined) examine(name, rows.metadata(name));
+        await storage.pacer.step();
       }
       page = await storage.walk(folder, { after: page.at(-1)?.storageKey, limit: ROWS_PER_PAGE });
     }

@@ -2,7 +2,6 @@
 import {
   LogicalError,
   type MountInfo,
-  nextTurn,
   type OtherPaths,
   type RequestContext,
   refused,
@@ -26,8 +25,6 @@ const BYTES_MAX = LIMITS.commandBytes - 256 * 1024;
 /** At most what a row takes besides its path and value, and what each segment adds to its key and guard. */
 const ROW_BYTES = 256;
 const SEGMENT_BYTES = 32;
-/** Secrets that are copied before other requests run in between. */
-const TURN = 64;
 
 export interface Transfer {
   readonly kind: TransferKind;
@@ -60,6 +57,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const written: SecretChange[] = [];
   const removed: SecretChange[] = [];
   for (const [name, key] of transfer.names) {
+    await context.storage.pacer.step();
     const shownAs = folders === undefined ? key : `${folders.target}*`;
     const route: Route = {
       kind,
@@ -104,7 +102,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
         for (const _pair of [1, 2]) size.add(name, 0);
       }
       const follows = hasReferences(context.storage) && referenceOf(context.storage, name) !== undefined;
-      if (follows || deletionWarnings(context, name).length > 0) changed.references++;
+      if (follows || (await deletionWarnings(context, name)).length > 0) changed.references++;
       for (const number of numbers) from.deleteData(name, number);
       from.deleteMetadata(name);
       removed.push(changeOf({ name, operation: "metadata-delete", before: metadata, after: undefined }, nowMs));
@@ -114,7 +112,6 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
     changed.dropped += stored.dropped;
     changed.shortened += stored.shortened;
     changed.withheld += withheld.size;
-    if (counts.secrets % TURN === 0) await nextTurn(context);
   }
   target.storage.announce?.(written, nowMs);
   context.storage.announce?.(removed, nowMs);

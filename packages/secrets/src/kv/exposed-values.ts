@@ -1,5 +1,5 @@
 /** Finds the values of a secret that a past read has returned. Values are compared one by one, whatever their keys. */
-import type { JsonNode, PastRead, RowReader } from "@strongroom/logical";
+import type { JsonNode, LogicalStorage, PastRead, RowReader } from "@strongroom/logical";
 import { CLOCK_SKEW_MS, digestOf, type ExposedKind, type SecretValue, type Seen } from "../common/exposures.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
@@ -36,7 +36,7 @@ function current(storage: RowReader, name: string, nowMs: number): readonly Secr
   return version === undefined ? [] : [...(valuesOf(storage, name, version) ?? []), ...pendingValue(storage, name)];
 }
 
-function seen(storage: RowReader, name: string, read: PastRead, nowMs: number): readonly Seen[] {
+async function* seen(storage: LogicalStorage, name: string, read: PastRead, nowMs: number): AsyncGenerator<Seen> {
   const metadata = KvRows.reader(storage).metadata(name);
   const writtenMs = (version: number): number => metadata?.versions.get(version)?.createdMs ?? Number.POSITIVE_INFINITY;
   const versions = metadata?.versions.versions().toSorted((a, b) => a - b) ?? [];
@@ -53,20 +53,24 @@ function seen(storage: RowReader, name: string, read: PastRead, nowMs: number): 
     const authors = decodeAuthors(metadata?.authors ?? new Uint8Array(0));
     const rotations = versions.filter((each) => createdBy(authors, each)["created_by"]?.["operation"] === "rotate");
     const next = rotations.find((each) => writtenMs(each) > read.timeMs);
-    const received = [rotations.findLast((each) => writtenMs(each) <= read.timeMs), next].flatMap((version) =>
-      version === undefined ? [] : addedBy(storage, name, version),
-    );
-    const values = next === undefined ? [...received, ...pendingValue(storage, name)] : received;
-    return [{ values, isCertain: true }, ...(before === undefined ? [of(undefined, false)] : [])];
+    for (const version of [rotations.findLast((each) => writtenMs(each) <= read.timeMs), next]) {
+      if (version !== undefined) yield { values: await addedBy(storage, name, version), isCertain: true };
+    }
+    if (next === undefined) yield { values: pendingValue(storage, name), isCertain: true };
+    if (before === undefined) yield of(undefined, false);
+  } else if (read.version === 0) {
+    yield of(before, true);
+    for (const version of soonAfter) yield of(version, false);
+  } else {
+    // A secret that was deleted and created again has other versions under the same numbers.
+    yield of(writtenMs(read.version) <= read.timeMs + CLOCK_SKEW_MS ? read.version : undefined, true);
   }
-  if (read.version === 0) return [of(before, true), ...soonAfter.map((version) => of(version, false))];
-  // A secret that was deleted and created again has other versions under the same numbers.
-  return [of(writtenMs(read.version) <= read.timeMs + CLOCK_SKEW_MS ? read.version : undefined, true)];
 }
 
 /** The values of a version that its predecessor lacks, or all of them if that is gone. */
-function addedBy(storage: RowReader, name: string, version: number): readonly SecretValue[] {
+async function addedBy(storage: LogicalStorage, name: string, version: number): Promise<readonly SecretValue[]> {
   const earlier = new Set(valuesOf(storage, name, version - 1)?.map(({ digest }) => digest));
+  await storage.pacer.step();
   return valuesOf(storage, name, version)?.filter(({ digest }) => !earlier.has(digest)) ?? [];
 }
 
@@ -81,16 +85,32 @@ function valuesOf(storage: RowReader, name: string, version: number): readonly S
   const rows = KvRows.reader(storage);
   if (rows.metadata(name)?.versions.get(version)?.destroyed !== false) return undefined;
   const document = rows.document(name, version);
-  const leaves = document.members().flatMap(({ key, value }) => leavesOf(key, value).map((leaf) => ({ ...leaf, key })));
+  const leaves: Leaf[] = [];
+  for (const { key, value } of document.members()) addLeaves(leaves, key, value, isSettingKey(key));
   if (leaves.length > VALUES_MAX) return [{ key: "*", digest: digestOf(document.bytes()) }];
   const secrets = leaves.filter(({ isSetting }) => !isSetting);
   return (secrets.length > 0 ? secrets : leaves).map(({ key, text }) => ({ key, digest: digestOf(text) }));
 }
 
-function leavesOf(key: string, node: JsonNode): readonly { readonly text: string; readonly isSetting: boolean }[] {
-  if (node.kind === "object") return node.members().flatMap((member) => leavesOf(member.key, member.value));
-  if (node.kind === "array") return node.elements().flatMap((element) => leavesOf(key, element));
-  const text = node.asString() ?? node.asNumberText() ?? "";
-  const isSetting = SETTING_KEY.test(key) && !SECRET_KEY.test(key) && SETTING_VALUE.test(text);
-  return text === "" ? [] : [{ text, isSetting }];
+interface Leaf {
+  /** The member of the secret in which the value lies, at any depth. */
+  readonly key: string;
+  readonly text: string;
+  readonly isSetting: boolean;
+}
+
+/** Stops once there are more than `VALUES_MAX`. `hasSettingKey` is about the innermost key. */
+function addLeaves(leaves: Leaf[], key: string, node: JsonNode, hasSettingKey: boolean): void {
+  if (leaves.length > VALUES_MAX) return;
+  if (node.kind === "object")
+    for (const member of node.members()) addLeaves(leaves, key, member.value, isSettingKey(member.key));
+  else if (node.kind === "array") for (const element of node.elements()) addLeaves(leaves, key, element, hasSettingKey);
+  else {
+    const text = node.asString() ?? node.asNumberText() ?? "";
+    if (text !== "") leaves.push({ key, text, isSetting: hasSettingKey && SETTING_VALUE.test(text) });
+  }
+}
+
+function isSettingKey(key: string): boolean {
+  return SETTING_KEY.test(key) && !SECRET_KEY.test(key);
 }

@@ -21,7 +21,7 @@ import { recoverIf } from "./recovery.ts";
 import { deletionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
 import { VERSION_FIELD, wantedVersion } from "./version-fields.ts";
-import { checkAndSet, writeVersion } from "./write-version.ts";
+import { answerWrite, checkAndSet } from "./write-version.ts";
 
 const fields = {
   path: PATH_FIELD,
@@ -82,7 +82,7 @@ function read(context: RequestContext, given: DataFields): LogicalResponse {
   return { kind: "data", data: { data: new RawJson(rows.data(key, version.number)), metadata: version.reply } };
 }
 
-function write(context: RequestContext, given: DataFields): LogicalResponse {
+function write(context: RequestContext, given: DataFields): LogicalResponse | Promise<LogicalResponse> {
   const key = secretKey(given);
   const json = given.isNull("data") ? NULL : requireData(given).bytes();
   const rows = KvRows.of(context);
@@ -90,7 +90,7 @@ function write(context: RequestContext, given: DataFields): LogicalResponse {
   const existing = rows.metadata(key);
   checkAndSet(given.get("options"), config, existing);
   const metadata = existing ?? newKeyMetadata(context.nowMs);
-  return writeVersion(context, { key, json, metadata, operation: "data-write" });
+  return answerWrite(context, { key, json, metadata, operation: "data-write" });
 }
 
 /** Writes the version that was current in the snapshot as a new one. A secret that is gone also regains its settings. */
@@ -101,7 +101,7 @@ function recover(past: RequestContext, source: DataFields) {
   const version = findVersion(saved, { wanted: 0, nowMs: past.nowMs });
   if (saved === undefined || !version.found) return undefined;
   const json = savedRows.data(savedKey, version.number);
-  return (context: RequestContext, target: DataFields, mode: string | undefined): LogicalResponse => {
+  return (context: RequestContext, target: DataFields, mode: string | undefined): Promise<LogicalResponse> => {
     const key = secretKey(target);
     const { maxVersions, casRequired, deleteVersionAfterSeconds, customMetadata } = saved;
     // A copy gets none of them, since the token may not be allowed to read the original's metadata.
@@ -114,12 +114,12 @@ function recover(past: RequestContext, source: DataFields) {
     };
     const metadata = before ?? { ...newKeyMetadata(context.nowMs), ...settings };
     return recoverIf(mode, { saved: json, current }, () =>
-      writeVersion(context, { key, json, metadata, operation: "data-write", how: "recover" }),
+      answerWrite(context, { key, json, metadata, operation: "data-write", how: "recover" }),
     );
   };
 }
 
-function patch(context: RequestContext, given: DataFields): LogicalResponse {
+function patch(context: RequestContext, given: DataFields): LogicalResponse | Promise<LogicalResponse> {
   const key = secretKey(given);
   const change = requireData(given);
   const rows = KvRows.of(context);
@@ -130,10 +130,10 @@ function patch(context: RequestContext, given: DataFields): LogicalResponse {
   const current = findVersion(metadata, { wanted: 0, nowMs: context.nowMs });
   if (!current.found) return current.response;
   const json = mergePatch(rows.document(key, current.number), change);
-  return writeVersion(context, { key, json, metadata, operation: "data-patch" });
+  return answerWrite(context, { key, json, metadata, operation: "data-patch" });
 }
 
-function softDelete(context: RequestContext, given: DataFields): LogicalResponse {
+async function softDelete(context: RequestContext, given: DataFields): Promise<LogicalResponse> {
   const key = secretKey(given);
   const rows = KvRows.of(context);
   const metadata = rows.metadata(key);
@@ -151,7 +151,7 @@ function softDelete(context: RequestContext, given: DataFields): LogicalResponse
   const after = { ...metadata, versions };
   rows.putMetadata(key, after);
   announce(context, { name: key, operation: "data-delete", before: metadata, after });
-  return withWarnings({ kind: "empty" }, deletionWarnings(context, key));
+  return withWarnings({ kind: "empty" }, await deletionWarnings(context, key));
 }
 
 function requireData(given: DataFields): JsonNode {

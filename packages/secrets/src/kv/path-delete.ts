@@ -13,13 +13,13 @@ export const pathDelete: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Delete versions; they can be undeleted.",
-      handler(context, _request, fields) {
+      async handler(context, _request, fields) {
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "No version number provided");
         const deleted = changeVersions(context, { operation: "delete", key, numbers }, (version) =>
           version.destroyed || isDeleted(version, context.nowMs) ? undefined : { ...version, deletedMs: context.nowMs },
         );
-        return withWarnings({ kind: "empty" }, versionWarnings(context, key, deleted));
+        return withWarnings({ kind: "empty" }, await versionWarnings(context, key, deleted));
       },
     },
   },

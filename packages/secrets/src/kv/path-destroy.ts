@@ -13,7 +13,7 @@ export const pathDestroy: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Destroy the data of versions for good.",
-      handler(context, _request, fields) {
+      async handler(context, _request, fields) {
         const key = secretKey(fields);
         const numbers = namedVersions(fields.get("versions"), "no version number provided");
         const rows = KvRows.of(context);
@@ -21,7 +21,7 @@ export const pathDestroy: PathDefinition = definePath({
           version.destroyed ? undefined : { ...version, destroyed: true },
         );
         for (const number of destroyed) rows.deleteData(key, number);
-        return withWarnings({ kind: "empty" }, versionWarnings(context, key, destroyed));
+        return withWarnings({ kind: "empty" }, await versionWarnings(context, key, destroyed));
       },
     },
   },

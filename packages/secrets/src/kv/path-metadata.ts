@@ -159,7 +159,7 @@ function save(rows: KvRows, key: string, metadata: KeyMetadata, given: MetadataF
   };
 }
 
-function remove(context: RequestContext, given: MetadataFields): LogicalResponse {
+async function remove(context: RequestContext, given: MetadataFields): Promise<LogicalResponse> {
   const key = secretKey(given);
   const rows = KvRows.of(context);
   const metadata = rows.metadata(key);
@@ -167,5 +167,5 @@ function remove(context: RequestContext, given: MetadataFields): LogicalResponse
   for (const number of metadata.versions.versions()) rows.deleteData(key, number);
   rows.deleteMetadata(key);
   announce(context, { name: key, operation: "metadata-delete", before: metadata, after: undefined });
-  return withWarnings({ kind: "empty" }, deletionWarnings(context, key));
+  return withWarnings({ kind: "empty" }, await deletionWarnings(context, key));
 }

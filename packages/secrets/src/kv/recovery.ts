@@ -17,7 +17,11 @@ interface Values {
 }
 
 /** Without a mode, it writes in any case. Throws `LogicalError` for an unknown mode. */
-export function recoverIf(mode: string | undefined, values: Values, write: () => LogicalResponse): LogicalResponse {
+export async function recoverIf(
+  mode: string | undefined,
+  values: Values,
+  write: () => LogicalResponse | Promise<LogicalResponse>,
+): Promise<LogicalResponse> {
   if (mode === undefined) return write();
   const writes = WRITES.get(mode);
   if (writes === undefined)
@@ -25,7 +29,7 @@ export function recoverIf(mode: string | undefined, values: Values, write: () =>
   const current = values.current();
   const found = current === undefined ? "missing" : isEqual(current, values.saved) ? "equal" : "different";
   const written = writes.includes(found);
-  const warnings = written ? write().warnings : undefined;
+  const warnings = written ? (await write()).warnings : undefined;
   return { kind: "data", data: { found, written }, ...(warnings && { warnings }) };
 }
 

@@ -17,9 +17,9 @@ import { webhookAccess } from "./rotation-access.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 
 export const KV_STANDING: StandingHooks = {
-  async list(context, pause) {
+  async list(context) {
     const links = (await LINKS.all(context.storage)).map(([name, link]) => linkAccess(context.mount, name, link));
-    return [...links, ...(await webhooksIn(context, "", pause)), ...(await referencesIn(context, pause))];
+    return [...links, ...(await webhooksIn(context, "")), ...(await referencesIn(context))];
   },
   followers: allFollowers,
   rebind({ storage }, path, change) {
@@ -48,29 +48,25 @@ export const KV_STANDING: StandingHooks = {
   },
 };
 
-async function webhooksIn(
-  context: StandingContext,
-  folder: string,
-  pause: () => Promise<void>,
-): Promise<readonly StandingAccess[]> {
+async function webhooksIn(context: StandingContext, folder: string): Promise<readonly StandingAccess[]> {
   const found: (readonly StandingAccess[])[] = [];
   for (const entry of await context.storage.list(ROTATIONS.path(folder))) {
     const name = folder + entry;
-    if (entry.endsWith("/")) found.push(await webhooksIn(context, name, pause));
+    if (entry.endsWith("/")) found.push(await webhooksIn(context, name));
     const webhook = entry.endsWith("/") ? undefined : ROTATIONS.read(context.storage, name)?.webhook;
     if (webhook !== undefined) found.push([webhookAccess(context.mount, name, webhook)]);
-    await pause();
+    await context.storage.pacer.step();
   }
   return found.flat();
 }
 
-async function referencesIn(scope: StandingScope, pause: () => Promise<void>): Promise<readonly StandingAccess[]> {
+async function referencesIn(scope: StandingScope): Promise<readonly StandingAccess[]> {
   const { storage } = scope;
   const found: StandingAccess[] = [];
   for (const name of hasReferences(storage) ? await scanNames((folder) => storage.list(REFERENCES.path(folder))) : []) {
     const reference = referenceOf(storage, name);
     if (reference !== undefined) found.push(referenceAccess(scope, name, reference));
-    await pause();
+    await storage.pacer.step();
   }
   return found;
 }

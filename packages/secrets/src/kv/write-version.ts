@@ -1,4 +1,5 @@
 /** Adds a version to a secret: shared by POST and PATCH of `data/`, and by rotations. */
+
 import {
   type JsonNode,
   LogicalError,
@@ -13,6 +14,7 @@ import type { KvConfig } from "./config.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { noteOverwrite } from "./owned-key.ts";
 import { lostKeyWarnings, overwriteWarnings } from "./references/overwrite.ts";
+import type { Ties } from "./references/reference-rows.ts";
 import { versionReply } from "./replies.ts";
 import { storeVersions } from "./store-versions.ts";
 import type { WriteOperation } from "./version-authors.ts";
@@ -49,23 +51,31 @@ export interface NewVersion {
   readonly how?: WriteOperation;
 }
 
-/** Writes the version, announces it, and returns the response. */
+type Context = Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client" | "clusterVersion">;
+
+/** Writes the version and announces it. Returns the new metadata, and the warning if it overwrites a rotated key. */
 export function writeVersion(
-  context: Pick<RequestContext, "storage" | "mount" | "others" | "nowMs" | "client" | "clusterVersion">,
+  context: Context,
   { key, json, metadata, operation, how }: NewVersion,
-): LogicalResponse {
+): { readonly after: KeyMetadata; readonly ties: Ties | undefined; readonly warning: string | undefined } {
   const plain = operation === "data-patch" ? "patch" : metadata.currentVersion === 0 ? "create" : "update";
   const warning = how === "rotate" ? undefined : noteOverwrite(context, { key, json, metadata });
   const next = { kind: "next", key, metadata, json, how: how ?? plain } as const;
   const { metadata: after, ties } = storeVersions(context, context, next);
   announce(context, { name: key, operation, before: metadata, after });
+  return { after, ties, warning };
+}
+
+/** Writes a client's version, and returns the response. That is a promise only if other secrets follow this one. */
+export function answerWrite(context: Context, version: NewVersion): LogicalResponse | Promise<LogicalResponse> {
+  const { key: name, json } = version;
+  const { after, ties, warning } = writeVersion(context, version);
   const record = present(after.versions.get(after.currentVersion), "a new version is in the table");
   const data = versionReply(after, after.currentVersion, record);
   const response: LogicalResponse =
     warning === undefined ? { kind: "data", data } : { kind: "data", data, warnings: [warning] };
-  if (ties === undefined || how === "reference") return response;
-  return withWarnings(response, [
-    ...(ties.reference ? overwriteWarnings(ties.reference, json) : []),
-    ...(ties.isSource ? lostKeyWarnings(context, { name: key, metadata: after, json }) : []),
-  ]);
+  if (ties === undefined) return response;
+  const warned = withWarnings(response, ties.reference ? overwriteWarnings(ties.reference, json) : []);
+  if (!ties.isSource) return warned;
+  return lostKeyWarnings(context, { name, metadata: after, json }).then((lost) => withWarnings(warned, lost));
 }

@@ -34,7 +34,7 @@ export interface SettingsPath<S extends FieldSchemas> {
   readonly noun: string;
   readonly description: string;
   /** Runs before a change is stored, in its transaction. Throws `LogicalError` to refuse it. */
-  onChange(after: SettingsOf<S>, context: RequestContext): void;
+  onChange(after: SettingsOf<S>, context: RequestContext): Promise<void> | void;
   /** The settings as responses show them, if that differs from the stored ones. */
   shown?(settings: SettingsOf<S>): SettingsOf<S>;
 }
@@ -72,9 +72,9 @@ export class SettingsRow<S extends FieldSchemas> {
         read: { summary: `Read ${path.noun}.`, handler: ({ storage }) => reply(this.read(storage)) },
         update: {
           summary: `Change ${path.noun}.`,
-          handler: (context, _request, fields) => {
+          handler: async (context, _request, fields) => {
             const after = withGiven(this.read(context.storage), fields);
-            path.onChange(after, context);
+            await path.onChange(after, context);
             this.#row.write(context.storage, this.path, after);
             return reply(after);
           },

@@ -130,6 +130,7 @@ export class EffectMount extends TestMount {
       mount: testContext().mount,
       entropy: this.entropy,
       timers: nodeTimers,
+      pacer: this.storage.pacer,
       warn: (text) => this.logged.push(text),
       signal: new AbortController().signal,
       nowMs: () => this.nowMs,

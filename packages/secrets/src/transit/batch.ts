@@ -6,9 +6,8 @@ import {
   type JsonValue,
   LogicalError,
   type LogicalResponse,
-  nextTurn,
+  type Pacer,
   parseInteger,
-  type RequestContext,
 } from "@strongroom/logical";
 
 /** The strings that an item may have. Each operation uses some of them. */
@@ -95,9 +94,7 @@ function itemOf(node: JsonNode, index: number): Item {
 }
 
 export interface BatchOptions {
-  readonly timers: RequestContext["timers"];
-  /** True if each item takes long, as with a private key. */
-  readonly isSlow?: boolean;
+  readonly pacer: Pacer;
   /** Members of a result that failed, before the error. */
   readonly failed?: Readonly<Record<string, JsonValue>>;
   /** The status if an item failed: 200, or 400 unless `partialStatus` replaces it. */
@@ -106,7 +103,8 @@ export interface BatchOptions {
   readonly partialStatus?: number | undefined;
 }
 
-const ITEMS_A_TURN = 256;
+/** The least work of an item, for the pacer. */
+const STEPS_OF_AN_ITEM = 50;
 
 type Result = Readonly<Record<string, JsonValue>>;
 
@@ -119,14 +117,21 @@ export function answerItems(
   options: BatchOptions,
   process: (item: Item) => Result,
 ): LogicalResponse | Promise<LogicalResponse> {
-  if (!isBatch) return { kind: "data", data: process(items[0] as Item) };
+  return isBatch ? answerBatch(items, options, process) : { kind: "data", data: process(items[0] as Item) };
+}
+
+async function answerBatch(
+  items: Items["items"],
+  options: BatchOptions,
+  process: (item: Item) => Result,
+): Promise<LogicalResponse> {
   const results = new Results(items.length, options);
-  const count = options.isSlow === true ? 1 : ITEMS_A_TURN;
-  const from = (start: number): LogicalResponse | Promise<LogicalResponse> => {
-    for (const item of items.slice(start, start + count)) results.add(item, () => process(item));
-    return start + count < items.length ? nextTurn(options).then(() => from(start + count)) : results.response();
-  };
-  return from(0);
+  for (const item of items) {
+    results.add(item, () => process(item));
+    const turn = options.pacer.step(STEPS_OF_AN_ITEM);
+    if (turn !== undefined) await turn;
+  }
+  return results.response();
 }
 
 /** The results of a batch, in the order of its items. */

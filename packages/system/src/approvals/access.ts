@@ -37,7 +37,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           const { transaction, identity, namespace } = context;
           const { groupEndsMs = {} } = requireEntity(identity);
           const requests = new HeldRequests(services, context, namespace);
-          const pacer = services.budgets.pacer(context);
+          const { pacer } = context;
           const open: JsonMembers[] = [];
           for (const id of await groups.ids(transaction)) {
             await pacer.step(100);

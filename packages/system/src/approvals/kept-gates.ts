@@ -8,25 +8,25 @@ import { type EffectSearch, sharedRequests } from "../policies/shared-effects.ts
 
 /** Throws `LogicalError` if the child could use a path with fewer approvals than its parent needs there. */
 export async function requireGatesKept(
-  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
+  services: Pick<CoreServices, "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   context: SystemContext,
   child: Pick<TokenEntry, "policies" | "entityId">,
 ): Promise<void> {
-  const { policies, budgets } = services;
+  const { policies } = services;
   const { transaction, bearer, namespace } = context;
   const before = policies.aclWith(transaction, bearer.entry, bearer.identity, "write");
   const gated = before.rules.flatMap(({ gates, pattern }) => (gates === undefined ? [] : [pattern]));
   if (gated.length === 0) return;
   const after = policies.aclOf(transaction, { ...child, ...ownedBy(namespace) }, "write");
   const extent = { scopes: gated, folders: true } as const;
-  for (const change of await aclChanges({ before, after }, (path) => ({ path }), budgets.pacer(context), extent)) {
+  for (const change of await aclChanges({ before, after }, (path) => ({ path }), context.pacer, extent)) {
     const [capability] = change.weakened.find(({ condition }) => condition === "control_group")?.capabilities ?? [];
     if (capability === undefined) continue;
     const key = before.matching({ path: change.path, operation: "read" }).find(({ gates }) => gates)?.pattern.key;
     throw shedding(capability, key);
   }
-  await requireSharedGatesKept({ services, systems, tx: transaction, pacer: budgets.pacer(context) }, before, after);
+  await requireSharedGatesKept({ services, systems, tx: transaction, pacer: context.pacer }, before, after);
 }
 
 /** The child may have only another path with the effect of a gated one. */

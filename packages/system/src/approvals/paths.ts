@@ -157,7 +157,7 @@ function listPath(services: Services): SystemPath {
             const own = requests.ofEntity(entity.id).map((request) => requestBody(requests, request));
             return { kind: "data", data: { requests: own, next: "" } };
           }
-          const pacer = services.budgets.pacer(context);
+          const { pacer } = context;
           const queue = await requests.queueOf(identity);
           const waits = (request: HeldRequest): boolean =>
             requests.identityOf(request.requesterId) !== undefined &&

@@ -74,9 +74,10 @@ export function approvalsWatchPath(
             request: { ...request, namespace: namespace.path.slice(0, -1) },
             bearer,
           });
+          const pacer = services.dependencies.budgets.pacer(account, {});
           const read: Read = (body) =>
-            requestCommands(store, namespace, { deadlineMs: clock.monotonicMs() + READ_LIMIT_MS }).read((transaction) =>
-              body(new HeldRequests(services, { transaction, nowMs: store.logTimeMs() }, namespace)),
+            requestCommands(store, namespace, { deadlineMs: clock.monotonicMs() + READ_LIMIT_MS, pacer }).read(
+              (transaction) => body(new HeldRequests(services, { transaction, nowMs: store.logTimeMs() }, namespace)),
             );
           return services.streams.respond({
             account,

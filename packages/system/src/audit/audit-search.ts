@@ -138,16 +138,12 @@ async function reviewed<T>(
   read: (review: Review) => Promise<T>,
 ): Promise<T> {
   const { store, clock } = services.dependencies;
-  const { namespace, token, nowMs } = context;
-  const request = {
-    ...context.request,
-    deadlineMs: Math.max(context.request.deadlineMs, clock.monotonicMs() + NAMING_MS),
-  };
+  const { account, request, nowMs } = context;
+  const deadlineMs = Math.max(request.deadlineMs, clock.monotonicMs() + NAMING_MS);
+  const pacer = services.budgets.pacer(account, { deadlineMs, signal: request.signal });
   const snapshot = store.localSnapshot();
   try {
-    return await readSnapshot(snapshot, (transaction) =>
-      read(reviewOf(services, { transaction, namespace, token, nowMs, request })),
-    );
+    return await readSnapshot(snapshot, (transaction) => read(reviewOf(services, { transaction, nowMs })), pacer);
   } finally {
     snapshot.release();
   }

@@ -2,7 +2,7 @@
 import type { FoundRequest } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
+import type { Review } from "../policies/review.ts";
 
 /** A request keeps its recorded name if the entity is deleted, or belongs to a namespace above `within`. */
 export async function withPeople(
@@ -13,7 +13,7 @@ export async function withPeople(
   const people = new Map<string, string | undefined>();
   for (const found of requests) {
     if (found.person_id === "" || people.has(found.person_id)) continue;
-    await review.pacer.step(STEPS_OF_A_ROW);
+    await review.pacer.step();
     people.set(found.person_id, nameOf(review, within, found));
   }
   return requests.map((found) => ({ ...found, person: people.get(found.person_id) ?? recordedName(found) }));

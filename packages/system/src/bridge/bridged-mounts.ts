@@ -8,7 +8,7 @@ import { BRIDGE, type BridgeHooks, syncBridge } from "@strongroom/logical/bridge
 import { StrongroomError } from "@strongroom/runtime";
 
 export type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces" | "passwordPolicies">;
-export type Context = Pick<SystemContext, "namespace" | "request">;
+export type Context = Pick<SystemContext, "namespace" | "pacer" | "request">;
 
 export interface BridgedMount {
   /** Relative to the namespace of the search, with a slash at the end. */
@@ -31,37 +31,50 @@ const SYNCS_AT_ONCE = 8;
 /** `below` names a namespace within the request's. Throws `LogicalError` if there is none. */
 export function searchMounts(services: Services, context: Context, below = ""): Promise<Search> {
   const { namespaces, mounts, dependencies } = services;
-  return requestCommands(dependencies.store, context.namespace, context.request).read((tx) => {
-    const tree = namespaces.tree(tx, "read");
-    const within = below === "" ? context.namespace : tree.at(context.namespace.path + below);
-    if (within === undefined) throw refused(`there is no namespace ${below}`);
-    const all = [within, ...tree.descendants(within)].filter(({ closing }) => !closing);
-    const prefixOf = ({ path }: Namespace): string => path.slice(within.path.length);
-    const open = all.filter((namespace) => !isBehindSeal(namespace));
-    const found = open.flatMap((namespace) =>
-      mounts
-        .all(tx, "read")
-        .of(namespace.id)
-        .byPath.values()
-        .flatMap(({ info, backend: { bridge: hooks } }) =>
-          hooks === undefined ? [] : [{ path: prefixOf(namespace) + info.path, namespace, info, hooks }],
-        ),
-    );
-    const sorted = found.toSorted((a, b) => (a.path < b.path ? -1 : 1));
-    return { namespaces: open, sealed: all.filter(isBehindSeal).map(prefixOf), mounts: sorted };
-  });
+  return requestCommands(dependencies.store, context.namespace, { ...context.request, pacer: context.pacer }).read(
+    (tx) => {
+      const tree = namespaces.tree(tx, "read");
+      const within = below === "" ? context.namespace : tree.at(context.namespace.path + below);
+      if (within === undefined) throw refused(`there is no namespace ${below}`);
+      const all = [within, ...tree.descendants(within)].filter(({ closing }) => !closing);
+      const prefixOf = ({ path }: Namespace): string => path.slice(within.path.length);
+      const open = all.filter((namespace) => !isBehindSeal(namespace));
+      const found = open.flatMap((namespace) =>
+        mounts
+          .all(tx, "read")
+          .of(namespace.id)
+          .byPath.values()
+          .flatMap(({ info, backend: { bridge: hooks } }) =>
+            hooks === undefined ? [] : [{ path: prefixOf(namespace) + info.path, namespace, info, hooks }],
+          ),
+      );
+      const sorted = found.toSorted((a, b) => (a.path < b.path ? -1 : 1));
+      return { namespaces: open, sealed: all.filter(isBehindSeal).map(prefixOf), mounts: sorted };
+    },
+  );
 }
 
 /** Returns the transactions of a mount, within the deadline of the request. */
 export function workOf(
   { dependencies, mounts, passwordPolicies }: Services,
-  { request }: Context,
+  { request, pacer }: Context,
   { namespace, info }: BridgedMount,
   signal: AbortSignal = request.signal ?? new AbortController().signal,
 ): EngineTransactions {
   const { store, entropy, timers, logger } = dependencies;
-  const commands = requestCommands(store, namespace, { deadlineMs: request.deadlineMs, signal });
-  return new EngineWork({ mounts, passwordPolicies, entropy, timers, logger, mount: info, signal, commands, store });
+  const commands = requestCommands(store, namespace, { deadlineMs: request.deadlineMs, signal, pacer });
+  return new EngineWork({
+    mounts,
+    passwordPolicies,
+    entropy,
+    timers,
+    logger,
+    mount: info,
+    signal,
+    pacer,
+    commands,
+    store,
+  });
 }
 
 /** Compares the mounts that have an open bridge. Returns their problems by path. */

@@ -60,7 +60,7 @@ async function status(services: Services, context: Context): Promise<LogicalResp
   const totp: JsonValue[] = [];
   for (const namespace of found.namespaces) {
     const prefix = namespace.path.slice(context.namespace.path.length);
-    const commands = requestCommands(store, namespace, context.request);
+    const commands = requestCommands(store, namespace, { ...context.request, pacer: context.pacer });
     for (const each of await commands.read((tx) => unenrolled(services, tx, people.get(namespace.id) ?? []))) {
       totp.push({
         mount: prefix + each.mount.path,

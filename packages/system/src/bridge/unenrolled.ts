@@ -1,5 +1,5 @@
 /** Finds the people whose login needs a TOTP code, and who have no secret for it here. An enrolment cannot be imported. */
-import { type MountInfo, nextTurn } from "@strongroom/logical";
+import type { MountInfo } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { Services } from "./bridged-mounts.ts";
 
@@ -21,7 +21,7 @@ export async function unenrolled(
   tx: Transaction,
   users: readonly Person[],
 ): Promise<readonly Unenrolled[]> {
-  const { identities, mounts, dependencies } = services;
+  const { identities, mounts } = services;
   const { entities, mfa } = identities;
   const found: Unenrolled[] = [];
   const examine = (person: Person, entityId: string): void => {
@@ -43,12 +43,13 @@ export async function unenrolled(
         const mount = byAccessor.get(mountAccessor);
         if (mount !== undefined) examine({ mount, name }, id);
       }
+      await tx.pacer.step();
     }
-    await nextTurn(dependencies);
   }
   for (const user of users) {
     const alias = { mountAccessor: user.mount.accessor, name: user.name, aliasCase: undefined };
     if (entities.byAliasName(tx, alias) === undefined) examine(user, "");
+    await tx.pacer.step();
   }
   return found.toSorted((a, b) => (a.mount.path + a.name < b.mount.path + b.name ? -1 : 1));
 }

@@ -5,10 +5,8 @@ import { accessorRowKey } from "@strongroom/barrier";
 import { isWithin, type Namespace } from "@strongroom/core/common";
 import { ACCESSOR_RANGE } from "@strongroom/core/token";
 import { utf8 } from "@strongroom/runtime";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
+import type { Review } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
-
-const PAGE = 256;
 
 export type TokenClient = Extract<Client, { kind: "token" }>;
 
@@ -34,21 +32,13 @@ function hashOfAccessor({ services: { tokens }, tx }: Review, accessor: string):
 }
 
 /** An HMAC cannot be reversed, so this computes that of each accessor. `name` is the id, or the whole HMAC. */
-async function hashesOfId({ services, tx, pacer }: Review, id: string, name: string): Promise<Uint8Array[]> {
+async function hashesOfId({ services, tx }: Review, id: string, name: string): Promise<Uint8Array[]> {
   const { store } = services.tokens;
   const found = [];
-  const rows = tx.iterate(ACCESSOR_RANGE);
-  try {
-    for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
-      for (const { key, row } of page) {
-        await pacer.step(STEPS_OF_A_ROW);
-        const { hash, accessor } = store.openAccessor(key, row);
-        const hmac = services.dependencies.audit.hash(accessor || (store.lookup(tx, hash, "read")?.accessor ?? ""));
-        if (tokenIdOf(hmac) === id && hmac.includes(name)) found.push(hash);
-      }
-    }
-  } finally {
-    await rows.close();
+  for await (const { key, row } of tx.rows(ACCESSOR_RANGE)) {
+    const { hash, accessor } = store.openAccessor(key, row);
+    const hmac = services.dependencies.audit.hash(accessor || (store.lookup(tx, hash, "read")?.accessor ?? ""));
+    if (tokenIdOf(hmac) === id && hmac.includes(name)) found.push(hash);
   }
   return found;
 }

@@ -7,7 +7,7 @@ import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/comm
 import type { Entity } from "@strongroom/core/identity";
 import type { Mount } from "@strongroom/core/mounts";
 import { invalid, type LogicalError, type LoginRole } from "@strongroom/logical";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
+import type { Review } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
 import { tokensNamed } from "./find-token.ts";
 import { authMountsOf, displayPrefixOf, loginNamesOf } from "./login-names.ts";
@@ -66,7 +66,7 @@ async function entityWithId(review: Review, within: Namespace, id: string): Prom
   const { services, tx, pacer } = review;
   const { entities } = services.identities;
   for (const home of [within, ...services.namespaces.tree(tx, "read").descendants(within)]) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     if (isBehindSeal(home)) continue;
     const entity = inNamespace(tx, home, () => entities.get(tx, entities.mergedInto(tx, id) ?? id));
     if (entity !== undefined) return [entityClient(home, entity)];
@@ -80,7 +80,7 @@ async function named(review: Review, home: Namespace, name: string): Promise<Cli
   const byName = inNamespace(tx, home, () => services.identities.entities.byName(tx, name));
   const found = [...(byName ? [entityClient(home, byName)] : []), ...tokenRole(review, home, name)];
   for (const mount of mounts.values()) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     found.push(...logins(review, home, mount, name), ...(await roles(review, home, mount, name)));
   }
   if (found.length === 0) return usersWithoutEntity(review, home, [...mounts.values()], name);
@@ -98,7 +98,7 @@ async function usersWithoutEntity(
 ): Promise<Client[]> {
   const found: Client[] = [];
   for (const mount of mounts.filter(({ entry }) => entry.type === "userpass")) {
-    await review.pacer.step(STEPS_OF_A_ROW);
+    await review.pacer.step();
     for (const start of ["", `${displayPrefixOf(mount)}-`].filter((each) => name.startsWith(each)))
       found.push(...(await roles(review, home, mount, mount.entry.path + USERS + name.slice(start.length))));
   }

@@ -17,7 +17,6 @@ import {
 } from "@strongroom/logical";
 import { followersOf } from "../followers.ts";
 import { policyCheckOf } from "../policies/policy-body.ts";
-import { STEPS_OF_A_ROW } from "../policies/review.ts";
 import { type Consumed, consumedAt, covers, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
 
 type Services = Pick<
@@ -30,7 +29,7 @@ const STATES = ["outdated", "silent", "current", "stopped"] as const;
 type State = (typeof STATES)[number];
 
 /** The secret of a report. `lags` is true for a follower that lacks a change of its source. */
-type Visited = Consumed & { readonly lags: (() => boolean) | undefined };
+type Visited = Consumed & { readonly lags: (() => Promise<boolean>) | undefined };
 
 const ITEMS_MAX = 20_000;
 const FORGOTTEN_MAX = 256;
@@ -40,7 +39,11 @@ export function consumersPath(services: Services, systems: () => readonly System
    * Visits the reports on the secrets and on their followers. It leaves out the secrets for which the token could not make
    * the same request, and returns false if there are any.
    */
-  const visit = async (context: SystemContext, path: string, each: (found: FoundReport, of: Visited) => void) => {
+  const visit = async (
+    context: SystemContext,
+    path: string,
+    each: (found: FoundReport, of: Visited) => Promise<void> | void,
+  ) => {
     const { transaction: tx, token, nowMs, request } = context;
     if (services.clusterVersion.of(tx) < REPORTS_VERSION) {
       throw refused(`consumers report from cluster version ${REPORTS_VERSION} on: upgrade all members first`);
@@ -52,18 +55,20 @@ export function consumersPath(services: Services, systems: () => readonly System
       const check = policyCheckOf(services, systems(), tx, { token, path: `sys/consumers/${secret}` });
       return check.acl.checkParameters({ ...check.asked, operation }, request.query).outcome === "allowed";
     };
-    const review = { tx, nowMs, pacer: services.budgets.pacer(context) };
+    const review = { tx, nowMs, pacer: context.pacer };
     const followers = await followersOf(services, review, { ...asked, covers: (name) => covers(asked, name) });
-    const lags = new Map(followers.map((one) => [one.mount.info.path + one.name, () => !one.isCurrent()]));
+    const lags = new Map(
+      followers.map((one) => [one.mount.info.path + one.name, async () => !(await one.isCurrent())]),
+    );
     const outside = followers.filter(
       ({ mount, name }) => mount.info.uuid !== asked.mount.info.uuid || !covers(asked, name),
     );
     for (const consumed of [asked, ...outside.map(({ mount, name }) => ({ ...asked, mount, name, isSecret: true }))]) {
-      await review.pacer.step(STEPS_OF_A_ROW);
-      await visitReports(services, review, consumed, (found) => {
+      await review.pacer.step();
+      await visitReports(services, review, consumed, async (found) => {
         const secret = consumed.mount.info.path + found.place.name;
         if (!allowed.has(secret)) allowed.set(secret, isAllowed(secret));
-        if (allowed.get(secret)) each(found, { ...consumed, name: found.place.name, lags: lags.get(secret) });
+        if (allowed.get(secret)) await each(found, { ...consumed, name: found.place.name, lags: lags.get(secret) });
       });
     }
     return ![...allowed.values()].includes(false);
@@ -91,11 +96,14 @@ export function consumersPath(services: Services, systems: () => readonly System
           const limitOf = (state: State): number => (state === "current" || state === "stopped" ? limit : ITEMS_MAX);
           const counts = { outdated: 0, silent: 0, current: 0, stopped: 0 };
           const listed = new Map<State, JsonValue[]>(STATES.map((state) => [state, []]));
-          const isComplete = await visit(context, fields.get("path") ?? "", (found, consumed) => {
+          const isComplete = await visit(context, fields.get("path") ?? "", async (found, consumed) => {
             const secret = consumed.mount.info.path + consumed.name;
             // The current version of a follower that lags is yet to be written.
             if (!currents.has(secret))
-              currents.set(secret, consumed.lags?.() ? undefined : currentVersionOf(services, tx, consumed, nowMs));
+              currents.set(
+                secret,
+                (await consumed.lags?.()) ? undefined : currentVersionOf(services, tx, consumed, nowMs),
+              );
             const current = currents.get(secret);
             const state = stateOf(found, current);
             if (++counts[state] > limitOf(state)) return;

@@ -16,7 +16,6 @@ import {
   stateOfReport,
 } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { STEPS_OF_A_ROW } from "../policies/review.ts";
 
 type Services = Pick<CoreServices, "mounts" | "namespaces">;
 
@@ -86,7 +85,7 @@ export async function visitReports(
   { mounts }: Pick<Services, "mounts">,
   { tx, nowMs, pacer }: { readonly tx: Transaction; readonly nowMs: number; readonly pacer: Pacer },
   consumed: Consumed,
-  visit: (found: FoundReport) => void,
+  visit: (found: FoundReport) => Promise<void> | void,
 ): Promise<void> {
   const view = mounts.storage(tx, consumed.mount);
   for (let after: Uint8Array | undefined; ; ) {
@@ -94,11 +93,11 @@ export async function visitReports(
     for (const row of page) {
       const [place, report] = [ReportPlace.at(row.path), REPORT_ROW.decode(row.value())];
       const state = stateOfReport(report, nowMs);
-      if (state !== undefined && covers(consumed, place.name)) visit({ place, report, state });
+      if (state !== undefined && covers(consumed, place.name)) await visit({ place, report, state });
+      await pacer.step();
     }
     if (page.length < ROWS_PER_PAGE) return;
     after = page.at(-1)?.storageKey;
-    await pacer.step(STEPS_OF_A_ROW * page.length);
   }
 }
 

@@ -100,20 +100,23 @@ async function reportersOf(
   context: Context,
   given: string,
 ): Promise<{ readonly consumed: Consumed; readonly reporters: Reporters }> {
-  const { nowMs, request } = context;
+  const { nowMs, request, pacer } = context;
   const snapshot = await services.dependencies.store.linearizableSnapshot(request);
   try {
-    return await readSnapshot(snapshot, async (tx) => {
-      const { namespace, path } = services.namespaces.tree(tx, "read").resolve(context.namespace, given);
-      if (!isOpen(namespace)) throw refused(`the namespace ${namespace.path} is sealed, locked or being deleted`);
-      enterNamespace(tx, namespace);
-      const [consumed, reporters] = [consumedAt(services, tx, path, nowMs), new Reporters()];
-      const pacer = services.budgets.pacer(context);
-      await visitReports(services, { tx, nowMs, pacer }, consumed, ({ place, report }) =>
-        reporters.add(place.name, report),
-      );
-      return { consumed, reporters };
-    });
+    return await readSnapshot(
+      snapshot,
+      async (tx) => {
+        const { namespace, path } = services.namespaces.tree(tx, "read").resolve(context.namespace, given);
+        if (!isOpen(namespace)) throw refused(`the namespace ${namespace.path} is sealed, locked or being deleted`);
+        enterNamespace(tx, namespace);
+        const [consumed, reporters] = [consumedAt(services, tx, path, nowMs), new Reporters()];
+        await visitReports(services, { tx, nowMs, pacer }, consumed, ({ place, report }) =>
+          reporters.add(place.name, report),
+        );
+        return { consumed, reporters };
+      },
+      pacer,
+    );
   } finally {
     snapshot.release();
   }

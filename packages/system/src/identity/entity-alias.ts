@@ -85,7 +85,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
             const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(await entities.aliasIds(transaction), page, (id) => {
+            return listPage(transaction.pacer, await entities.aliasIds(transaction), page, (id) => {
               const entity = entities.byAliasId(transaction, id);
               const alias = entity?.aliases.find((each) => each.id === id);
               if (entity === undefined || alias === undefined) return undefined;

@@ -3,7 +3,6 @@ import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
-import { STEPS_OF_A_ROW } from "../policies/review.ts";
 import { LIST_FIELDS } from "./identity-fields.ts";
 
 export const ENTITY_LIST_FIELDS: typeof LIST_FIELDS & {
@@ -56,7 +55,7 @@ export async function briefEntities(
   const matchOf = matcher(authMountsOf({ services, tx }, namespace), fields.get("search"));
   const ids = fields.get("ids");
   const pages = ids ? [[...new Set(ids)].flatMap((id) => entities.get(tx, id) ?? [])] : entities.pages(tx);
-  const pacer = services.budgets.pacer(context);
+  const { pacer } = context;
   const memory = services.budgets.memoryOf(context);
   const matches: Match[] = [];
   try {
@@ -66,7 +65,7 @@ export async function briefEntities(
         throw refused(`"brief" lists at most ${MATCHES_MAX} entities: narrow the list with "search"`);
       }
       memory.draw(found.reduce((sum, match) => sum + bytesOf(match), 0));
-      await pacer.step(page.length * STEPS_OF_A_ROW);
+      await pacer.step();
     }
     matches.sort((a, b) => (a.order < b.order ? -1 : 1));
     return pageOf(matches, fields.get("after"), fields.get("limit"));

@@ -69,7 +69,7 @@ export function entityPaths(
             const isBrief = fields.get("brief") || fields.get("search") !== "" || fields.has("ids");
             if (isBrief) return await briefEntities(services, context, fields);
             const table = services.mounts.table(transaction, "read");
-            return listPage(await entities.ids(transaction), page, (id) => {
+            return listPage(transaction.pacer, await entities.ids(transaction), page, (id) => {
               const entity = entities.get(transaction, id);
               if (entity === undefined) return undefined;
               const aliases = entity.aliases.map((alias) => briefAlias(table, alias));
@@ -124,7 +124,10 @@ export function entityPaths(
         list: {
           summary: "List the names of all entities.",
           handler: async ({ transaction }, fields) =>
-            listPage(await entities.names(transaction), { after: fields.get("after"), limit: fields.get("limit") }),
+            listPage(transaction.pacer, await entities.names(transaction), {
+              after: fields.get("after"),
+              limit: fields.get("limit"),
+            }),
         },
       },
       synopsis: "The names of all entities.",
@@ -255,13 +258,14 @@ async function write(
   return { kind: "data", data: { aliases: null, id: entity.id, name: entity.name } };
 }
 
-function remove(
+async function remove(
   { identities }: Pick<CoreServices, "identities">,
   { transaction }: SystemContext,
   ids: readonly string[],
-): LogicalResponse {
+): Promise<LogicalResponse> {
   const { entities, groups } = identities;
   for (const id of new Set(ids)) {
+    await transaction.pacer.step();
     const entity = entities.get(transaction, id);
     if (entity === undefined) continue;
     entities.save(transaction, entity, undefined);

@@ -81,7 +81,7 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
             const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(await groups.aliasIds(transaction), page, (id) => {
+            return listPage(transaction.pacer, await groups.aliasIds(transaction), page, (id) => {
               const group = groups.byAliasId(transaction, id);
               if (group?.alias === undefined) return undefined;
               const { id: _key, ...brief } = briefAlias(table, group.alias);

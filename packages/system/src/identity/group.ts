@@ -78,7 +78,7 @@ export function groupPaths(
           handler: async ({ transaction }, fields) => {
             const table = services.mounts.table(transaction, "read");
             const page = { after: fields.get("after"), limit: fields.get("limit") };
-            return listPage(await groups.ids(transaction), page, async (id) => {
+            return listPage(transaction.pacer, await groups.ids(transaction), page, async (id) => {
               const group = groups.get(transaction, id);
               if (group === undefined) return undefined;
               return {
@@ -138,7 +138,10 @@ export function groupPaths(
         list: {
           summary: "List the names of all groups.",
           handler: async ({ transaction }, fields) =>
-            listPage(await groups.names(transaction), { after: fields.get("after"), limit: fields.get("limit") }),
+            listPage(transaction.pacer, await groups.names(transaction), {
+              after: fields.get("after"),
+              limit: fields.get("limit"),
+            }),
         },
       },
       synopsis: "The names of all groups.",

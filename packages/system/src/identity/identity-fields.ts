@@ -3,7 +3,7 @@
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { IDENTITIES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { canonicalPolicyName, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { canonicalPolicyName, LogicalError, type LogicalResponse, type Pacer, refused } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 
 const METADATA = { pairs: 64, keyBytes: 128, valueBytes: 512 } as const;
@@ -54,6 +54,7 @@ export function metadataOf(given: ReadonlyMap<string, string>): Readonly<Record<
 
 /** One page of sorted keys. `detail` describes one of them for `key_info`, unless the page is very long. */
 export async function listPage(
+  pacer: Pacer,
   keys: readonly string[],
   { after, limit }: { readonly after: string; readonly limit: number },
   detail?: (key: string) => JsonMembers | undefined | Promise<JsonMembers | undefined>,
@@ -72,6 +73,7 @@ export async function listPage(
   for (const key of page) {
     const known = await detail(key);
     if (known !== undefined) info.set(key, known);
+    await pacer.step();
   }
   return { kind: "data", data: { key_info: info, keys: page } };
 }

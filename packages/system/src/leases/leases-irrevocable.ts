@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { addLeaseTask, DUE_LEASES, irrevocableRange, mountUuidOf } from "@strongroom/core/lease";
 import type { MountEntry } from "@strongroom/core/mounts";
 import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
-import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
+import type { Transaction } from "@strongroom/storage";
 
 type Services = Pick<CoreServices, "mounts" | "namespaces">;
 
@@ -14,7 +14,6 @@ const FIELDS = {
   include_child_namespaces: { type: "bool", description: "Include the namespaces below this one.", default: false },
 } as const satisfies FieldSchemas;
 
-const ROWS_PER_PAGE = 1000;
 const MAX_LISTED = 10_000;
 
 export function leasesPath(services: Pick<CoreServices, "leases" | "mounts" | "namespaces">): SystemPath {
@@ -38,7 +37,7 @@ export function leasesPath(services: Pick<CoreServices, "leases" | "mounts" | "n
           const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
           const shown: JsonValue[] = [];
           let count = 0;
-          for await (const row of rowsOf(transaction, irrevocableRange())) {
+          for await (const row of transaction.rows(irrevocableRange())) {
             const mount = visible.get(mountUuidOf(row.key));
             if (mount === undefined || count++ >= limit) continue;
             const ref = leases.rows.refOf(row);
@@ -73,7 +72,7 @@ export function leasesCountPath(services: Services): SystemPath {
           const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
           const counts = new Map<string, number>();
           let total = 0;
-          for await (const { key } of rowsOf(transaction, irrevocableRange())) {
+          for await (const { key } of transaction.rows(irrevocableRange())) {
             const accessor = visible.get(mountUuidOf(key))?.accessor;
             if (accessor === undefined) continue;
             counts.set(accessor, (counts.get(accessor) ?? 0) + 1);
@@ -135,22 +134,9 @@ function checkType(type: string): void {
 
 async function parkedWarnings(tx: Transaction, visible: ReadonlyMap<string, MountEntry>): Promise<string[]> {
   let count = 0;
-  for await (const { key } of rowsOf(tx, DUE_LEASES.parked)) if (visible.has(mountUuidOf(key))) count++;
+  for await (const { key } of tx.rows(DUE_LEASES.parked)) if (visible.has(mountUuidOf(key))) count++;
   if (count === 0) return [];
   return [
     `${count} other leases have ended, and are revoked only after their namespace is unsealed or all members are upgraded`,
   ];
-}
-
-async function* rowsOf(tx: Transaction, range: KeyRange): AsyncGenerator<KeyedRow> {
-  const iterator = tx.iterate(range);
-  try {
-    for (;;) {
-      const page = await iterator.next(ROWS_PER_PAGE);
-      if (page.length === 0) return;
-      yield* page;
-    }
-  } finally {
-    await iterator.close();
-  }
 }

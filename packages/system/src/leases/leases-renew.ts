@@ -113,6 +113,7 @@ function extendAfterCommit(
         logger,
         mount: info,
         signal: limited,
+        pacer: context.pacer,
         commands,
         store,
       };

@@ -60,6 +60,7 @@ class PrefixLook {
     const { mount, prefix } = this.#place;
     for (;;) {
       for (; this.#at < this.#page.length; this.#at++) {
+        await tx.pacer.step();
         const { path } = present(this.#page[this.#at], "the position is within the page");
         const entry = rows.get(tx, { mountUuid: mount.uuid, path });
         // A lease that is live after its task was still being issued then, so it counts as a later one.

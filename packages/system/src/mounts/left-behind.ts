@@ -23,7 +23,7 @@ export async function leftBehindWarnings(
     const { result: names = [] } = await runTransaction(
       dependencies.store,
       async (tx) => backend.leftBehind?.(mounts.storage(enterNamespace(tx, namespace), mount), NAMED_OBJECTS),
-      { mode: "read", deadlineMs: request.deadlineMs, signal: request.signal },
+      { mode: "read", deadlineMs: request.deadlineMs, signal: request.signal, pacer: transaction.pacer },
     );
     if (names.length === 0) continue;
     const heading = `${namespace.path}${entry.path} has created objects that stay in the cloud. Delete them there:`;

@@ -102,8 +102,11 @@ export async function inCommands<T>(
   perCommand: number = PER_COMMAND,
 ): Promise<void> {
   for (let at = 0; at < items.length; at += perCommand) {
-    await run.commands.write((tx) => {
-      for (const item of items.slice(at, at + perCommand)) change(tx, item);
+    await run.commands.write(async (tx) => {
+      for (const item of items.slice(at, at + perCommand)) {
+        await change(tx, item);
+        await tx.pacer.step();
+      }
     });
   }
 }

@@ -2,6 +2,7 @@
  * Finds the leases of a client. A lease forgets its client when its token is deleted, so those that have ended without a
  * token count as strays, which may be the client's.
  */
+
 import { type Namespace, ownedBy } from "@strongroom/core/common";
 import {
   batchHolder,
@@ -15,10 +16,10 @@ import {
   tokenRange,
 } from "@strongroom/core/lease";
 import { recordSubject } from "@strongroom/core/token";
+import { flatMapPaced } from "@strongroom/logical";
 import type { KeyRange } from "@strongroom/storage";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
+import type { Review } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
-import { rowsOf } from "./rows-of.ts";
 
 /** A lease that is being revoked is due again within this time, unless it is irrevocable or parked. */
 const RETRIES_WITHIN_MS = 600_000;
@@ -74,7 +75,7 @@ export async function unrecordedLeases(
   if (within === undefined || services.tokens.batchLogins.unrecordedUntilMs(tx, nowMs) === 0) return [];
   const found: HeldLease[] = [];
   for (const given of new Set(paths)) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
     const table = services.mounts.all(tx, "read").of(namespace.id);
     for (const { mountUuid, path: below } of refsOf(table, path)) {
@@ -82,8 +83,11 @@ export async function unrecordedLeases(
       let after: Uint8Array | undefined;
       do {
         const page = await rows.view(tx, mountUuid).walk(`${below}/`, { after, limit: PAGE });
-        await pacer.step(STEPS_OF_A_ROW * page.length);
-        const leases = page.flatMap((each) => heldLease(review, namespaces, { mountUuid, path: each.path }) ?? []);
+        const leases = await flatMapPaced(
+          pacer,
+          page,
+          (each) => heldLease(review, namespaces, { mountUuid, path: each.path }) ?? [],
+        );
         found.push(...leases.filter(({ entry }) => entry.state === "live" && !entry.tokenHash && !entry.batch));
         after = page.at(-1)?.storageKey;
       } while (after !== undefined);
@@ -104,8 +108,8 @@ async function leasesIn(
 ): Promise<HeldLease[]> {
   const found: HeldLease[] = [];
   for (const range of ranges) {
-    await review.pacer.step(STEPS_OF_A_ROW);
-    for await (const row of rowsOf(review, range)) {
+    await review.pacer.step();
+    for await (const row of review.tx.rows(range)) {
       const lease = heldLease(review, namespaces, review.services.leases.rows.refOf(row));
       if (lease !== undefined && isWanted(lease.entry)) found.push(lease);
     }

@@ -4,8 +4,7 @@ import { hasExpired, type TokenEntry } from "@strongroom/core/token";
 import { toHex } from "@strongroom/runtime";
 import { KEY_KIND, makeKey, prefixRange } from "@strongroom/storage";
 import { type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
-import { rowsOf } from "./rows-of.ts";
+import type { Review } from "../policies/review.ts";
 
 const TOKEN_ROWS = prefixRange(makeKey(KEY_KIND.token));
 
@@ -37,7 +36,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const isOwn = ownerTest(review, client);
   const tokens: HeldToken[] = [];
   const unseen = new Set<string>();
-  for await (const { key, row } of rowsOf(review, TOKEN_ROWS)) {
+  for await (const { key, row } of review.tx.rows(TOKEN_ROWS)) {
     const entry = services.tokens.store.openUncached(key, row);
     if (!isOwn(entry)) continue;
     const [namespace, isLive] = [byId.get(ownerId(entry)), !entry.closing && !hasExpired(entry, nowMs)];
@@ -67,7 +66,7 @@ export async function* batchTokensIn(
   isOwn: (entry: TokenEntry) => boolean,
 ): AsyncGenerator<HeldToken> {
   for await (const entry of inNamespace(tx, namespace, () => services.tokens.batchLogins.live(tx, nowMs))) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     if (isOwn(entry)) yield { hash: undefined, entry, namespace, isLive: true };
   }
 }

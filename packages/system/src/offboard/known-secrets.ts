@@ -1,5 +1,5 @@
 /** Asks the engines which of the secrets that a client has read still have those values, and marks them as due. */
-import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
+import { enterNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
 import { resolveBelow } from "@strongroom/core/mounts";
@@ -7,7 +7,7 @@ import type { Standing } from "@strongroom/core/standing";
 import type { Exposure, ExposureHooks, PastRead } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { ClientRead } from "../clients/client-reads.ts";
-import { type Review, STEPS_OF_A_ROW } from "../policies/review.ts";
+import type { Review } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
 
 /** A path below a mount. */
@@ -41,17 +41,17 @@ export async function knownSecrets(
   );
   const byPlace = new Map<string, { readonly place: Place; readonly reads: PastRead[] }>();
   for (const { path, ...read } of [...reads.map(pastRead), ...calls]) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     for (const place of placesOf(services, tx, within, path)) {
       const key = `${place.mountUuid}/${place.path}`;
-      byPlace.set(key, { place, reads: [...(byPlace.get(key)?.reads ?? []), read] });
+      if (byPlace.get(key)?.reads.push(read) === undefined) byPlace.set(key, { place, reads: [read] });
     }
   }
   const secrets: KnownSecret[] = [];
   for (const { place, reads: past } of byPlace.values()) {
-    await pacer.step(STEPS_OF_A_ROW * past.length);
-    const secret = atPlace(services, { tx, nowMs }, place, (hooks, context) => {
-      const exposure = hooks.assess(context, place.path, past);
+    await pacer.step();
+    const secret = await atPlace(services, { tx, nowMs }, place, async (hooks, context) => {
+      const exposure = await hooks.assess(context, place.path, past);
       if (exposure === undefined) return undefined;
       const mount = place.namespace.path.slice(within.path.length) + context.mount.path;
       return {
@@ -84,18 +84,27 @@ export function placesOf(
   });
 }
 
-/** Undefined if the mount is gone. */
-export function atPlace<T>(
+/** Undefined if the mount is gone. The transaction is in the namespace of the place until the promise settles. */
+export async function atPlace<T>(
   { mounts }: Pick<CoreServices, "mounts">,
   { tx, nowMs }: Pick<Review, "tx" | "nowMs">,
   { namespace, mountUuid }: Place,
-  use: (hooks: ExposureHooks, context: Context) => T,
-): T | undefined {
+  use: (hooks: ExposureHooks, context: Context) => Promise<T> | T,
+): Promise<T | undefined> {
   mounts.guard(tx, mountUuid);
   const mount = mounts.all(tx, "read").enabled(mountUuid);
   const hooks = mount?.backend.exposures;
   if (mount === undefined || hooks === undefined) return undefined;
-  return inNamespace(tx, namespace, () => use(hooks, { storage: mounts.storage(tx, mount), mount: mount.info, nowMs }));
+  const before = namespaceOf(tx);
+  try {
+    return await use(hooks, {
+      storage: mounts.storage(enterNamespace(tx, namespace), mount),
+      mount: mount.info,
+      nowMs,
+    });
+  } finally {
+    enterNamespace(tx, before);
+  }
 }
 
 const EVERY_CALL: PastRead = { timeMs: Number.MAX_SAFE_INTEGER, version: 0, isWebhook: true };

@@ -72,13 +72,15 @@ function dismissPath(services: Pick<CoreServices, "mounts" | "namespaces">): Sys
     operations: {
       update: {
         summary: "Accept that an offboarded client knows a secret.",
-        handler({ transaction: tx, namespace, nowMs }, fields) {
+        async handler({ transaction: tx, namespace, nowMs }, fields) {
           const path = fields.get("path");
-          const isDismissed = placesOf(services, tx, namespace, path).some((place) =>
-            atPlace(services, { tx, nowMs }, place, (hooks, context) => hooks.dismiss(context, place.path)),
-          );
-          if (!isDismissed) throw refused(`no offboarding has marked ${JSON.stringify(path)} as due`);
-          return { kind: "empty" };
+          for (const place of placesOf(services, tx, namespace, path)) {
+            const isDismissed = await atPlace(services, { tx, nowMs }, place, (hooks, context) =>
+              hooks.dismiss(context, place.path),
+            );
+            if (isDismissed === true) return { kind: "empty" };
+          }
+          throw refused(`no offboarding has marked ${JSON.stringify(path)} as due`);
         },
       },
     },

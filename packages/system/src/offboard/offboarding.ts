@@ -27,7 +27,10 @@ export class Offboarding {
     this.context = context;
     this.fields = fields;
     this.within = context.namespace;
-    this.commands = requestCommands(services.dependencies.store, context.namespace, context.request);
+    this.commands = requestCommands(services.dependencies.store, context.namespace, {
+      ...context.request,
+      pacer: context.pacer,
+    });
     this.report = new Report(context.namespace);
   }
 
@@ -42,10 +45,7 @@ export class Offboarding {
 
   /** Reads a state at least as new as this call. */
   review<T>(read: (review: Review) => Promise<T> | T): Promise<T> {
-    const { namespace, token, request } = this.context;
-    return this.commands.read((transaction) =>
-      read(reviewOf(this.services, { transaction, namespace, token, request, nowMs: this.nowMs() })),
-    );
+    return this.commands.read((transaction) => read(reviewOf(this.services, { transaction, nowMs: this.nowMs() })));
   }
 
   /** Makes a request with the caller's token, which is authorized and audited like any other. Returns its error, or "". */

@@ -115,7 +115,7 @@ async function capabilitiesOf(
   { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },
 ): Promise<DataResponse> {
   const { transaction } = context;
-  const pacer = services.budgets.pacer(context);
+  const { pacer } = context;
   const byPath: (readonly [string, readonly string[]])[] = [];
   for (const path of paths) {
     // A path can take milliseconds against thousands of overlapping rules.

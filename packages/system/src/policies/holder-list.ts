@@ -8,7 +8,7 @@ import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
 import { type Holder, visitHolders } from "./holders.ts";
-import { type Review, STEPS_OF_A_ROW } from "./review.ts";
+import type { Review } from "./review.ts";
 
 export const CLIENT_FIELD = {
   type: "string",
@@ -69,7 +69,7 @@ export class HolderList {
   ): Promise<void> {
     const { services, tx, pacer } = this.#review;
     for await (const standing of services.standing.list(tx, home, selects)) {
-      await pacer.step(STEPS_OF_A_ROW);
+      await pacer.step();
       const members = standing.state !== "stopped" && this.#isOwned(standing) ? await describe(standing) : undefined;
       if (members === undefined) continue;
       const { kind, path, name, destination, state } = standing;

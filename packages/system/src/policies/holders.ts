@@ -21,7 +21,7 @@ import {
 } from "@strongroom/core/token";
 import { canonicalPolicyName, type LoginRole } from "@strongroom/logical";
 import { NO_IDENTITY, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
-import { type Review, STEPS_OF_A_ROW } from "./review.ts";
+import type { Review } from "./review.ts";
 
 export interface Holder {
   readonly kind: "entity" | "group" | "token" | "batch" | "role";
@@ -54,7 +54,7 @@ export async function visitHolders(
     for await (const found of kind(review, home)) {
       for (const holder of "kind" in found ? [found] : found) {
         await visit(holder);
-        const turn = review.pacer.step(STEPS_OF_A_ROW);
+        const turn = review.pacer.step();
         if (turn !== undefined) await turn;
       }
     }
@@ -133,7 +133,7 @@ async function* groups({ services, tx }: Review, home: Namespace): AsyncGenerato
 async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> {
   const { services, tx, nowMs } = review;
   for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
-    await review.pacer.step(STEPS_OF_A_ROW);
+    await review.pacer.step();
     if (ownerId(entry) !== home.id || (entry.origin !== "" && !services.mounts.isEnabled(tx, entry.origin))) continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
     if (identity === undefined) continue;

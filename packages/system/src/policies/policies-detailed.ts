@@ -1,10 +1,14 @@
 /** `sys/policies/detailed/acl`: the policies with their texts, all or those below a name. */
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { jsonBytes } from "@strongroom/core";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import type { JsonValue } from "@strongroom/logical";
 import { policiesBelow } from "./policies-acl.ts";
 import type { HistoryServices } from "./policy-history.ts";
 import { shownPolicy } from "./policy-read.ts";
 
-export function policiesDetailedPaths(services: HistoryServices): readonly SystemPath[] {
+export function policiesDetailedPaths(
+  services: HistoryServices & Pick<CoreServices, "budgets">,
+): readonly SystemPath[] {
   return ["policies/detailed/acl", "policies/detailed/acl/*name"].map((pattern) =>
     defineSystemPath({
       pattern,
@@ -18,12 +22,19 @@ export function policiesDetailedPaths(services: HistoryServices): readonly Syste
           summary: "List the policies with their texts.",
           handler: async (context, fields) => {
             const names = await policiesBelow(services, context, fields.get("name"));
-            const info = new Map(
-              names.flatMap((name) => {
+            const info = new Map<string, JsonValue>();
+            const memory = services.budgets.memoryOf(context);
+            try {
+              for (const name of names) {
                 const shown = shownPolicy(services, context, name);
-                return shown === undefined ? [] : [[name, shown] as const];
-              }),
-            );
+                if (shown === undefined) continue;
+                memory.draw(jsonBytes(shown));
+                info.set(name, shown);
+                await context.pacer.step();
+              }
+            } finally {
+              memory.release();
+            }
             if (info.size === 0) return { kind: "not-found" };
             return { kind: "data", data: { key_info: info, keys: [...info.keys()] } };
           },

@@ -18,7 +18,7 @@ import {
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import type { Holder } from "./holders.ts";
 import { locatePath, policyTextOf } from "./policy-body.ts";
-import { pacerOfAcl, queuedReview, type Review, type ReviewServices, STEPS_OF_A_ROW } from "./review.ts";
+import { pacerOfAcl, queuedReview, type Review, type ReviewServices } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 import { usedChanges } from "./standing-holders.ts";
 
@@ -122,7 +122,7 @@ async function diff(
   };
   // An owner's policies also limit its links in the namespaces below its own.
   for (const home of [namespace, ...review.services.namespaces.tree(review.tx, "read").descendants(namespace)]) {
-    await review.pacer.step(STEPS_OF_A_ROW);
+    await review.pacer.step();
     if (isBehindSeal(home))
       list.warn(`the namespace ${list.placeOf(home)} is sealed, so its links and webhooks are not listed`);
     else await list.addStanding(home, standingChanges);

@@ -65,7 +65,7 @@ export function policiesExplainPath(
       update: {
         summary: "Why a request would be allowed or denied.",
         handler: async (context, fields) => {
-          const pacer = services.budgets.pacer(context);
+          const { pacer } = context;
           await pacer.step();
           const { transaction, token: own } = context;
           const acl = policies.aclOf(transaction, own, "read");

@@ -1,10 +1,10 @@
 /** `sys/policies/validate`: checks a policy's text, for editors. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonValue } from "@strongroom/logical";
 import { deadRuleWarnings, PolicyParseError, parsePolicy } from "@strongroom/policy";
 
-export function policiesValidatePath({ budgets }: Pick<CoreServices, "budgets">): SystemPath {
+export function policiesValidatePath(): SystemPath {
   return defineSystemPath({
     pattern: "policies/validate",
     effect: "none",
@@ -17,7 +17,7 @@ export function policiesValidatePath({ budgets }: Pick<CoreServices, "budgets">)
         summary: "Check a policy's text.",
         handler: async (context, fields) => {
           const text = fields.get("policy");
-          const pacer = budgets.pacer(context);
+          const { pacer } = context;
           await pacer.step(text.length);
           const data = verdictOn(text);
           await pacer.step();

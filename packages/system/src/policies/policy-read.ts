@@ -17,11 +17,11 @@ export function shownPolicy(
   name: string,
   textName = "policy",
 ): Data | undefined {
-  const policy = services.policies.get(transaction, name);
-  if (policy === undefined) return undefined;
+  const text = services.policies.textOf(transaction, name);
+  if (text === undefined) return undefined;
   const versioned = new VersionedPolicy(services, transaction, name, nowMs);
   const history = versioned.hasVersions ? versioned.history() : undefined;
-  return { name, [textName]: policy.text, ...(history && settingsOf(history)) };
+  return { name, [textName]: text, ...(history && settingsOf(history)) };
 }
 
 /** `textName`: the member of the response that has the policy's text. */

@@ -16,7 +16,7 @@ const RESTRICTIONS_EXPIRE =
 
 /** Stores a policy. Throws `PolicyParseError` for invalid text, and `LogicalError` for an invalid name or setting. */
 export async function putPolicy(
-  services: Pick<CoreServices, "budgets" | "dependencies" | "mounts" | "namespaces"> & HistoryServices,
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices,
   systems: readonly SystemBackend[],
   context: SystemContext,
   write: PolicyWrite,
@@ -46,7 +46,7 @@ export async function putPolicy(
   const ineffective = [...openRuleWarnings(policy, targetOf), ...parameterWarnings(policy, targetOf)];
   const restricts = policy.rules.some((rule) => rule.gate !== undefined || rule.capabilities.has("deny"));
   const lifted = restricts && expiresMs !== undefined ? [RESTRICTIONS_EXPIRE] : [];
-  const search = { services, systems, tx: transaction, pacer: services.budgets.pacer(context) };
+  const search = { services, systems, tx: transaction, pacer: context.pacer };
   const bypassed = restricts ? await bypassWarnings(search, policy) : [];
   return withWarnings({ kind: "empty" }, [
     ...warnings,

@@ -30,10 +30,8 @@ export interface Review {
   readonly pacer: Pacer;
 }
 
-type Context = Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs" | "request">;
+type Context = Pick<SystemContext, "transaction" | "namespace" | "token" | "nowMs">;
 
-/** The cost of decrypting and parsing a row, for the pacer. */
-export const STEPS_OF_A_ROW = 200;
 /** A few seconds of work. */
 const STEPS_OF_AN_ACL_MAX = 30_000_000;
 const REVIEWS_OF_A_TENANT_MAX = 64;
@@ -41,8 +39,11 @@ const REVIEWS_OF_A_TENANT_MAX = 64;
 /** The reviews of each tenant that run or wait, by worker. */
 const queues = new WeakMap<CoreServices["budgets"], Map<string, { last: Promise<unknown>; length: number }>>();
 
-export function reviewOf(services: ReviewServices, context: Context): Review {
-  return { services, tx: context.transaction, nowMs: context.nowMs, pacer: services.budgets.pacer(context) };
+export function reviewOf(
+  services: ReviewServices,
+  { transaction: tx, nowMs }: Pick<Context, "transaction" | "nowMs">,
+): Review {
+  return { services, tx, nowMs, pacer: tx.pacer };
 }
 
 /**

@@ -9,7 +9,7 @@ import { type Closing, liveTokens } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { tokensNamed } from "../clients/find-token.ts";
-import { type Review, reviewOf, STEPS_OF_A_ROW } from "../policies/review.ts";
+import { type Review, reviewOf } from "../policies/review.ts";
 import { requireHold } from "./hold-tasks.ts";
 
 type Services = Pick<
@@ -61,12 +61,12 @@ function tokensPath(services: Services): SystemPath {
     operations: {
       update: {
         summary: "Revoke the tokens that audit records name.",
-        async handler({ namespace, token, request, nowMs, bearer }, fields) {
-          const commands = requestCommands(services.dependencies.store, namespace, request);
+        async handler({ namespace, request, pacer, nowMs, bearer }, fields) {
+          const commands = requestCommands(services.dependencies.store, namespace, { ...request, pacer });
           const closing: Closing = fields.get("keep_children") ? "orphan" : "tree";
           const { found, own } = await commands.read(async (transaction) => {
             requireHold(transaction);
-            const review = reviewOf(services, { transaction, namespace, token, request, nowMs });
+            const review = reviewOf(services, { transaction, nowMs });
             const all = await findTokens(review, new Set(fields.get("names")));
             const ending = closing === "tree" ? withAncestors(review, bearer.hash) : new Set([toHex(bearer.hash)]);
             const inside = all.filter((one) => one.namespace.path.startsWith(fields.get("within")));
@@ -126,7 +126,7 @@ async function findTokens(review: Review, names: ReadonlySet<string>): Promise<r
   const { services, tx, nowMs, pacer } = review;
   const found: Found[] = [];
   for await (const { accessor } of liveTokens(services.tokens.store, tx, nowMs)) {
-    await pacer.step(STEPS_OF_A_ROW);
+    await pacer.step();
     const name = [accessor, services.dependencies.audit.hash(accessor)].find((each) => names.has(each));
     if (name === undefined) continue;
     for (const { hash, namespace } of await tokensNamed(review, ROOT_NAMESPACE, accessor))

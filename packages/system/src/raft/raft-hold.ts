@@ -13,7 +13,6 @@ import { deleteTasks, type Task, tasksBody } from "./hold-tasks.ts";
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
-const ROWS_PER_PAGE = 512;
 /** The paths of the static roles of the database and LDAP engines. */
 const STATIC_ROLE = /^static-roles?\/(.+)$/;
 
@@ -78,12 +77,11 @@ async function firstOf(
 ): Promise<{ readonly rows: readonly KeyedRow[]; readonly count: number }> {
   const rows: KeyedRow[] = [];
   let count = 0;
-  const iterator = tx.iterate(range);
-  for (let page = await iterator.next(ROWS_PER_PAGE); page.length > 0; page = await iterator.next(ROWS_PER_PAGE)) {
-    for (const row of page.filter(counts)) if (++count <= MAX_LISTED) rows.push(row);
+  for await (const row of tx.rows(range)) {
+    if (counts(row) && ++count <= MAX_LISTED) rows.push(row);
     if (count >= MAX_COUNTED) break;
   }
-  return { rows, count: Math.min(count, MAX_COUNTED) };
+  return { rows, count };
 }
 
 interface DueJob {

@@ -49,7 +49,10 @@ export function writeGroups(view: BarrierView, identityKey: string, row: GroupsR
 export async function* allGroups(view: BarrierView): AsyncGenerator<GroupsRow & { readonly key: string }, void> {
   for (let after: Uint8Array | undefined; ; ) {
     const page = await view.walk(FOLDER, { after, limit: ROWS_PER_PAGE });
-    for (const row of page) yield { ...ROW.decode(row.value()), key: row.path.slice(FOLDER.length) };
+    for (const row of page) {
+      yield { ...ROW.decode(row.value()), key: row.path.slice(FOLDER.length) };
+      await view.pacer.step();
+    }
     if (page.length < ROWS_PER_PAGE) return;
     after = page.at(-1)?.storageKey;
   }

@@ -1,4 +1,5 @@
 /** Two workers of one in-memory cluster with a requester, two approvers and an outsider, for tests of approvals. */
+
 import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { requestCommands } from "@strongroom/core/pipeline";
@@ -8,6 +9,7 @@ import type { Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { cubbyholeFactory, kvFactory } from "@strongroom/secrets";
+import { UNPACED } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { setClusterVersion } from "./cluster-version.ts";
 import { PLAIN_KDF } from "./identity-world.ts";
@@ -109,10 +111,12 @@ export class ApprovalWorld {
   /** The paths of the rows in the identity store that begin with `prefix`. */
   rows(prefix: string): Promise<readonly string[]> {
     const { store, services } = this.nodes[0];
-    return requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY }).read(async (tx) => {
-      const rows = await services.identities.rows.view(tx).walk("", { limit: 10_000 });
-      return rows.map(({ path }) => path).filter((path) => path.startsWith(prefix));
-    });
+    return requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY, pacer: UNPACED }).read(
+      async (tx) => {
+        const rows = await services.identities.rows.view(tx).walk("", { limit: 10_000 });
+        return rows.map(({ path }) => path).filter((path) => path.startsWith(prefix));
+      },
+    );
   }
 
   async close(): Promise<void> {

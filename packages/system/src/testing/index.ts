@@ -18,7 +18,15 @@ export { SealWorld } from "./seal-world.ts";
 export { SingleNodeGate } from "./single-node-gate.ts";
 export { type Message, StreamWorld } from "./stream-world.ts";
 export { TenantWorld } from "./tenant-world.ts";
-export { authOf, bodyOf, type CallOptions, TestClusterView, TestNode, wrapOf } from "./test-node.ts";
+export {
+  authOf,
+  bodyOf,
+  type CallOptions,
+  TestClusterView,
+  TestNode,
+  type TestNodeOptions,
+  wrapOf,
+} from "./test-node.ts";
 export { TestWorkerCalls } from "./test-worker-calls.ts";
 export { TokenWorld } from "./token-world.ts";
 export { wireCode } from "./wire-code.ts";

@@ -74,7 +74,13 @@ export class LeaseWorld {
       }),
       onWorked: (mountUuid) => this.worked.push(mountUuid),
     });
-    this.work = new BackgroundWork({ store, barrier: node.barrier, logger: silentLogger, metrics });
+    this.work = new BackgroundWork({
+      store,
+      barrier: node.barrier,
+      budgets: node.dependencies.budgets,
+      logger: silentLogger,
+      metrics,
+    });
     for (const task of this.leases.background) {
       this.work.register(task);
       store.onInvalidation((event) => task.wakesOn?.(event));

@@ -4,7 +4,7 @@ import { AuditLog, AuditSalt, tailBatch } from "@strongroom/audit";
 import { searchStreams } from "@strongroom/audit/search";
 import { MemoryAuditDisk } from "@strongroom/audit/testing";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
-import { type BudgetLimits, Budgets, Core } from "@strongroom/core";
+import { type BudgetLimits, Budgets, Core, type PauseRule } from "@strongroom/core";
 import { randomUuid } from "@strongroom/core/common";
 import type { AuditDevicesView, CoreDependencies, CoreServices } from "@strongroom/core/endpoint";
 import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from "@strongroom/core/node";
@@ -120,6 +120,8 @@ export interface TestNodeOptions {
   readonly store?: MemoryStore;
   readonly workers?: TestWorkerCalls;
   readonly limits?: Partial<BudgetLimits>;
+  /** By default, a request or job fails if it reads too much without a pause. */
+  readonly pauses?: PauseRule;
   /** The share of an owner in the shared audit stream (default: no limit). */
   readonly auditShareBytes?: number;
   readonly kdf?: PasswordHasher;
@@ -162,6 +164,12 @@ const noKdf = (): never => {
 };
 const NO_KDF: PasswordHasher = { hash: noKdf, verify: noKdf };
 
+const STRICT_PAUSES: PauseRule = {
+  onOverrun() {
+    throw new Error("this work reads too much without a pause: await pacer.step() in its loop");
+  },
+};
+
 export class TestNode {
   readonly store: MemoryStore;
   readonly barrier: Barrier;
@@ -200,7 +208,7 @@ export class TestNode {
       backups: options.backups ?? NO_BACKUP_HOST,
       backends,
       // Work that waits for its turn goes on while the test's time stands still.
-      budgets: new Budgets({ clock, timers: nodeTimers, metrics }, options.limits),
+      budgets: new Budgets({ clock, timers: nodeTimers, metrics }, options.limits, options.pauses ?? STRICT_PAUSES),
       clock,
       timers,
       entropy,

@@ -3,6 +3,7 @@
  * others, and a setting that is referred to cannot be deleted. Each change therefore writes one common row, which fences
  * the listings of transactions that write.
  */
+import { flatMapPaced } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { type IdentityRows, readJson, readText, writeJson, writeText } from "../identity-rows.ts";
 import { segmentOf } from "../names.ts";
@@ -126,7 +127,9 @@ export class NamedRows<T extends object> {
     const view = this.#rows.view(tx);
     if (!view.exists(FENCE)) return new Map();
     const names = await view.list(this.directory, { fence: view.storageKey(FENCE) });
-    const rows = names.map(decodeURIComponent).map((name) => [name, this.get(tx, name)] as const);
+    const rows = await flatMapPaced(tx.pacer, names.map(decodeURIComponent), (name) => [
+      [name, this.get(tx, name)] as const,
+    ]);
     return new Map(rows.filter((row): row is readonly [string, T] => row[1] !== undefined));
   }
 }

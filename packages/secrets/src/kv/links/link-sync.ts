@@ -3,7 +3,7 @@
  * so throttling or a new leader repeats little. Every step compares before it writes, so a repetition adds no version.
  */
 
-import type { LogicalStorage, NamedRows } from "@strongroom/logical";
+import { flatMapPaced, type LogicalStorage, type NamedRows } from "@strongroom/logical";
 import { linkSecrets } from "./link-metrics.ts";
 import {
   failureOf,
@@ -182,7 +182,7 @@ export class LinkSync {
       .catch((error: unknown) => (error === denial ? "denied" : Promise.reject(error)));
   }
 
-  /** Reads the link's rows in several transactions, so that other requests get their turn. */
+  /** Reads the link's rows in several transactions, so that few are in memory at a time. */
   async *#rowsOf<T extends object>(rows: NamedRows<T>, limit?: number): AsyncGenerator<readonly [string, T]> {
     const { work, link } = this.#run;
     const names = await work.read((storage) =>
@@ -190,7 +190,9 @@ export class LinkSync {
     );
     for (let at = 0; at < names.length; at += ROWS_PER_READ) {
       const part = names.slice(at, at + ROWS_PER_READ).map((name) => `${link.id}/${name}`);
-      const read = await work.read((storage) => part.map((name) => [name, rows.read(storage, name)] as const));
+      const read = await work.read((storage) =>
+        flatMapPaced(storage.pacer, part, (name) => [[name, rows.read(storage, name)] as const]),
+      );
       for (const [name, row] of read) if (row !== undefined) yield [name, row];
     }
   }

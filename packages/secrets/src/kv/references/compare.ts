@@ -1,5 +1,5 @@
 /** Compares a follower with its sources. It checks no permission. */
-import { type JsonNode, parseJson, STORED_JSON_LIMITS, type StandingScope } from "@strongroom/logical";
+import type { JobMemory, JsonNode, StandingScope } from "@strongroom/logical";
 import { concatBytes, fromUtf8, utf8 } from "@strongroom/runtime";
 import { readableVersion } from "../changes.ts";
 import { KvRows } from "../kv-rows.ts";
@@ -7,12 +7,14 @@ import { MAX_VERSION_BYTES } from "../size.ts";
 import {
   type FollowedKey,
   idOf,
-  memberOf,
+  membersOf,
   type Place,
   placesOf,
   type Source,
   sourcesOf,
+  type Value,
   valueDigest,
+  valueIn,
 } from "./reference-rows.ts";
 import { pathOf } from "./template.ts";
 
@@ -31,14 +33,36 @@ export interface Comparison {
 
 const TOO_LARGE = `the secret would have more than ${MAX_VERSION_BYTES} bytes`;
 
-export function compare(scope: StandingScope, name: string, followed: readonly FollowedKey[]): Comparison {
-  const own = documentAt(scope, { mountUuid: scope.mount.uuid, name });
-  const documents = new Map(placesOf(followed).map((place) => [idOf(place), documentAt(scope, place)]));
-  const valueAt = (source: Source): JsonNode | undefined => memberOf(documents.get(idOf(source)), source.key);
+/** The most copies of a document that are in memory while it is compared or written. */
+const COPIES = 3;
+
+/** Pauses after each document and each key. A job passes its `memory`, which is charged for what the comparison reads. */
+export async function compare(
+  scope: StandingScope,
+  name: string,
+  followed: readonly FollowedKey[],
+  memory?: Pick<JobMemory, "draw">,
+): Promise<Comparison> {
+  const { pacer } = scope.storage;
+  const read = async (place: Place): Promise<ReadonlyMap<string, JsonNode> | undefined> => {
+    const json = jsonAt(scope, place);
+    memory?.draw(COPIES * (json?.length ?? 0));
+    await pacer.step();
+    return json && membersOf(json);
+  };
+  const sources = followed.flatMap(sourcesOf);
+  const documents = new Map<string, ReadonlyMap<string, Value | undefined> | undefined>();
+  for (const place of placesOf(followed)) {
+    const members = await read(place);
+    const wanted = new Set(sources.filter((source) => idOf(source) === idOf(place)).map(({ key }) => key));
+    documents.set(idOf(place), members && new Map([...wanted].map((key) => [key, valueIn(members.get(key))])));
+  }
+  const own = await read({ mountUuid: scope.mount.uuid, name });
+  const valueAt = (source: Source): Value | undefined => documents.get(idOf(source))?.get(source.key);
   const problems = new Map<string, string>();
   const changes = new Map<string, Uint8Array>();
   let bytes = 0;
-  const keys = followed.map((each): FollowedKey => {
+  const compareKey = (each: FollowedKey): FollowedKey => {
     const lost = sourcesOf(each).find((source) => valueAt(source) === undefined);
     if (lost !== undefined) {
       const lack =
@@ -47,13 +71,19 @@ export function compare(scope: StandingScope, name: string, followed: readonly F
       return each;
     }
     const value = render(each, valueAt, MAX_VERSION_BYTES - bytes);
-    bytes += value?.bytes().length ?? 0;
+    bytes += value?.bytes.length ?? 0;
     if (value === undefined) problems.set(each.key, TOO_LARGE);
     const digest = valueDigest(value) ?? each.digest;
-    if (value !== undefined && digest !== valueDigest(memberOf(own, each.key))) changes.set(each.key, value.bytes());
+    if (value !== undefined && digest !== valueDigest(valueIn(own?.get(each.key)))) changes.set(each.key, value.bytes);
     return { ...each, digest };
-  });
+  };
+  const keys: FollowedKey[] = [];
+  for (const each of followed) {
+    keys.push(compareKey(each));
+    await pacer.step();
+  }
   const json = changes.size === 0 ? undefined : withMembers(own, changes);
+  memory?.draw(COPIES * (json?.length ?? 0));
   const fits = (json?.length ?? 0) <= MAX_VERSION_BYTES;
   if (!fits) for (const key of changes.keys()) problems.set(key, TOO_LARGE);
   const tooLarge = [...problems].flatMap(([key, problem]) => (problem === TOO_LARGE ? key : []));
@@ -74,38 +104,44 @@ export function faultOf({ problems }: Comparison): string | undefined {
 }
 
 /** Returns undefined if a read of the secret would find nothing. */
-function documentAt({ mountWith, nowMs }: StandingScope, { mountUuid, name }: Place): JsonNode | undefined {
+export function jsonAt(
+  { mountWith, nowMs }: Pick<StandingScope, "mountWith" | "nowMs">,
+  { mountUuid, name }: Place,
+): Uint8Array | undefined {
   const home = mountWith(mountUuid);
   const rows = home && KvRows.of(home);
   const version = readableVersion(rows?.metadata(name), nowMs);
-  return version === undefined ? undefined : rows?.document(name, version);
+  return version === undefined ? undefined : rows?.data(name, version);
 }
 
 /** Returns undefined if the value would be longer than `room`. */
 function render(
   { parts }: FollowedKey,
-  valueAt: (source: Source) => JsonNode | undefined,
+  valueAt: (source: Source) => Value | undefined,
   room: number,
-): JsonNode | undefined {
+): Value | undefined {
   let text = "";
   for (const part of parts) {
     if (typeof part === "string") text += part;
     else {
       const value = valueAt(part);
-      if (value === undefined || value.bytes().length > room) return undefined;
+      if (value === undefined || value.bytes.length > room) return undefined;
       if (parts.length === 1 && part.encoding === undefined) return value;
-      const plain = value.asString() ?? fromUtf8(value.bytes());
+      const plain = value.text ?? fromUtf8(value.bytes);
       text += part.encoding === undefined ? plain : encodeURIComponent(plain.toWellFormed());
     }
     if (text.length > room) return undefined;
   }
-  return parseJson(utf8(JSON.stringify(text.toWellFormed())), STORED_JSON_LIMITS).root;
+  text = text.toWellFormed();
+  return { bytes: utf8(JSON.stringify(text)), text };
 }
 
 /** Replaces or adds members, and keeps the bytes of the other values. A merge patch would mix objects and drop nulls. */
-function withMembers(document: JsonNode | undefined, changes: ReadonlyMap<string, Uint8Array>): Uint8Array {
-  const before = document?.isObject() ? document.members() : [];
-  const members = new Map([...before.map(({ key, value }) => [key, value.bytes()] as const), ...changes]);
+function withMembers(
+  before: ReadonlyMap<string, JsonNode> | undefined,
+  changes: ReadonlyMap<string, Uint8Array>,
+): Uint8Array {
+  const members = new Map([...[...(before ?? [])].map(([key, value]) => [key, value.bytes()] as const), ...changes]);
   const encoded = [...members].flatMap(([key, value], i) => [
     utf8(`${i === 0 ? "" : ","}${JSON.stringify(key)}:`),
     value,

@@ -19,6 +19,7 @@ import {
   placesOf,
   type Reference,
   referenceOf,
+  sourcesOf,
 } from "./reference-rows.ts";
 import { pathOf } from "./template.ts";
 
@@ -35,20 +36,34 @@ export function referenceAt({ mountWith }: Scope, { mountUuid, name }: Place): R
   return home && referenceOf(home.storage, name);
 }
 
-export function directFollowers(scope: Scope, source: Place): readonly Following[] {
+/** Yields the secrets that follow the source itself, and pauses after each. */
+export async function* directFollowers(scope: Scope, source: Place): AsyncGenerator<Following> {
   const home = scope.mountWith(source.mountUuid);
-  return ((home && FOLLOWERS.read(home.storage, source.name)?.places) ?? []).flatMap((place) => {
-    const reference = referenceAt(scope, place);
-    const follows = reference !== undefined && placesOf(reference.keys).some((each) => idOf(each) === idOf(source));
-    return follows ? { ...place, reference } : [];
-  });
+  for (const place of (home && FOLLOWERS.read(home.storage, source.name)?.places) ?? []) {
+    const follower = followerAt(scope, place, source);
+    if (follower !== undefined) yield follower;
+    await home?.storage.pacer.step();
+  }
+}
+
+/** Returns undefined if the secret at `place` does not follow the source. */
+export function followerAt(scope: Scope, place: Place, source: Place): Following | undefined {
+  const reference = referenceAt(scope, place);
+  const follows = reference?.keys.flatMap(sourcesOf).some((each) => idOf(each) === idOf(source));
+  return reference !== undefined && follows ? { ...place, reference } : undefined;
+}
+
+/** Returns the places of `directFollowers`. */
+async function followerPlaces(scope: Scope, source: Place): Promise<Place[]> {
+  const places: Place[] = [];
+  for await (const { mountUuid, name } of directFollowers(scope, source)) places.push({ mountUuid, name });
+  return places;
 }
 
 /** Finds the followers of the selected secrets, and theirs. */
 export async function allFollowers(
   scope: StandingScope,
   { name, covers }: SecretSelection,
-  pause: () => Promise<void>,
 ): Promise<readonly Follower[]> {
   const { storage, mount } = scope;
   if (!hasReferences(storage)) return [];
@@ -58,22 +73,22 @@ export async function allFollowers(
   const waiting: Place[] = names.map((each) => ({ mountUuid: mount.uuid, name: each }));
   const found = new Map<string, Follower>();
   for (let source = waiting.pop(); source !== undefined; source = waiting.pop()) {
-    for (const { reference: _, ...place } of directFollowers(scope, source)) {
+    for (const place of await followerPlaces(scope, source)) {
       if (found.has(idOf(place))) continue;
       found.set(idOf(place), { ...place, isCurrent: () => isCurrent(scope, place, new Set()) });
       waiting.push(place);
     }
-    await pause();
+    await storage.pacer.step();
   }
   return [...found.values()];
 }
 
 /** Brings the lists of the sources in line with a change of a secret's keys. Throws `LogicalError` if a list is full. */
-export function reindex(
+export async function reindex(
   scope: Scope,
   follower: Place,
   { before, after }: Readonly<Record<"before" | "after", readonly FollowedKey[]>>,
-): void {
+): Promise<void> {
   const wanted = new Set(placesOf(after).map(idOf));
   const isOther = (place: Place): boolean => idOf(place) !== idOf(follower);
   for (const source of placesOf([...before, ...after])) {
@@ -81,11 +96,7 @@ export function reindex(
     if (storage === undefined) continue;
     let places = (FOLLOWERS.read(storage, source.name)?.places ?? []).filter(isOther);
     if (wanted.has(idOf(source))) {
-      if (places.length >= MAX_FOLLOWERS) {
-        places = directFollowers(scope, source)
-          .filter(isOther)
-          .map(({ mountUuid, name }) => ({ mountUuid, name }));
-      }
+      if (places.length >= MAX_FOLLOWERS) places = (await followerPlaces(scope, source)).filter(isOther);
       if (places.length >= MAX_FOLLOWERS) {
         throw refused(`${pathOf(source, scope.mountWith)} has ${MAX_FOLLOWERS} followers, and may have no more`);
       }
@@ -94,6 +105,7 @@ export function reindex(
     }
     if (places.length === 0) FOLLOWERS.delete(storage, source.name);
     else FOLLOWERS.write(storage, source.name, { places });
+    await storage.pacer.step();
   }
 }
 
@@ -107,25 +119,34 @@ export function hasReferences(storage: LogicalStorage): boolean {
 }
 
 /** Tells the client that deletes a secret what this means for other secrets. */
-export function deletionWarnings({ storage, mount, others }: RequestContext, name: string): readonly string[] {
+export async function deletionWarnings(
+  { storage, mount, others }: RequestContext,
+  name: string,
+): Promise<readonly string[]> {
   if (others === undefined || !hasReferences(storage)) return [];
   const self = { mountUuid: mount.uuid, name };
-  const count = directFollowers(others, self).filter((place) => idOf(place) !== idOf(self)).length;
+  const count = (await followerPlaces(others, self)).filter((place) => idOf(place) !== idOf(self)).length;
   return count === 0 ? [] : [`Secrets that follow this one keep their last values: ${count}.`];
 }
 
 /** The same after a deletion or destruction of these versions, which matters only if the current one is among them. */
-export function versionWarnings(context: RequestContext, name: string, changed: readonly number[]): readonly string[] {
-  const warnings = deletionWarnings(context, name);
+export async function versionWarnings(
+  context: RequestContext,
+  name: string,
+  changed: readonly number[],
+): Promise<readonly string[]> {
+  const warnings = await deletionWarnings(context, name);
   return warnings.length > 0 && changed.includes(KvRows.of(context).metadata(name)?.currentVersion ?? 0)
     ? warnings
     : [];
 }
 
-function isCurrent(scope: StandingScope, place: Place, seen: Set<string>): boolean {
+async function isCurrent(scope: StandingScope, place: Place, seen: Set<string>): Promise<boolean> {
   const [home, reference] = [scope.mountWith(place.mountUuid), referenceAt(scope, place)];
   if (home === undefined || reference === undefined || seen.has(idOf(place))) return true;
   seen.add(idOf(place));
-  const { lagging } = compare({ ...scope, ...home }, place.name, reference.keys);
-  return lagging.size === 0 && placesOf(reference.keys).every((source) => isCurrent(scope, source, seen));
+  const { lagging } = await compare({ ...scope, ...home }, place.name, reference.keys);
+  if (lagging.size > 0) return false;
+  for (const source of placesOf(reference.keys)) if (!(await isCurrent(scope, source, seen))) return false;
+  return true;
 }

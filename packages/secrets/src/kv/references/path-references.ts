@@ -101,7 +101,7 @@ function scoped(context: RequestContext): Context {
   return { ...context, others, mountWith: others.mountWith };
 }
 
-function read(context: Context, given: Given): LogicalResponse {
+function read(context: Context, given: Given): LogicalResponse | Promise<LogicalResponse> {
   const name = readableKey(given);
   return name === undefined ? { kind: "not-found" } : status(context, name);
 }
@@ -118,7 +118,7 @@ async function write(context: Context, given: Given): Promise<LogicalResponse> {
   }
   if (named.length + kept.length === 0) return remove(context, given);
   if (before !== undefined && named.length === 0 && !adopts) {
-    store(context, name, { ...before, keys: kept });
+    await store(context, name, { ...before, keys: kept });
     return status(context, name);
   }
   const stopped = before && kept.length > 0 && whyStopped(context, name, before, mandateIn(context, before.delegation));
@@ -130,7 +130,7 @@ async function write(context: Context, given: Given): Promise<LogicalResponse> {
   await bind(context, name, { named, kept });
   const sources = placesOf(kept).map((source) => pathOf(source, context.mountWith));
   const warning = `This token now owns the reference, which continues to take values from ${sources.join(", ")}.`;
-  return withWarnings(status(context, name), kept.length === 0 ? [] : [warning]);
+  return withWarnings(await status(context, name), kept.length === 0 ? [] : [warning]);
 }
 
 /** Makes the request's token the owner of all keys, and gives the secret their values. Throws `LogicalError`. */
@@ -149,14 +149,14 @@ async function bind(context: Context, name: string, { named, kept }: ReturnType<
   const reference = { keys, delegation: await present(context.delegate, "a request changes a reference")() };
   const stopped = whyStopped(context, name, reference, mandateIn(context, reference.delegation));
   if (stopped !== undefined) throw refused(`this token cannot own the reference: ${stopped}`);
-  store(context, name, reference);
-  checkChains(
+  await store(context, name, reference);
+  await checkChains(
     context,
     name,
     named.map(({ key }) => key),
   );
   for (const path of sources) others.recordRead(path);
-  const comparison = compare(context, name, keys);
+  const comparison = await compare(context, name, keys);
   if (comparison.isDeleted && (metadata?.currentVersion ?? 0) > 0) {
     throw refused("the secret is deleted: undelete or write it first");
   }
@@ -167,13 +167,13 @@ async function bind(context: Context, name: string, { named, kept }: ReturnType<
   follow(context, name, reference, comparison);
 }
 
-function store(context: Context, name: string, reference: Reference): void {
+async function store(context: Context, name: string, reference: Reference): Promise<void> {
   const { storage, mount } = context;
   // A reference that has ended may still be in the lists of its sources.
   const before = REFERENCES.read(storage, name)?.keys ?? [];
   markMount(storage);
   REFERENCES.write(storage, name, reference);
-  reindex(context, { mountUuid: mount.uuid, name }, { before, after: reference.keys });
+  await reindex(context, { mountUuid: mount.uuid, name }, { before, after: reference.keys });
 }
 
 function remove(context: Context, given: Given): LogicalResponse {
@@ -221,29 +221,35 @@ function requireSudo({ others, mount }: Context, name: string): void {
   requireCapability(others, "sudo", { folder: `${mount.path}references/`, name, shownAs: name });
 }
 
-function status(context: Context, name: string): LogicalResponse {
+async function status(context: Context, name: string): Promise<LogicalResponse> {
   const { storage, mount, mountWith, others } = context;
   const self = { mountUuid: mount.uuid, name };
   const reference = referenceOf(storage, name);
-  const all = directFollowers(context, self);
-  if (reference === undefined && all.length === 0) return { kind: "not-found" };
-  const followers = all.flatMap((follower) => {
+  const followers: JsonValue[] = [];
+  let count = 0;
+  for await (const follower of directFollowers(context, self)) {
+    count++;
     const folder = `${mountWith(follower.mountUuid)?.mount.path}references/`;
-    if (!isGranted(others, "read", { folder, name: follower.name, shownAs: "" })) return [];
+    if (!isGranted(others, "read", { folder, name: follower.name, shownAs: "" })) continue;
     const keys = follower.reference.keys.filter((each) =>
       sourcesOf(each).some((source) => idOf(source) === idOf(self)),
     );
-    return { path: pathOf(follower, mountWith), keys: keys.map(({ key }) => key) };
-  });
-  const own = reference === undefined ? { keys: [] } : shownKeys(context, name, reference);
-  return { kind: "data", data: { followers, hidden_followers: all.length - followers.length, ...own } };
+    followers.push({ path: pathOf(follower, mountWith), keys: keys.map(({ key }) => key) });
+  }
+  if (reference === undefined && count === 0) return { kind: "not-found" };
+  const own = reference === undefined ? { keys: [] } : await shownKeys(context, name, reference);
+  return { kind: "data", data: { followers, hidden_followers: count - followers.length, ...own } };
 }
 
 /** A stopped reference looks at no source, so that its status tells nothing of their values. */
-function shownKeys(context: Context, name: string, reference: Reference): { readonly [name: string]: JsonValue } {
+async function shownKeys(
+  context: Context,
+  name: string,
+  reference: Reference,
+): Promise<{ readonly [name: string]: JsonValue }> {
   const mandate = mandateIn(context, reference.delegation);
   const stopped = whyStopped(context, name, reference, mandate);
-  const comparison = stopped === undefined ? compare(context, name, reference.keys) : undefined;
+  const comparison = stopped === undefined ? await compare(context, name, reference.keys) : undefined;
   const stateOf = (key: string): string => {
     if (comparison === undefined) return "stopped";
     if (comparison.isDeleted) return "deleted";

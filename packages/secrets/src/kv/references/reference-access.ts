@@ -18,7 +18,7 @@ export function referenceAccess(scope: StandingScope, name: string, reference: R
     uses: [...reads, { path: `${mount}data/${name}`, isFolder: false, capabilities: ["patch", "update"] }],
     delegation: reference.delegation,
     obstacle: (mandate) => whyStopped(scope, name, reference, mandate),
-    fault: () => faultOf(compare(scope, name, reference.keys)),
+    fault: async () => faultOf(await compare(scope, name, reference.keys)),
   };
 }
 

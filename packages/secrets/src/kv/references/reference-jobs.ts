@@ -2,16 +2,27 @@
 import { isDeepStrictEqual } from "node:util";
 import type { AuditedStep, JobContext, JobKind, Mandate, StandingScope } from "@strongroom/logical";
 import { STOPPED_CHECK_MS } from "../ownership.ts";
-import { compare } from "./compare.ts";
+import { compare, jsonAt } from "./compare.ts";
 import { follow } from "./follow.ts";
-import { directFollowers, type Following, reindex } from "./followers.ts";
+import { type Following, followerAt, reindex } from "./followers.ts";
 import { whyStopped } from "./reference-access.ts";
-import { CHANGED, type Place, placesOf, REFERENCES, type Reference, referenceOf } from "./reference-rows.ts";
+import {
+  CHANGED,
+  FOLLOWERS,
+  idOf,
+  type Place,
+  placesOf,
+  REFERENCES,
+  type Reference,
+  referenceOf,
+} from "./reference-rows.ts";
 
 const ACTOR = "reference";
 const LANE = "references";
 /** The followers of a group share the rounds of consensus and the writes of the audit log. */
 const GROUP = 50;
+/** A group ends once its followers read this much, so that large secrets are in memory only a few at a time. */
+const GROUP_BYTES = 4 * 1024 * 1024;
 /** A source that changes without pause gives its place in the lane to others after so many passes. */
 const PASSES = 8;
 
@@ -20,11 +31,11 @@ const SOURCE_JOB: JobKind = {
   plan: (storage, name) => CHANGED.read(storage, name) && { dueMs: 0, lane: LANE },
   async run(work, name) {
     for (let pass = 0, isDone = false; pass < PASSES && !isDone; pass++) {
-      const { changes, followers } = await work.readAs(undefined, (storage, _mandate, mountWith) => ({
+      const { changes, places } = await work.readAs(undefined, (storage) => ({
         changes: CHANGED.read(storage, name)?.changes,
-        followers: directFollowers({ mountWith }, { mountUuid: work.mount.uuid, name }),
+        places: FOLLOWERS.read(storage, name)?.places ?? [],
       }));
-      await refreshAll(work, followers);
+      await refreshAll(work, { mountUuid: work.mount.uuid, name }, places);
       isDone = await work.write((storage) => {
         if (CHANGED.read(storage, name)?.changes !== changes) return false;
         CHANGED.delete(storage, name);
@@ -42,10 +53,10 @@ const FOLLOWER_JOB: JobKind = {
   },
   async run(work, name) {
     const place = { mountUuid: work.mount.uuid, name };
-    const reference = await work.writeAs(undefined, (storage, _mandate, mountWith) => {
+    const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith) => {
       const row = REFERENCES.read(storage, name);
       if (row?.isEnded !== true) return row;
-      reindex({ mountWith }, place, { before: row.keys, after: [] });
+      await reindex({ mountWith }, place, { before: row.keys, after: [] });
       REFERENCES.delete(storage, name);
       return undefined;
     });
@@ -56,40 +67,83 @@ const FOLLOWER_JOB: JobKind = {
 export const REFERENCE_JOBS: readonly JobKind[] = [SOURCE_JOB, FOLLOWER_JOB];
 
 /** Throws the first error, after all other followers have had their turn. */
-async function refreshAll(work: JobContext, followers: readonly Following[]): Promise<void> {
+async function refreshAll(work: JobContext, source: Place, places: readonly Place[]): Promise<void> {
   const results: PromiseSettledResult<void>[] = [];
-  for (let start = 0; start < followers.length; start += GROUP) {
+  for (let waiting = places; waiting.length > 0; ) {
     work.signal.throwIfAborted();
-    results.push(
-      ...(await Promise.allSettled(followers.slice(start, start + GROUP).map((each) => refresh(work, each)))),
-    );
+    const { group, rest } = await nextGroup(work, source, waiting);
+    results.push(...(await Promise.allSettled(group.map((each) => refresh(work, each)))));
+    waiting = rest;
   }
   const failure = results.find((result) => result.status === "rejected");
   if (failure !== undefined) throw failure.reason;
+}
+
+/** Divides the places that may follow the source into the followers that are refreshed next, and the rest. */
+function nextGroup(
+  work: JobContext,
+  source: Place,
+  places: readonly Place[],
+): Promise<{ readonly group: readonly Following[]; readonly rest: readonly Place[] }> {
+  return work.readAs(undefined, async (_storage, _mandate, mountWith) => {
+    const scope = { mountWith, nowMs: work.nowMs() };
+    const sizes = new Map<string, number>();
+    const group: Following[] = [];
+    let bytes = 0;
+    for (const [at, place] of places.entries()) {
+      if (group.length === GROUP || bytes >= GROUP_BYTES) return { group, rest: places.slice(at) };
+      await work.pacer.step();
+      const follower = followerAt(scope, place, source);
+      if (follower === undefined) continue;
+      group.push(follower);
+      for (const each of [place, ...placesOf(follower.reference.keys)]) {
+        const size = sizes.get(idOf(each)) ?? jsonAt(scope, each)?.length ?? 0;
+        sizes.set(idOf(each), size);
+        bytes += size;
+        await work.pacer.step();
+      }
+    }
+    return { group, rest: [] };
+  });
 }
 
 /** Writes a new version if the follower needs one, after the audit records of its reads and of its write. */
 async function refresh(work: JobContext, { reference: seen, ...place }: Following): Promise<void> {
   const { name } = place;
   const { delegation } = seen;
+  let drawn = 0;
+  const memory = {
+    draw(bytes: number): void {
+      work.memory.draw(bytes);
+      drawn += bytes;
+    },
+  };
+  const release = (): void => {
+    work.memory.give(drawn);
+    drawn = 0;
+  };
   /** Returns the secrets to read if a version is needed, and may not be written yet. */
   const attempt = (isAudited: boolean): Promise<readonly Place[] | undefined> =>
-    work.writeAs(delegation, (_storage, mandate, mountWith) => {
-      const home = mountWith(place.mountUuid);
-      const reference = home && referenceOf(home.storage, name);
-      // An edit has compared the secret itself.
-      if (home === undefined || reference === undefined || !isSame(reference, seen)) return undefined;
-      const scope = { ...home, mountWith, nowMs: work.nowMs(), client: { displayName: ACTOR, entityId: "" } };
-      if (waits(scope, name, reference, mandate)) return undefined;
-      const comparison = compare(scope, name, reference.keys);
-      // A deleted follower stays deleted, and catches up when it is undeleted or written.
-      const needed = comparison.isDeleted ? { keys: reference.keys, json: undefined } : comparison;
-      if (needed.json !== undefined && !isAudited) {
-        return placesOf(reference.keys).filter(({ mountUuid }) => mountWith(mountUuid) !== undefined);
-      }
-      follow(scope, name, reference, needed);
-      return undefined;
-    });
+    work
+      .writeAs(delegation, async (_storage, mandate, mountWith) => {
+        // The transaction may have run before.
+        release();
+        const home = mountWith(place.mountUuid);
+        const reference = home && referenceOf(home.storage, name);
+        // An edit has compared the secret itself.
+        if (home === undefined || reference === undefined || !isSame(reference, seen)) return undefined;
+        const scope = { ...home, mountWith, nowMs: work.nowMs(), client: { displayName: ACTOR, entityId: "" } };
+        if (waits(scope, name, reference, mandate)) return undefined;
+        const comparison = await compare(scope, name, reference.keys, memory);
+        // A deleted follower stays deleted, and catches up when it is undeleted or written.
+        const needed = comparison.isDeleted ? { keys: reference.keys, json: undefined } : comparison;
+        if (needed.json !== undefined && !isAudited) {
+          return placesOf(reference.keys).filter(({ mountUuid }) => mountWith(mountUuid) !== undefined);
+        }
+        follow(scope, name, reference, needed);
+        return undefined;
+      })
+      .finally(release);
   const sources = await attempt(false);
   if (sources === undefined) return;
   const step = (operation: "read" | "patch", { mountUuid, name: key }: Place): AuditedStep => ({

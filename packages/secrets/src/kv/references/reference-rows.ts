@@ -1,5 +1,13 @@
 /** The rows of references; see docs/formats/kv.md. */
-import { type Delegation, type JsonNode, type LogicalStorage, NamedRows, type RowReader } from "@strongroom/logical";
+import {
+  type Delegation,
+  type JsonNode,
+  type LogicalStorage,
+  NamedRows,
+  parseJson,
+  type RowReader,
+  STORED_JSON_LIMITS,
+} from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { digestOf } from "../links/link-rows.ts";
 
@@ -90,13 +98,25 @@ export function idOf({ mountUuid, name }: Place): string {
   return `${mountUuid}/${name}`;
 }
 
-/** Identifies a value. A text has the same digest with any escapes, since clients encode what they have read anew. */
-export function valueDigest(value: JsonNode | undefined): string | undefined {
-  if (value === undefined) return undefined;
-  const text = value.asString();
-  return digestOf(text === undefined ? fromUtf8(value.bytes()) : JSON.stringify(text));
+/** A member of a secret. Unlike a `JsonNode`, it does not keep the parsed document in memory. */
+export interface Value {
+  /** Its JSON text. */
+  readonly bytes: Uint8Array;
+  /** Set if it is a string. */
+  readonly text: string | undefined;
 }
 
-export function memberOf(document: JsonNode | undefined, key: string): JsonNode | undefined {
-  return document?.isObject() ? document.get(key) : undefined;
+/** Identifies a value. A text has the same digest with any escapes, since clients encode what they have read anew. */
+export function valueDigest(value: Value | undefined): string | undefined {
+  return value && digestOf(value.text === undefined ? fromUtf8(value.bytes) : JSON.stringify(value.text));
+}
+
+/** Returns the members of a secret's JSON by their keys. */
+export function membersOf(json: Uint8Array): ReadonlyMap<string, JsonNode> {
+  const members = parseJson(json, STORED_JSON_LIMITS).object()?.members() ?? [];
+  return new Map(members.map(({ key, value }) => [key, value]));
+}
+
+export function valueIn(node: JsonNode | undefined): Value | undefined {
+  return node && { bytes: node.bytes(), text: node.asString() };
 }

@@ -2,7 +2,7 @@
  * A stored order with its authorizations, which no other order shares. The status of the order follows from them and from
  * the time (RFC 8555 §7.1.6).
  */
-import { JsonRow, type LogicalStorage } from "@strongroom/logical";
+import { flatMapPaced, JsonRow, type LogicalStorage } from "@strongroom/logical";
 import type { Identifier } from "./identifier.ts";
 import { isId } from "./ids.ts";
 import type { ProblemDocument } from "./problem.ts";
@@ -48,7 +48,7 @@ const ROW = new JsonRow<Order>("an order", { format: 1 });
 
 export async function ordersOf(storage: LogicalStorage, accountId: string): Promise<readonly Order[]> {
   const ids = await storage.list(ordersFolder(accountId), { limit: MAX_ORDERS_LISTED });
-  return ids.flatMap((orderId) => readOrder(storage, { accountId, orderId }) ?? []);
+  return await flatMapPaced(storage.pacer, ids, (orderId) => readOrder(storage, { accountId, orderId }) ?? []);
 }
 
 function ordersFolder(accountId: string): string {

@@ -79,6 +79,7 @@ async function list({ storage }: RequestContext, page: Page): Promise<LogicalRes
   for (const id of await storage.list(BINDING_KEYS.folder, page)) {
     const row = BINDING_KEYS.read(storage, id);
     if (row !== undefined) info.set(id, describe(row));
+    await storage.pacer.step();
   }
   return detailedList(info);
 }

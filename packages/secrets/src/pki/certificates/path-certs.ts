@@ -5,7 +5,6 @@ import {
   type JsonValue,
   type LogicalResponse,
   listResponse,
-  nextTurn,
   PAGE_FIELDS,
   type PathDefinition,
   pageOf,
@@ -61,7 +60,7 @@ async function listDetails(context: RequestContext, page: Page): Promise<Logical
       not_before: formatTimestamp(parsed.notBeforeMs),
       not_after: formatTimestamp(parsed.notAfterMs),
     });
-    await nextTurn(context);
+    await context.storage.pacer.step();
   }
   return detailedList(info);
 }

@@ -14,7 +14,7 @@ export const configPaths: readonly PathDefinition[] = [
     description: "They apply to issuers without URLs of their own, and to certificates that are issued from now on.",
     onChange(after, context) {
       checkUrls(after, after.enable_templating);
-      publishAll(context);
+      return publishAll(context);
     },
   }),
   CLUSTER.definePath({
@@ -22,7 +22,7 @@ export const configPaths: readonly PathDefinition[] = [
     description: "The values of {{cluster_path}} and {{cluster_aia_path}} in URL templates. ACME needs path.",
     onChange(after, context) {
       for (const [name, url] of Object.entries(after)) if (url !== "") checkUrl(name, url);
-      publishAll(context);
+      return publishAll(context);
     },
   }),
   CRL_CONFIG.definePath({
@@ -30,7 +30,7 @@ export const configPaths: readonly PathDefinition[] = [
     description: "By default a revocation is on the CRL at once. In every mode, CRLs are replaced before they expire.",
     onChange(after, context) {
       checkCrlConfig(after);
-      publishAll(context);
+      return publishAll(context);
     },
   }),
 ];
@@ -47,7 +47,9 @@ function checkCrlConfig(config: CrlConfig): void {
 }
 
 /** Reads the end of each log in this transaction, so that switching `auto_rebuild` on withdraws no entry. */
-function publishAll(context: WriteContext): void {
-  for (const authority of allAuthorities(context.storage))
+async function publishAll(context: WriteContext): Promise<void> {
+  for (const authority of allAuthorities(context.storage)) {
+    await context.storage.pacer.step();
     publish(context, authority, "complete", logEnd(context.storage, authority).cut);
+  }
 }

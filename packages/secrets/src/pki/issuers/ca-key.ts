@@ -35,18 +35,19 @@ export function prepareCaKey(fields: Given): Promise<unknown> {
  * Returns the new or existing key of a CA. Throws `LogicalError` for invalid settings, and `PreparedStaleError` if a
  * new key must be prepared first.
  */
-export function caKey(
+export async function caKey(
   context: RequestContext,
   source: string,
   fields: Given,
-): { readonly key: StoredKey; readonly exported?: KeyPair } {
+): Promise<{ readonly key: StoredKey; readonly exported?: KeyPair }> {
   const { storage } = context;
   if (source === "existing") return { key: readKey(storage, KEYS.require(storage, fields.get("key_ref")).id) };
   if (source === "kms") throw invalid("keys in a key service are not supported; use internal, exported or existing");
   if (source !== "internal" && source !== "exported")
     throw invalid("the path must end in internal, exported or existing");
   const pair = newKey(context, keySpecOf(fields.get("key_type"), fields.get("key_bits")));
-  const key = readKey(storage, importKey(context, privateKeyOf(pair.secret), fields.get("key_name")).id);
+  const { id } = await importKey(context, privateKeyOf(pair.secret), fields.get("key_name"));
+  const key = readKey(storage, id);
   if (source === "exported") return { key, exported: pair };
   return { key };
 }

@@ -32,11 +32,11 @@ export interface Imported {
 }
 
 /** The first key becomes the default. Throws `LogicalError`. */
-export function importKey({ storage, entropy }: RequestContext, key: KeyObject, name = ""): Imported {
+export async function importKey({ storage, entropy }: RequestContext, key: KeyObject, name = ""): Promise<Imported> {
   const publicKey = publicKeyOf(key);
   checkStrength(publicKey);
   if (!isPrivateKeyOf(key, publicKey.spki)) throw invalid("the private key does not match its own public key");
-  const known = findKeyId(storage, publicKey.spki);
+  const known = await findKeyId(storage, publicKey.spki);
   if (known !== undefined) return { id: known, existed: true };
   const id = toUuid(entropy.bytes(16));
   KEYS.put(storage, { id, name });
@@ -50,7 +50,7 @@ export function importKey({ storage, entropy }: RequestContext, key: KeyObject, 
 }
 
 /** The first issuer with a key becomes the default. Throws `LogicalError`. */
-export function importIssuer(
+export async function importIssuer(
   context: RequestContext,
   certificate: ParsedCertificate,
   {
@@ -58,7 +58,7 @@ export function importIssuer(
     name = "",
     algorithm = "",
   }: { id?: string; name?: string; algorithm?: string } = {},
-): Imported {
+): Promise<Imported> {
   const { storage } = context;
   const { der, serial, keyUsage = KEY_USAGE.crlSign } = certificate;
   if (!certificate.isCa) throw invalid("refusing to import a certificate that is not marked for CA use");
@@ -72,7 +72,7 @@ export function importIssuer(
   const row = {
     id,
     certificate: Buffer.from(der).toString("base64"),
-    keyId: findKeyId(storage, parts.spki) ?? "",
+    keyId: (await findKeyId(storage, parts.spki)) ?? "",
     authority,
     signedBy,
     serial,

@@ -23,8 +23,12 @@ export function readKey(storage: RowReader, id: string): StoredKey {
 }
 
 /** The id of the private key that belongs to a public key. */
-export function findKeyId(storage: RowReader, spki: Uint8Array): string | undefined {
-  return KEYS.read(storage).entries.find(({ id }) => equalBytes(readKey(storage, id).spki, spki))?.id;
+export async function findKeyId(storage: LogicalStorage, spki: Uint8Array): Promise<string | undefined> {
+  for (const { id } of KEYS.read(storage).entries) {
+    if (equalBytes(readKey(storage, id).spki, spki)) return id;
+    await storage.pacer.step();
+  }
+  return undefined;
 }
 
 export function writeKey(storage: LogicalStorage, id: string, key: KeyObject): void {

@@ -3,7 +3,6 @@ import {
   definePath,
   invalid,
   type LogicalResponse,
-  nextTurn,
   type PathDefinition,
   publicPem,
   type RequestContext,
@@ -56,12 +55,12 @@ async function importBundle(
   const keys: Imported[] = [];
   const issuers: Imported[] = [];
   for (const block of blocks) {
-    if (block.kind === "certificate") issuers.push(importIssuer(context, await parseCertificate(block.der)));
+    if (block.kind === "certificate") issuers.push(await importIssuer(context, await parseCertificate(block.der)));
     else {
       if (!takesKeys) throw invalid("this path imports only certificates: send a private key to issuers/import/bundle");
-      keys.push(importKey(context, privateKeyOf(block)));
+      keys.push(await importKey(context, privateKeyOf(block)));
     }
-    await nextTurn(context);
+    await context.storage.pacer.step();
   }
   if (keys.length + issuers.length === 0) throw invalid("no certificate or private key found in the PEM data");
   const data = {

@@ -45,13 +45,13 @@ export const intermediatePaths: readonly PathDefinition[] = [
         summary: "Generate the CSR of an intermediate CA.",
         preparesOnDemand: true,
         prepare: (_context, _request, fields) => prepareCaKey(fields),
-        handler(context, _request, fields) {
+        async handler(context, _request, fields) {
           const request = caRequestOf(fields);
           const output = outputOf(fields);
           const { subject, extensions: names } = caNames(request);
           const constraints = fields.get("add_basic_constraints") ? caConstraints(request.max_path_length) : undefined;
           const extensions = [...names, constraints, keyUsage(usageMask(request.key_usage))];
-          const { key, exported } = caKey(
+          const { key, exported } = await caKey(
             context,
             pattern === CROSS_SIGN ? "existing" : fields.get("exported"),
             fields,

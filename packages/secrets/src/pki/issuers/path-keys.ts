@@ -89,8 +89,8 @@ const generatePaths = ["internal", "exported", "kms"].map((type) =>
         summary: "Generate a key.",
         preparesOnDemand: true,
         prepare: (_context, _request, fields) => prepareCaKey(fields),
-        handler(context, _request, fields) {
-          const { key, exported } = caKey(context, type, fields);
+        async handler(context, _request, fields) {
+          const { key, exported } = await caKey(context, type, fields);
           const secret = exported && { private_key: privateKeyText(exported, outputOf(fields)) };
           return { kind: "data", data: { ...keyData(context.storage, key.id), ...secret } };
         },
@@ -117,11 +117,11 @@ const pathImportKey = definePath({
   operations: {
     update: {
       summary: "Import a key.",
-      handler(context, _request, fields) {
+      async handler(context, _request, fields) {
         const [block, another] = readPemField("pem_bundle", fields.get("pem_bundle"), ["private key"]);
         if (block === undefined || another !== undefined)
           throw invalid("pem_bundle must contain exactly one private key");
-        const { id, existed } = importKey(context, privateKeyOf(block), fields.get("key_name"));
+        const { id, existed } = await importKey(context, privateKeyOf(block), fields.get("key_name"));
         const warnings = existed ? ["The mount already has this key. Its name is unchanged."] : [];
         return { kind: "data", data: keyData(context.storage, id), warnings };
       },

@@ -73,9 +73,12 @@ export const rootPaths: readonly PathDefinition[] = [
     operations: {
       delete: {
         summary: "Delete all issuers and keys.",
-        handler({ storage }) {
+        async handler({ storage }) {
           for (const directory of [ISSUERS, KEYS]) {
-            for (const { id } of directory.read(storage).entries) directory.delete(storage, id);
+            for (const { id } of directory.read(storage).entries) {
+              directory.delete(storage, id);
+              await storage.pacer.step();
+            }
           }
           return { kind: "empty", warnings: ["All issuers and keys of the mount were deleted."] };
         },
@@ -104,7 +107,7 @@ async function generateRoot(
     ...urlExtensions(storage, { id, settings: DEFAULT_SETTINGS }),
   ];
 
-  const { key, exported } = caKey(context, fields.get("exported"), fields);
+  const { key, exported } = await caKey(context, fields.get("exported"), fields);
   const algorithm = algorithmFor(key, request);
   const serial = newSerial(entropy);
   const signer = { key: key.privateKey, algorithm, subject, keyIdentifier: keyHashOf(key.spki) };
@@ -112,7 +115,7 @@ async function generateRoot(
 
   const isNext = path.startsWith("root/rotate/") && ISSUERS.find(storage, "next") === undefined;
   const name = request.issuer_name || (isNext ? "next" : "");
-  importIssuer(context, await parseCertificate(der), { id, name, algorithm: algorithm.name });
+  await importIssuer(context, await parseCertificate(der), { id, name, algorithm: algorithm.name });
   followLatest(context, [id]);
   storeCertificate(storage, {
     serial,

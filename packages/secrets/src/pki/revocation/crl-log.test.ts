@@ -23,16 +23,12 @@ describe("the log of a CRL", () => {
 
   it("keeps 10,000 entries in small rows, and reads them in steps", async () => {
     const storage = new MemoryLogicalStorage();
-    let turns = 0;
-    const immediate = (next: () => void) => {
-      turns++;
-      queueMicrotask(next);
-      return () => undefined;
-    };
-    const context = testContext({ storage, timers: { immediate } });
+    let steps = 0;
+    storage.pacer = { step: () => void steps++ };
+    const context = testContext({ storage });
     for (let i = 0; i < 10_000; i++) appendEntry(context, "ca", i.toString(16).padStart(40, "4"));
     expect(Math.max(...[...storage.rows.values()].map(({ length }) => length))).toBeLessThan(4096);
     await readEntries(context, "ca", { from: LOG_START, to: logEnd(storage, "ca").cut });
-    expect(turns).toBe(10);
+    expect(steps).toBeGreaterThan(100);
   });
 });

@@ -2,7 +2,7 @@
  * The entries of an authority's CRL, as an append-only log of encoded entries in small pages. A revocation therefore costs the
  * same whatever the size of the CRL. The log has several lanes, so that concurrent revocations rarely conflict.
  */
-import { JsonRow, type LogicalStorage, nextTurn, type RequestContext, type RowReader } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type RequestContext, type RowReader } from "@strongroom/logical";
 import { assert, concatBytes, elementsOf, present } from "@strongroom/runtime";
 import { crlEntry, NULL } from "@strongroom/x509";
 import type { WriteContext } from "../settings.ts";
@@ -24,7 +24,8 @@ interface Lane {
 
 const LANES = 16;
 const PAGE_ENTRIES = 64;
-const PAGES_PER_TURN = 16;
+/** The most deleted pages that one removal skips at the start of a lane. */
+const PAGES_SKIPPED = 16;
 const FORMAT = 1;
 const NEW_LANE: Lane = { count: 0, firstPage: 0, appendedMs: 0 };
 
@@ -59,7 +60,7 @@ export function removeEntry(storage: LogicalStorage, authority: string, { lane, 
   storage.delete(page);
   const head = readLane(storage, path);
   let { firstPage } = head;
-  const limit = Math.min(pageOf(head.count), firstPage + PAGES_PER_TURN);
+  const limit = Math.min(pageOf(head.count), firstPage + PAGES_SKIPPED);
   while (firstPage < limit && storage.get(pagePath(path, firstPage)) === undefined) firstPage++;
   HEAD.write(storage, `${path}/head`, { ...head, firstPage });
 }
@@ -69,7 +70,7 @@ export function logEnd(storage: RowReader, authority: string): { readonly cut: C
   return { cut: lanes.map(({ count }) => count), appendedMs: Math.max(...lanes.map(({ appendedMs }) => appendedMs)) };
 }
 
-/** The entries between two cuts, joined by page. Other requests are served after every 1,024 entries. */
+/** The entries between two cuts, joined by page. */
 export async function readEntries(
   context: RequestContext,
   authority: string,
@@ -83,7 +84,7 @@ export async function readEntries(
       const start = at - (at % PAGE_ENTRIES);
       const entries = readPage(context.storage, pagePath(path, pageOf(at))).slice(at - start, end - start);
       pages.push(concatBytes(entries.filter(isLive)));
-      if (pages.length % PAGES_PER_TURN === 0) await nextTurn(context);
+      await context.storage.pacer.step();
       at = start + PAGE_ENTRIES;
     }
   }

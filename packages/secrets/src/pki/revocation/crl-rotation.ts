@@ -1,5 +1,5 @@
 /** Publishes new CRLs: on request, and on the leader before the current ones expire. */
-import type { EngineTransactions, JobKind, RowReader } from "@strongroom/logical";
+import { type EngineTransactions, flatMapPaced, type JobKind, type RowReader } from "@strongroom/logical";
 import { CRL_CONFIG, periodMs } from "../config/crl.ts";
 import { ISSUERS } from "../issuers/directory.ts";
 import { allAuthorities } from "../issuers/issuer-row.ts";
@@ -23,10 +23,12 @@ export const CRL_ROTATION: JobKind = {
   },
   async run(work) {
     await rotateCrls(work);
-    return work.read((storage) => {
+    return work.read(async (storage) => {
       const checkMs =
         work.nowMs() + Math.min(DELTA_CHECK_MS, periodMs(CRL_CONFIG.read(storage), "delta_rebuild_interval"));
-      const times = allAuthorities(storage).map((id) => dueTimes(storage, currentEditions(storage, id)));
+      const times = await flatMapPaced(storage.pacer, allAuthorities(storage), (id) =>
+        dueTimes(storage, currentEditions(storage, id)),
+      );
       const next = times.flatMap(({ complete, delta }) => [complete, delta > work.nowMs() ? delta : checkMs]);
       return next.length === 0 ? undefined : Math.min(...next);
     });
@@ -36,14 +38,17 @@ export const CRL_ROTATION: JobKind = {
 /** Publishes a CRL of `kind` for each authority; without `kind`, the CRLs that are due. */
 export async function rotateCrls(work: EngineTransactions, kind?: CrlKind): Promise<void> {
   const due = await work.read((storage) =>
-    allAuthorities(storage).flatMap((authority) => {
+    flatMapPaced(storage.pacer, allAuthorities(storage), (authority) => {
       const next = kind ?? dueKind(storage, authority, work.nowMs());
       return next === undefined ? [] : [{ authority, next, cut: logEnd(storage, authority).cut }];
     }),
   );
   if (due.length === 0) return;
-  await work.write((storage) => {
-    for (const { authority, next, cut } of due) publish({ storage, nowMs: work.nowMs() }, authority, next, cut);
+  await work.write(async (storage) => {
+    for (const { authority, next, cut } of due) {
+      publish({ storage, nowMs: work.nowMs() }, authority, next, cut);
+      await storage.pacer.step();
+    }
   });
 }
 
@@ -53,11 +58,14 @@ export async function rotateCrls(work: EngineTransactions, kind?: CrlKind): Prom
  */
 export async function advanceCrls(work: EngineTransactions): Promise<void> {
   const cuts = await work.read((storage) =>
-    allAuthorities(storage).map((id) => [id, logEnd(storage, id).cut] as const),
+    flatMapPaced(storage.pacer, allAuthorities(storage), (id) => [[id, logEnd(storage, id).cut] as const]),
   );
-  await work.write((storage) => {
+  await work.write(async (storage) => {
     const nowMs = Math.floor(work.nowMs());
-    for (const [authority, cut] of cuts) publish({ storage, nowMs }, authority, "complete", cut, nowMs);
+    for (const [authority, cut] of cuts) {
+      publish({ storage, nowMs }, authority, "complete", cut, nowMs);
+      await storage.pacer.step();
+    }
   });
 }
 

@@ -6,7 +6,6 @@ import {
   invalid,
   type JsonNode,
   type LogicalResponse,
-  nextTurn,
   objectFields,
   type PathDefinition,
   type RequestContext,
@@ -90,7 +89,7 @@ const pathResign = definePath({
             if (revokedMsOf(entry) <= revokedMsOf(earliest.get(entry.serial) ?? entry))
               earliest.set(entry.serial, entry);
           }
-          await nextTurn(context);
+          await context.storage.pacer.step();
         }
         return signList(context, fields, {
           entries: [...earliest.values()].map(({ entry }) => entry.bytes),

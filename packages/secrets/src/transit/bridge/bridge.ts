@@ -1,5 +1,5 @@
 /** Makes the keys that an import left out: their versions so far stay at the old server, and the next one is made here. */
-import { LogicalError, type LogicalStorage } from "@strongroom/logical";
+import { flatMapPaced, LogicalError, type LogicalStorage } from "@strongroom/logical";
 import { type BridgeHooks, type BridgeSync, type OldServerReply, unexpected } from "@strongroom/logical/bridge";
 import { createKeyAfter, readSettings } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
@@ -18,7 +18,7 @@ export const TRANSIT_BRIDGE: BridgeHooks = {
       { path: `${mount}decrypt/${name}`, capability: "update" } as const,
     ]),
   imported: async (storage) =>
-    (await RESERVATIONS.all(storage)).map(([name, reservation]) => ({
+    flatMapPaced(storage.pacer, await RESERVATIONS.all(storage), ([name, reservation]) => ({
       path: `keys/${name}`,
       source: reservation.from,
       dependence: dependenceOf(reservation, readSettings(storage, name)),
@@ -46,9 +46,12 @@ interface Pending {
 
 /** Returns the keys that the bridge is to make, and those whose old versions still decrypt. */
 async function pending(storage: LogicalStorage): Promise<readonly Pending[]> {
-  return (await RESERVATIONS.all(storage))
-    .map(([name, reservation]) => ({ name, reservation, key: readSettings(storage, name) }))
-    .filter(({ reservation, key }) => (key === undefined ? !reservation.taken : decryptsRemotely(key)));
+  const all = await flatMapPaced(storage.pacer, await RESERVATIONS.all(storage), ([name, reservation]) => ({
+    name,
+    reservation,
+    key: readSettings(storage, name),
+  }));
+  return all.filter(({ reservation, key }) => (key === undefined ? !reservation.taken : decryptsRemotely(key)));
 }
 
 function decryptsRemotely({ remoteVersions = 0, minDecryptionVersion }: KeySettings): boolean {

@@ -29,7 +29,7 @@ export const pathDecrypt: PathDefinition = definePath({
       prepare: (context, _request, fields) => askForPlaintexts(context, nameOf(fields), itemsIn(fields).items),
       preparesOnDemand: true,
       handler: (context, _request, fields) => {
-        const { storage, timers } = context;
+        const { storage } = context;
         const name = nameOf(fields);
         const items = itemsIn(fields);
         requireCiphertexts(items);
@@ -48,7 +48,7 @@ export const pathDecrypt: PathDefinition = definePath({
         const decrypt = (item: Item): { readonly plaintext: string } => ({
           plaintext: open(item).toString("base64"),
         });
-        return answerItems(items, { ...options, timers, isSlow: settings.type.family !== "aead" }, decrypt);
+        return answerItems(items, { ...options, pacer: storage.pacer }, decrypt);
       },
     },
   },

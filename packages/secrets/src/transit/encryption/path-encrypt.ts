@@ -71,7 +71,7 @@ export const pathEncrypt: PathDefinition = definePath({
 });
 
 function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
-  const { storage, entropy, timers } = context;
+  const { storage, entropy } = context;
   const name = nameOf(fields);
   const items = itemsOf(fields, fields.get("batch_input"), [
     "plaintext",
@@ -84,7 +84,11 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
   const isNew = readSettings(storage, name) === undefined;
   const settings = isNew ? newKey(context, name, fields, items) : settingsForUse(context, name, NO_KEY);
   const encryption = new Encryption({ storage, name, settings });
-  const options = { timers, failureStatus: 400, partialStatus: fields.get("partial_failure_response_code") } as const;
+  const options = {
+    pacer: storage.pacer,
+    failureStatus: 400,
+    partialStatus: fields.get("partial_failure_response_code"),
+  } as const;
   let encrypted = 0;
   const response = answerItems(items, options, (item) => {
     const plaintext = fromBase64(item.plaintext ?? "");

@@ -42,7 +42,7 @@ export const pathRewrap: PathDefinition = definePath({
       },
       preparesOnDemand: true,
       handler: (context, _request, fields) => {
-        const { storage, entropy, timers } = context;
+        const { storage, entropy } = context;
         const name = nameOf(fields);
         const items = itemsIn(fields);
         requireCiphertexts(items);
@@ -58,7 +58,7 @@ export const pathRewrap: PathDefinition = definePath({
           plaintext.fill(0);
           return result;
         };
-        return answerItems(items, { failureStatus: 200, timers, isSlow: settings.type.family !== "aead" }, rewrap);
+        return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, rewrap);
       },
     },
   },

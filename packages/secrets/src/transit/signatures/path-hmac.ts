@@ -71,13 +71,13 @@ function hmac(
   fields: Fields<typeof FIELDS>,
   algorithm: string,
 ): LogicalResponse | Promise<LogicalResponse> {
-  const { storage, timers } = context;
+  const { storage } = context;
   const name = nameOf(fields);
   const hash = hmacHash(algorithm);
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "key_version"]);
   const settings = settingsForUse(context, name, "encryption key not found");
   const key = { storage, name, settings };
-  return answerItems(items, { failureStatus: 200, timers }, (item) => {
+  return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
     if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");
     const input = fromBase64(item.input, "unable to decode input as base64: ");
     return { hmac: hmacText(key, versionToUse(settings, item.key_version ?? 0, "HMAC"), hash, input) };

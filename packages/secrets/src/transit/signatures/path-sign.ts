@@ -64,13 +64,13 @@ async function sign(
   fields: Fields<typeof FIELDS>,
   hash: string | undefined,
 ): Promise<LogicalResponse> {
-  const { storage, entropy, timers } = context;
+  const { storage, entropy } = context;
   const name = nameOf(fields);
   const options = signatureOptions(fields, hash);
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "context", "key_version"]);
   const settings = settingsForUse(context, name, "signing key not found");
   const signing = await Signing.of({ storage, name, settings }, options, "signing");
-  return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, timers, isSlow: true }, (item) => {
+  return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     const { publicKey, version, signature } = signing.sign(input, item.key_version ?? 0, item.context, entropy);

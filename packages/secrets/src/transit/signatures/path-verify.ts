@@ -60,7 +60,7 @@ export const pathVerifyWith: PathDefinition = definePath({
 });
 
 async function verify(
-  { storage, timers }: RequestContext,
+  { storage }: RequestContext,
   fields: Fields<typeof FIELDS>,
   hashName: string | undefined,
 ): Promise<LogicalResponse> {
@@ -71,7 +71,7 @@ async function verify(
   refuseSoftDeleted(settings);
   const key = { storage, name, settings };
   const check = subject === "hmac" ? checkHmac(key, fields, hashName) : await checkSignature(key, fields, hashName);
-  return answerItems(items, { failureStatus: 200, failed: { valid: false }, timers, isSlow: true }, (item) => {
+  return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     return { valid: check(input, item[subject] ?? "", item.context) };
