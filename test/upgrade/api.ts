@@ -5,7 +5,8 @@ export interface Answer {
   readonly status: number;
   readonly data: Readonly<Record<string, unknown>>;
   readonly auth: { readonly client_token: string; readonly entity_id: string };
-  readonly wrap_info: { readonly token: string };
+  readonly wrap_info: { readonly token: string; readonly accessor: string };
+  readonly lease_id: string;
 }
 
 /** Reads `path`, or writes `body` to it. */

@@ -6,8 +6,10 @@ import type { Answer, Api } from "./api.ts";
 export interface StoredData {
   /** Throws unless the node returns all data unchanged, and accepts the old credentials and a write. */
   verify(node: number): Promise<void>;
-  /** Unwraps and revokes, which works once. Throws if either has no effect. */
-  consume(node: number): Promise<void>;
+  /** Unwraps and revokes, which works once, and again after a restore. Throws if either has no effect. */
+  consume?(node: number): Promise<void>;
+  /** Stops the servers that the data refers to. */
+  close?(): Promise<void>;
 }
 
 const WRITES: readonly (readonly [string, object])[] = [
@@ -27,7 +29,7 @@ const WRITES: readonly (readonly [string, object])[] = [
 ];
 const READS = [...WRITES.map(([path]) => path), "secret/data/app?version=1", "team/plain?list=true"];
 
-export async function storeData(cluster: LocalCluster, { send, call, readAll }: Api): Promise<StoredData> {
+export async function storeData({ send, call, readAll }: Api, cluster: LocalCluster): Promise<StoredData> {
   for (const [path, body] of WRITES) await call(0, path, body);
   await call(0, "sys/rotate", {});
   const { role_id } = (await call(0, "auth/approle/role/app/role-id")).data;
@@ -38,7 +40,8 @@ export async function storeData(cluster: LocalCluster, { send, call, readAll }: 
       await call(node, "auth/userpass/login/ada", { password: "lovelace" }),
       await call(node, "auth/token/create/ci", {}),
     ].map(({ auth }) => auth.client_token);
-  const tokens = [...(await logIn(0))];
+  const oldTokens = await logIn(0);
+  let tokens = [...oldTokens];
   const batch = (await call(0, "auth/token/create", { type: "batch", policies: ["app"] })).auth.client_token;
   const wrapped = await cluster.request(0, {
     method: "GET",
@@ -65,6 +68,8 @@ export async function storeData(cluster: LocalCluster, { send, call, readAll }: 
       for (const prefix of ["approle", "userpass", "token/create/ci"])
         await call(node, `sys/leases/revoke-prefix/auth/${prefix}`, {});
       for (const revoked of tokens) strictEqual((await send(node, "secret/data/app", undefined, revoked)).status, 403);
+      // The snapshot has only these.
+      tokens = [...oldTokens];
     },
   };
 }

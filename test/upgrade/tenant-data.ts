@@ -4,12 +4,13 @@ import type { Api } from "./api.ts";
 import type { StoredData } from "./stored-data.ts";
 
 const PLAINTEXT = "Y2FyZA==";
-const POLICY = { policy: 'path "kv/*" { capabilities = ["create", "read", "update"] }' };
+/** Each check rewrites this policy, which raises its version. */
+const NOTES = { policy: 'path "kv/note" { capabilities = ["create", "read", "update"] }' };
 const MOUNTS = ["kv", "transit", "pki", "ssh", "totp"];
 const WRITES: readonly (readonly [string, object])[] = [
   ["sys/quotas/rate-limit/shop", { path: "shop/", rate: 10_000 }],
   ["shop/sys/auth/userpass", { type: "userpass" }],
-  ["shop/sys/policies/acl/staff", POLICY],
+  ["shop/sys/policies/acl/staff", { policy: 'path "kv/app" { capabilities = ["read"] }' }],
   ["shop/auth/userpass/users/ada", { password: "lovelace" }],
   ["shop/kv/app", { password: "tenant" }],
   ["shop/transit/keys/cards", { auto_rotate_period: "24h" }],
@@ -28,7 +29,8 @@ export async function storeTenantData({ send, call, readAll }: Api): Promise<Sto
   const logIn = async (node: number) =>
     (await call(node, "shop/auth/userpass/login/ada", { password: "lovelace" })).auth;
   const { client_token: token, entity_id: entityId } = await logIn(0);
-  await call(0, "shop/identity/group/name/staff", { policies: ["staff"], member_entity_ids: [entityId] });
+  await call(0, "shop/sys/policies/acl/notes", NOTES);
+  await call(0, "shop/identity/group/name/staff", { policies: ["staff", "notes"], member_entity_ids: [entityId] });
   const paths = [...WRITES.map(([path]) => path), "shop/identity/group/name/staff"];
   const before = await readAll(0, paths);
 
@@ -39,12 +41,13 @@ export async function storeTenantData({ send, call, readAll }: Api): Promise<Sto
       strictEqual((await call(node, "shop/transit/decrypt/cards", { ciphertext })).data["plaintext"], PLAINTEXT);
       const { serial_number } = (await call(node, "shop/pki/issue/web", { common_name: "shop.test" })).data;
       await call(node, "shop/pki/revoke", { serial_number });
+      await call(node, "shop/kv/app", undefined, token);
       // A policy that another node withdraws stops the next write here, whichever release either runs.
       const other = (node + 1) % 3;
       await call(node, "shop/kv/note", { node }, token);
-      await call(other, "shop/sys/policies/acl/staff", { policy: 'path "kv/*" { capabilities = ["read"] }' });
+      await call(other, "shop/sys/policies/acl/notes", { policy: 'path "kv/*" { capabilities = ["read"] }' });
       strictEqual((await send(node, "shop/kv/note", { node }, token)).status, 403);
-      await call(other, "shop/sys/policies/acl/staff", POLICY);
+      await call(other, "shop/sys/policies/acl/notes", NOTES);
     },
     async consume(node) {
       await call(node, "shop/sys/leases/revoke-prefix/auth/userpass/login/ada", {});

@@ -9,7 +9,7 @@ import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { ALL_AWKWARD, awkwardMembers, jsonOf, valuesOf } from "../../../clients/awkward-json.ts";
-import { hasCommit, installRelease } from "../../../upgrade/release.ts";
+import { hasCommit, installRelease, RELEASES } from "../../../upgrade/release.ts";
 import { portBlock } from "../../port-block.ts";
 import { runFirstProgram } from "./first-programs.ts";
 import type { Client, Connection } from "./library.ts";
@@ -18,7 +18,12 @@ import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
 import { GO_LIBRARY, go } from "./toolchains.ts";
 import { together, World } from "./world.ts";
 
-const PREVIOUS_RELEASE = "3a789c32";
+/** The cluster version of the first release with batch writes. */
+const BATCH_VERSION = 9;
+/** The libraries are tested with the last release that lacks batch writes, and with the newest. */
+const OLD_SERVERS = RELEASES.filter(
+  (release) => release.clusterVersion === BATCH_VERSION - 1 || release === RELEASES.at(-1),
+);
 
 const world = new World();
 const { postgres } = world;
@@ -377,12 +382,12 @@ describe("faults", () => {
   });
 });
 
-describe("installations", { timeout: SERVICE_START_MS }, () => {
-  it("work with a server of the previous release", async ({ skip }) => {
-    if (!(await hasCommit(PREVIOUS_RELEASE))) skip();
-    const launcher = join(await installRelease(PREVIOUS_RELEASE), "apps/cli/bin/strongroom.js");
+describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE_START_MS }, (release) => {
+  it("work with a server of that release", async ({ skip }) => {
+    if (!(await hasCommit(release.commit))) skip();
+    const launcher = join(await installRelease(release.commit), "apps/cli/bin/strongroom.js");
     const old = await LocalCluster.create({
-      directory: join(world.folder, "old"),
+      directory: join(world.folder, release.commit),
       nodes: 1,
       basePort: await oldPort(),
       launcher,
@@ -405,12 +410,14 @@ describe("installations", { timeout: SERVICE_START_MS }, () => {
       expect(await client.read(SELF)).toMatchObject({ accessor });
       await post("auth/token/revoke-accessor", { accessor });
       expect(await client.read(SELF)).not.toMatchObject({ accessor });
-      expect(await codeOf(client.putMany({ paths: ["app/many"], json: "{}", cas: 0 }))).toMatch(
-        /^(refused|bad_batch)$/,
-      );
+      const batch = client.putMany({ paths: [`app/many-${library.name}`], json: "{}", cas: 0 });
+      if (release.clusterVersion < BATCH_VERSION) expect(await codeOf(batch)).toMatch(/^(refused|bad_batch)$/);
+      else expect(await batch).toEqual([1]);
     });
   });
+});
 
+describe("installations", { timeout: SERVICE_START_MS }, () => {
   it("run the examples of the library for Go", async () => {
     const output = await go(["test", "-v", "-count=1", "-run=^Example", "."], {
       cwd: GO_LIBRARY,
