@@ -24,7 +24,7 @@ const WITH_SERVICES = [
   "test/conformance/{seal,seal/*}.test.ts",
   "test/{console,engines/directory}/*.test.ts",
   "test/logins/{cert,client-certificates,kerberos,ldap,provider-sdks,radius}.test.ts",
-  "test/services/lib.test.ts",
+  "test/services/{lib,vault}.test.ts",
   "test/{docs,metrics}.test.ts",
 ];
 

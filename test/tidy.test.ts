@@ -225,9 +225,6 @@ const CONDITIONAL_TESTS = [
   "test/e2e/engines/ssh.test.ts: it.runIf(isRoot)",
   // A shallow clone lacks the previous release.
   "test/e2e/clients/libraries/scenarios.test.ts: ({ skip }) =>",
-  // These compare with OpenBao, which not every machine can build.
-  "test/e2e/engines/transit-beside-openbao.test.ts: ({ skip }) =>",
-  "test/e2e/transfer/import.test.ts: ({ skip }) =>",
 ];
 
 const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard"], {

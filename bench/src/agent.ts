@@ -9,11 +9,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@strongroom/runtime/testing";
-import { findBao } from "./bao-binary.ts";
 import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
+import { peerCommand } from "./peers.ts";
 import { processMemory } from "./process-memory.ts";
 
 const FILE_TIMEOUT_MS = 60_000;
@@ -42,7 +42,7 @@ export async function agentBench(args: readonly string[]): Promise<void> {
     port: [18_260, "port of the server"],
     json: ["bench/results/agent.json", "where the figures are written"],
   });
-  const commands = { strongroom: [process.execPath, builtPackage()], bao: [findBao()] };
+  const commands = { strongroom: [process.execPath, builtPackage()], bao: peerCommand("OpenBao") };
   const run = {
     ...values,
     folder: mkdtempSync(join(tmpdir(), "strongroom-bench-")),

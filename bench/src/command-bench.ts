@@ -7,10 +7,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { findBao } from "./bao-binary.ts";
 import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
+import { peerCommand } from "./peers.ts";
 import { childrenCpuUs } from "./process-cpu.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -28,7 +28,7 @@ export async function commandBench(args: readonly string[]): Promise<void> {
   const commands: Readonly<Record<string, Command>> = {
     package: [process.execPath, builtPackage()],
     sources: [process.execPath, "--conditions=source", SOURCES],
-    bao: [findBao()],
+    bao: peerCommand("OpenBao"),
   };
   const figures = [
     ...(await measure({ commands, scheme: "http", port: values.port, runs: values.runs })),

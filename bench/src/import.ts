@@ -8,10 +8,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { LocalCluster } from "@strongroom/cli";
-import { findBao } from "./bao-binary.ts";
 import { inParallel } from "./in-parallel.ts";
 import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
+import { peerCommand } from "./peers.ts";
 
 const STRONGROOM = fileURLToPath(new URL("../../bin/strongroom", import.meta.url));
 
@@ -27,7 +27,7 @@ export async function importBench(args: readonly string[]): Promise<void> {
   const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 1, basePort: values["base-port"] });
   const listen = `127.0.0.1:${values["base-port"] + 15}`;
   const options = ["server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", `-dev-listen-address=${listen}`];
-  const bao = spawn(findBao(), options, { stdio: "ignore" });
+  const bao = spawn(peerCommand("OpenBao")[0], options, { stdio: "ignore" });
   const post = async (path: string, body: object): Promise<void> => {
     // OpenBao refuses requests while it starts, and while it prepares a new mount.
     for (let attempt = 1; ; attempt++) {

@@ -6,7 +6,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { freePort } from "@strongroom/network/testing";
 import { DevServer } from "../e2e/dev-process.ts";
 import { type CoveredOperation, coveredOperations } from "./vault/coverage.ts";
@@ -58,7 +57,7 @@ try {
       storage: { raft: { path: home, performance_multiplier: 1 } },
     }),
   );
-  bao = await DevServer.start(home, [findBao()], { flags: [`-config=${config}`] });
+  bao = await DevServer.start(home, "OpenBao", { flags: [`-config=${config}`] });
   own = await DevServer.start(home);
   await mountBuiltIns(bao, own);
   process.exitCode = report(await coveredOperations(bao, own), process.argv.slice(2));

@@ -1,6 +1,7 @@
-/** A development server of Strongroom or OpenBao on loopback, with the root token `root`. */
+/** A development server of Strongroom or of a peer on loopback, with the root token `root`. */
 
 import assert from "node:assert/strict";
+import { type Peer, peerCommand } from "@strongroom/bench/peers";
 import { CHILD_ENVIRONMENT, freePort, startProgram } from "@strongroom/network/testing";
 import { STRONGROOM } from "../guarantees/server-process.ts";
 import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
@@ -8,21 +9,25 @@ import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
 type Body = Readonly<Record<string, unknown>>;
 
 export class DevServer {
+  readonly port: number;
   readonly address: string;
   readonly close: () => Promise<void>;
 
-  private constructor(close: () => Promise<void>, address: string) {
+  private constructor(close: () => Promise<void>, port: number) {
     this.close = close;
-    this.address = address;
+    this.port = port;
+    this.address = `http://127.0.0.1:${port}`;
   }
 
-  /** `program`: the server's program and its first arguments; Strongroom's by default. */
+  /** Starts Strongroom unless a `peer` is given. */
   static async start(
     home: string,
-    program: readonly string[] = [process.execPath, STRONGROOM],
+    peer?: Peer,
     { flags = [], environment }: { readonly flags?: readonly string[]; readonly environment?: NodeJS.ProcessEnv } = {},
   ): Promise<DevServer> {
-    const listen = `127.0.0.1:${await freePort()}`;
+    const port = await freePort();
+    const listen = `127.0.0.1:${port}`;
+    const program = peer === undefined ? [process.execPath, STRONGROOM] : peerCommand(peer, { serves: [port] });
     const options = ["server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=${listen}`];
     const env = { ...CHILD_ENVIRONMENT, HOME: home, ...environment, ...WITHOUT_METADATA_SERVERS };
     // Only the banner counts: a response on the port could come from another server that took it first.
@@ -32,7 +37,7 @@ export class DevServer {
       (output) => assert.match(output, /^Development mode should NOT be used in production installations!$/m),
       env,
     );
-    return new DevServer(close, `http://${listen}`);
+    return new DevServer(close, port);
   }
 
   /** The response's data. The request must succeed. */

@@ -221,7 +221,7 @@ describe("invalid settings", () => {
   });
 
   it.each([
-    ["config", {}, "exactly one of"],
+    ["config", {}, "one source of signing keys and has 0"],
     ["config", { jwks_url: "keys" }, "http or https"],
     ["config", { jwks_pairs: [1] }, "list of objects"],
     ["config", { jwt_validation_pubkeys: "x" }, "error parsing public key"],

@@ -32,6 +32,13 @@ describe("a phrase that a client matches", () => {
     expect(error).toContain("kubernetes_ca_cert must be given");
   });
 
+  it("is in the refusal of an LDAP client certificate without its key, for hvac's tests", async () => {
+    const table = await RouteTable.open("auth/ldap/");
+    const { error } = await table.send("update", "auth/ldap/config", { client_tls_cert: "a certificate" });
+    await table.close();
+    expect(error).toContain("both client_tls_cert and client_tls_key must be set");
+  });
+
   it("is in the refusal of an Azure role that binds nothing, for hvac's tests", async () => {
     const table = await RouteTable.open("auth/azure/");
     const { error } = await table.send("update", "auth/azure/role/unbound", { token_policies: "app" });

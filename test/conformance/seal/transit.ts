@@ -3,7 +3,7 @@
 import { mkdtempSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
+import { peerCommand } from "@strongroom/bench/peers";
 import { CHILD_ENVIRONMENT, freePort, startProgram } from "@strongroom/network/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import type { RunningKeyService } from "./running-service.ts";
@@ -13,14 +13,14 @@ const POLICY = `path "transit/encrypt/unseal" { capabilities = ["update"] }
 path "transit/decrypt/unseal" { capabilities = ["update"] }`;
 
 export function startOpenBaoTransit(): Promise<RunningKeyService> {
-  return startTransit("transit of OpenBao", findBao(), []);
+  return startTransit("transit of OpenBao", peerCommand("OpenBao"));
 }
 
 export function startStrongroomTransit(): Promise<RunningKeyService> {
-  return startTransit("transit of a second Strongroom", process.execPath, [STRONGROOM]);
+  return startTransit("transit of a second Strongroom", [process.execPath, STRONGROOM]);
 }
 
-async function startTransit(name: string, command: string, args: readonly string[]): Promise<RunningKeyService> {
+async function startTransit(name: string, command: readonly string[]): Promise<RunningKeyService> {
   const listen = `127.0.0.1:${await freePort()}`;
   const address = `http://${listen}`;
   const call = async (path: string, body: object): Promise<Readonly<Record<string, unknown>>> => {
@@ -35,7 +35,7 @@ async function startTransit(name: string, command: string, args: readonly string
   const probe = async (): Promise<void> => {
     if (!(await fetch(`${address}/v1/sys/health`)).ok) throw new Error("not ready");
   };
-  const close = await startProgram([command, ...args, ...options], probe, env);
+  const close = await startProgram([...command, ...options], probe, env);
   await call("sys/mounts/transit", { type: "transit" });
   await call("transit/keys/unseal", {});
   await call("sys/policies/acl/unseal", { policy: POLICY });

@@ -2,7 +2,7 @@
 
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { findBao } from "@strongroom/bench/bao-binary";
+import { peerCommand } from "@strongroom/bench/peers";
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { StrongroomClient } from "@strongroom/client";
@@ -42,8 +42,11 @@ const environmentOf = (user: User) => ({
 const ours = (user: User, line: string) => run(line.split(" "), { environment: environmentOf(user) });
 const typed = (user: User, script: string) => runScript(script, { environment: environmentOf(user) });
 const bao = async (user: User, line: string) =>
-  (await promisify(execFile)(findBao(), line.split(" "), { env: { ...environmentOf(user), HOME: "/nonexistent" } }))
-    .stdout;
+  (
+    await promisify(execFile)(peerCommand("OpenBao")[0], line.split(" "), {
+      env: { ...environmentOf(user), HOME: "/nonexistent" },
+    })
+  ).stdout;
 
 threeNodes(async (up) => {
   cluster = up;

@@ -1,4 +1,4 @@
-/** The agent's templates against a real server: beside `bao agent`, and with certificates across restarts. */
+/** The agent's templates against a real server: beside the agents of OpenBao and Vault, and with certificates across restarts. */
 
 import { execFile } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wr
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { findBao } from "@strongroom/bench/bao-binary";
+import { PEERS, peerCommand } from "@strongroom/bench/peers";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
@@ -85,9 +85,13 @@ async function runAgent(
 }
 
 describe("the agent's templates", { timeout: 240_000 }, () => {
-  it("give the same bytes as those of bao agent", async () => {
-    const theirs = await runAgent([findBao()], "bao", TEMPLATES);
-    const ours = await runAgent(OURS, "ours", TEMPLATES);
+  let ours: Record<string, string>;
+  beforeAll(async () => {
+    ours = await runAgent(OURS, "ours", TEMPLATES);
+  }, 240_000);
+
+  it.each(PEERS)("give the same bytes as those of the agent of %s", async (peer) => {
+    const theirs = await runAgent(peerCommand(peer, { reaches: [server.port] }), peer, TEMPLATES);
     expect(Object.keys(theirs).sort()).toEqual([...Object.keys(TEMPLATES), "written"].sort());
     expect(ours).toEqual(theirs);
     expect(statSync(join(home, "ours/out/written")).mode & 0o777).toBe(0o640);

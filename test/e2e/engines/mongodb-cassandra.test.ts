@@ -6,7 +6,6 @@ import { type AddressInfo, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { promisify } from "node:util";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { run } from "@strongroom/cli/testing";
 import { makeServerCertificates } from "@strongroom/cluster";
 import { issue, SERVICE_START_MS } from "@strongroom/network/testing";
@@ -120,7 +119,7 @@ it(
 );
 
 it("import brings OpenBao's connections to Cassandra, and names the secrets to enter", async () => {
-  const bao = await DevServer.start(home, [findBao()]);
+  const bao = await DevServer.start(home, "OpenBao");
   onTestFinished(() => bao.close());
   const {
     certPem,

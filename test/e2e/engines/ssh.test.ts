@@ -214,6 +214,6 @@ describe("config/ca", () => {
       public_key: readFileSync(join(home, "locked.pub"), "utf8"),
     };
     await server.ask("DELETE", "ssh-hosts/config/ca");
-    await expect(post("ssh-hosts/config/ca", pair)).rejects.toThrow("it is encrypted");
+    await expect(post("ssh-hosts/config/ca", pair)).rejects.toThrow("private_key is encrypted");
   });
 });

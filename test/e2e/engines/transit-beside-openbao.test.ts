@@ -1,11 +1,7 @@
-/**
- * The transit engine beside OpenBao's: what one server encrypted, signed, wrapped or saved, the other takes. Skipped
- * where OpenBao cannot be installed.
- */
+/** The transit engine beside OpenBao's: what one server encrypted, signed, wrapped or saved, the other takes. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { DevServer } from "../dev-process.ts";
 
@@ -17,25 +13,13 @@ const BACKED_UP = { exportable: true, allow_plaintext_backup: true };
 type Body = Readonly<Record<string, unknown>>;
 
 let home: string;
-let missing: string | undefined;
 const servers = new Map<string, DevServer>();
 
 beforeAll(async () => {
   home = mkdtempSync(join(tmpdir(), "strongroom-transit-"));
-  let bao: string;
-  try {
-    bao = findBao();
-  } catch (error) {
-    missing = `OpenBao cannot be installed here: ${String(error)}`;
-    return;
-  }
-  servers.set("OpenBao", await DevServer.start(home, [bao]));
+  servers.set("OpenBao", await DevServer.start(home, "OpenBao"));
   servers.set("Strongroom", await DevServer.start(home));
   for (const server of servers.values()) await server.ask("POST", "sys/mounts/transit", { type: "transit" });
-});
-
-beforeEach(({ skip }) => {
-  if (missing !== undefined) skip(missing);
 });
 
 afterAll(async () => {

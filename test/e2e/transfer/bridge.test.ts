@@ -7,7 +7,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { json } from "node:stream/consumers";
-import { findBao } from "@strongroom/bench/bao-binary";
+import { peerCommand } from "@strongroom/bench/peers";
 import { run } from "@strongroom/cli/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exampleOf, runScript } from "../../docs/guide.ts";
@@ -158,7 +158,7 @@ describe("bridge open", () => {
       "auth/approle/ auth/userpass/ transit/": MOUNTS,
       "old-ca.crt": old.caFile,
     });
-    const vault = `vault() { VAULT_ADDR=${old.server.address} '${findBao()}' "$@"; }\n`;
+    const vault = `vault() { VAULT_ADDR=${old.server.address} '${peerCommand("OpenBao")[0]}' "$@"; }\n`;
     const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root" };
     expect(await runScript(vault + script, { environment })).toMatch(/^transit\/ +open/m);
   });

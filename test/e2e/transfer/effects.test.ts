@@ -4,7 +4,6 @@ import { generateKeyPairSync, sign, X509Certificate } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { run } from "@strongroom/cli/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
@@ -86,7 +85,7 @@ function openssl(args: string, files: Readonly<Record<string, string | Uint8Arra
 beforeAll(async () => {
   writeFileSync(join(home, "bao.hcl"), CONFIGURATION);
   const flags = [`-config=${join(home, "bao.hcl")}`];
-  [bao, ours] = await Promise.all([DevServer.start(home, [findBao()], { flags }), DevServer.start(home)]);
+  [bao, ours] = await Promise.all([DevServer.start(home, "OpenBao", { flags }), DevServer.start(home)]);
 });
 
 afterAll(async () => {

@@ -1,12 +1,12 @@
-/** `strongroom import` and `export` with a real OpenBao. Skipped where OpenBao cannot be installed. */
+/** `strongroom import` and `export` with a real OpenBao, and `import` from Vault. */
 
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
-import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { VAULTS } from "@strongroom/bench/peers";
+import { CHILD_ENVIRONMENT, SERVICE_START_MS } from "@strongroom/network/testing";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { exampleOf, runScript } from "../../docs/guide.ts";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { DevServer } from "../dev-process.ts";
@@ -17,28 +17,16 @@ const MANY = 40;
 let home: string;
 let bao: DevServer;
 let strongroom: DevServer;
-let missing: string | undefined;
 
 beforeAll(async () => {
   home = mkdtempSync(join(tmpdir(), "strongroom-import-"));
-  let program: string;
-  try {
-    program = findBao();
-  } catch (error) {
-    missing = `OpenBao cannot be installed here: ${String(error)}`;
-    return;
-  }
-  bao = await DevServer.start(home, [program]);
+  bao = await DevServer.start(home, "OpenBao");
   strongroom = await DevServer.start(home);
   await fill(bao);
 });
 
-beforeEach(({ skip }) => {
-  if (missing !== undefined) skip(missing);
-});
-
 afterAll(async () => {
-  if (missing === undefined) for (const server of [bao, strongroom]) await server.close();
+  for (const server of [bao, strongroom]) await server?.close();
   rmSync(home, { recursive: true, force: true });
 });
 
@@ -94,7 +82,7 @@ const secretsOf = async (server: DevServer) =>
   (await server.ask<{ readonly keys: readonly string[] }>("LIST", "secret/metadata/many").catch(() => ({ keys: [] })))
     .keys;
 
-async function expectCopy(server: DevServer): Promise<void> {
+async function expectCopy(server: DevServer, source = bao): Promise<void> {
   expect(await secretsOf(server)).toHaveLength(MANY);
   expect(await server.ask("GET", "secret/data/CORP%5Csvc")).toMatchObject({ data: { value: VALUE } });
   expect(await server.ask("GET", "old/a/b")).toEqual({ value: VALUE });
@@ -106,7 +94,7 @@ async function expectCopy(server: DevServer): Promise<void> {
     max_versions: 4,
     versions: { 3: { destroyed: true }, 4: { destroyed: true }, 6: { destroyed: false } },
   });
-  const role = await bao.ask("GET", "auth/approle/role/web/role-id");
+  const role = await source.ask("GET", "auth/approle/role/web/role-id");
   expect(await server.ask("GET", "auth/approle/role/web/role-id")).toEqual(role);
   expect(await server.ask("GET", "auth/approle/role/web")).toMatchObject({ token_ttl: 3600, secret_id_num_uses: 5 });
   expect(await server.ask("GET", "auth/people/users/alice")).toMatchObject({ token_policies: ["reader"] });
@@ -123,6 +111,19 @@ describe("import", () => {
     const addresses = { "https://strongroom:8200": target.address, "https://old-vault:8200": bao.address };
     await runScript(exampleOf("operate/move-from-vault.md", { ...addresses, "…": "root" }), {});
     await expectCopy(target);
+  });
+
+  it.each(VAULTS)("copies the secrets, policies and logins of %s", { timeout: SERVICE_START_MS }, async (peer) => {
+    const vault = await DevServer.start(home, peer);
+    onTestFinished(vault.close);
+    const target = await DevServer.start(home);
+    onTestFinished(target.close);
+    await fill(vault);
+    const done = await run(["import", "-rate=0", vault.address], target);
+    expect(done).toMatchObject({ code: 0, output: expect.stringContaining("are equal at both ends") });
+    await expectCopy(target, vault);
+    const { policy } = await vault.ask("GET", "sys/policies/acl/reader");
+    expect(await target.ask("GET", "sys/policies/acl/reader")).toMatchObject({ policy });
   });
 
   it("plans, continues after it was killed, and compares both ends", async () => {
@@ -157,7 +158,7 @@ describe("import", () => {
 
 describe("export", () => {
   it("fills another OpenBao", async () => {
-    const other = await DevServer.start(home, [findBao()]);
+    const other = await DevServer.start(home, "OpenBao");
     try {
       const killed = start(["export", "-rate=100", other.address], strongroom);
       await vi.waitUntil(async () => (await secretsOf(other)).length > 3, { timeout: 60_000 });
@@ -191,7 +192,6 @@ describe("what import leaves behind", () => {
   const DENY = 'path "secret/data/app" { capabilities = ["deny"] }';
 
   beforeAll(async () => {
-    if (missing !== undefined) return;
     const post = (path: string, body: Readonly<Record<string, unknown>> = {}) => bao.ask("POST", path, body);
     await post("sys/namespaces/team");
     await post("identity/entity", { name: "ada" });

@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { run } from "@strongroom/cli/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
@@ -72,7 +71,7 @@ async function team(name: string) {
 }
 
 beforeAll(async () => {
-  [bao, ours] = await Promise.all([DevServer.start(home, [findBao()]), DevServer.start(home)]);
+  [bao, ours] = await Promise.all([DevServer.start(home, "OpenBao"), DevServer.start(home)]);
   for (const name of ["open", "closed", "ada", "all"]) await there(`secret/data/${name}`, { data: { value: SECRET } });
   await there("sys/auth/people", { type: "userpass", config: { max_lease_ttl: "9h" } });
   const { accessor } = await bao.ask("GET", "sys/auth/people");

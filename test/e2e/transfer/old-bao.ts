@@ -1,7 +1,6 @@
 /** OpenBao as the old server of a move: a development server with a second listener that has TLS. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { findBao } from "@strongroom/bench/bao-binary";
 import { freePort, issue } from "@strongroom/network/testing";
 import { DevServer } from "../dev-process.ts";
 
@@ -27,7 +26,7 @@ export async function startOldBao(home: string): Promise<OldBao> {
   writeFileSync(caFile, cert);
   writeFileSync(keyFile, key);
   writeFileSync(config, JSON.stringify({ listener: [{ tcp }] }));
-  return { server: await DevServer.start(home, [findBao()], { flags: [`-config=${config}`] }), port, caFile };
+  return { server: await DevServer.start(home, "OpenBao", { flags: [`-config=${config}`] }), port, caFile };
 }
 
 /** Stores the policy that `bridge open -plan` has printed, and returns a token as that output describes it. */

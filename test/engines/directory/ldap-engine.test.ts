@@ -172,7 +172,7 @@ describe("an LDAP library", () => {
   it("takes an account back only from its borrower or an operator", async () => {
     const loan = await checkOut(await newToken());
     const names = { service_account_names: loan.username };
-    await expect(world.write("ldap/library/pool/check-in", names)).rejects.toThrow("wasn't checked out by the caller");
+    await expect(world.write("ldap/library/pool/check-in", names)).rejects.toThrow("is on loan to another client");
     expect(await world.write("ldap/library/pool/check-in")).toEqual({ check_ins: [] });
     expect(await world.write("ldap/library/manage/pool/check-in", names)).toEqual({ check_ins: ["lent1"] });
     expect(works(loan)).toBe(false);

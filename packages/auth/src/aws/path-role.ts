@@ -115,8 +115,7 @@ async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Ch
   const before = ROLES.read(context.storage, roleName(fields));
   const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
   const arns = fields.get("bound_iam_principal_arn") ?? before?.arns ?? [];
-  if (arns.length === 0)
-    throw refusedField("at least one bound parameter should be specified on the role: bound_iam_principal_arn");
+  if (arns.length === 0) throw refusedField("the role admits no principal: give their ARNs in bound_iam_principal_arn");
   const principals = arns.filter((arn) => !arn.endsWith("*")).map(boundPrincipal);
   const resolvesIds = fields.get("resolve_aws_unique_ids") ?? before?.resolvesIds ?? true;
   if (before?.resolvesIds === true && !resolvesIds)

@@ -145,7 +145,7 @@ function checkKeys(config: JwtConfig): void {
   }
   if (sources > 1 || (sources === 0 && !isOwnCluster(config))) {
     throw refused(
-      "exactly one of 'jwt_validation_pubkeys', 'jwks_url', 'jwks_pairs' or 'oidc_discovery_url' must be set",
+      `the mount needs one source of signing keys and has ${sources}: set oidc_discovery_url, jwks_url, jwks_pairs or jwt_validation_pubkeys`,
     );
   }
   if ((discoveryUrl === "" ? keySetUrls : [discoveryUrl]).some((url) => parseHttpUrl(url) === undefined)) {

@@ -264,7 +264,7 @@ describe("config/ca", () => {
       [{ private_key: secret, public_key: KEY }, "does not belong to"],
       [{ private_key: secret }, "missing public_key"],
       [{ generate_signing_key: true, public_key: KEY }, "or a key pair, not both"],
-      [{ private_key: "x", public_key: KEY }, "unable to parse"],
+      [{ private_key: "x", public_key: KEY }, "private_key must hold an RSA"],
       [{ key_type: "dsa" }, "unknown ssh key pair algorithm"],
     ] as const) {
       expect((await mount.ask("POST config/ca", given)).error).toContain(error);

@@ -22,12 +22,7 @@ const CURVES: Readonly<Record<string, { readonly crv: string; readonly bytes: nu
 
 /** Parses a private key. Throws `LogicalError` for an invalid or unsupported one. */
 export function parsePrivateKey(text: string): KeyObject {
-  const blocks = readPemField(
-    "unable to parse private_key as an SSH private key",
-    text,
-    ["private key"],
-    ["public key"],
-  );
+  const blocks = readPemField("private_key", text, ["private key"], ["public key"]);
   const [block] = blocks;
   try {
     const key = block?.label === OPENSSH ? openSshKey(block.der) : createPrivateKey(plainPem(blocks));
@@ -35,9 +30,9 @@ export function parsePrivateKey(text: string): KeyObject {
     return key;
   } catch (cause) {
     const reason = /passphrase|encrypted/i.test(asError(cause).message)
-      ? "it is encrypted"
-      : "it is no RSA, ECDSA or Ed25519 key";
-    throw new LogicalError("invalid_request", `unable to parse private_key as an SSH private key: ${reason}`, {
+      ? "is encrypted: remove its passphrase first"
+      : "must hold an RSA, ECDSA or Ed25519 key";
+    throw new LogicalError("invalid_request", `private_key ${reason}`, {
       cause,
     });
   }

@@ -46,7 +46,10 @@ export const pathCacheConfig: PathDefinition = definePath({
       handler: (context, _request, fields) => {
         const cacheSize = fields.get("size") ?? 0;
         if (cacheSize !== 0 && cacheSize < MIN_CACHE_SIZE) {
-          throw new LogicalError("invalid_request", `size must be 0 or a value greater or equal to ${MIN_CACHE_SIZE}`);
+          throw new LogicalError(
+            "invalid_request",
+            `size is too small: give at least ${MIN_CACHE_SIZE}, or 0 for no limit`,
+          );
         }
         const config = { ...readMountConfig(context.storage), cacheSize };
         MOUNT_CONFIG.write(context.storage, config);

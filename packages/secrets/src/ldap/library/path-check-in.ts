@@ -49,7 +49,7 @@ function select(
     const account = members.find((member) => member.account.username === name)?.account;
     if (account === undefined) throw refused(`${JSON.stringify(name)} is not in the set`);
     if (account.loan !== undefined && !mayEnd(account.loan)) {
-      throw refused(`${JSON.stringify(name)} can't be checked in because it wasn't checked out by the caller`);
+      throw refused(`${JSON.stringify(name)} is on loan to another client: that client or an operator can check it in`);
     }
   }
   return returnable.filter(({ account }) => names.includes(account.username));

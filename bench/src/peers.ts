@@ -1,0 +1,39 @@
+/** OpenBao and HashiCorp Vault, the programs that tests and benchmarks run beside Strongroom. */
+import { execFileSync } from "node:child_process";
+import { join, resolve } from "node:path";
+
+const SERVICES = resolve(import.meta.dirname, "../../test/services");
+
+export const VAULTS = ["Vault 2.0.1", "Vault 1.21.4"] as const;
+export const PEERS = ["OpenBao", ...VAULTS] as const;
+export type Peer = (typeof PEERS)[number];
+
+/** The ports on 127.0.0.1 that a peer shares with its caller. Vault has no other connection. */
+export interface PeerPorts {
+  /** The peer's own listeners. */
+  readonly serves?: readonly number[];
+  /** The caller's servers, such as Strongroom, a database or another peer. */
+  readonly reaches?: readonly number[];
+}
+
+/**
+ * Returns the program and the first arguments that run a peer, which it installs if it is missing. Append the arguments
+ * of `bao` or `vault`. Each process of Vault runs in a network of its own, which has only loopback. The variable
+ * `BAO` names another program in place of the installed OpenBao.
+ */
+export function peerCommand(peer: Peer, { serves = [], reaches = [] }: PeerPorts = {}): readonly [string, ...string[]] {
+  if (peer === "OpenBao") return [process.env["BAO"] ?? install("openbao")];
+  return [
+    process.execPath,
+    join(SERVICES, "loopback-only.ts"),
+    ...serves.map((port) => `--serves=${port}`),
+    ...reaches.map((port) => `--reaches=${port}`),
+    "--",
+    install("vault", peer.slice("Vault ".length)),
+  ];
+}
+
+/** Returns the path of the program that the script installs. */
+function install(script: string, ...args: readonly string[]): string {
+  return execFileSync(join(SERVICES, `${script}.sh`), args, { encoding: "utf8", stdio: "pipe" }).trim();
+}
