@@ -12,6 +12,7 @@ import type { Measured } from "./test-run.ts";
 
 interface Stored {
   readonly seconds: number;
+  readonly longestSeconds: number;
   /** Of the files that `probes` depends on. Empty if a fault was hit, since that may have changed the test's course. */
   readonly digest: string;
   readonly probes: Readonly<Record<string, readonly number[]>>;
@@ -36,18 +37,18 @@ export class Coverage {
     return record === undefined || record.digest === "" || (record.probes[file]?.includes(probe) ?? false);
   }
 
-  /** The time that the test file last took. */
-  seconds(test: string): number | undefined {
-    return this.#record(test)?.seconds;
+  /** The longest time in which the file's last run ended no test. */
+  longestSeconds(test: string): number | undefined {
+    return this.#record(test)?.longestSeconds;
   }
 
   /** Estimates the seconds of a process that runs only this test file. */
   cost(test: string): number {
-    return 1 + importsOf(test).size / MODULES_A_SECOND + (this.seconds(test) ?? 0);
+    return 1 + importsOf(test).size / MODULES_A_SECOND + (this.#record(test)?.seconds ?? 0);
   }
 
   /** `isClean` says that the test has hit no active fault. */
-  add(test: string, { seconds, hits }: Measured, isClean: boolean): void {
+  add(test: string, { seconds, longestSeconds, hits }: Measured, isClean: boolean): void {
     if (!isClean && this.#record(test)?.digest) return;
     const probes: Record<string, number[]> = {};
     for (const hit of isClean ? hits : []) {
@@ -56,7 +57,7 @@ export class Coverage {
       probes[file] ??= [];
       probes[file].push(Number(hit.slice(file.length)));
     }
-    const record = { seconds, digest: isClean ? this.#digest(test, probes) : "", probes };
+    const record = { seconds, longestSeconds, digest: isClean ? this.#digest(test, probes) : "", probes };
     this.#records.set(test, record);
     writeAtomically(this.#path(test), JSON.stringify(record));
   }

@@ -36,7 +36,7 @@ export async function tryFaults(
     onProgress(left) {
       if (performance.now() - lastLineMs < PROGRESS_MS) return;
       lastLineMs = performance.now();
-      print(`${left.faults} faults are open, with at most ${left.files} test files to run`);
+      print(`open faults: ${left.faults}; test files to run: at most ${left.files}`);
     },
   }).run();
   const missed = verdicts.filter(({ result }) => result !== "killed" && result !== "hangs");

@@ -7,7 +7,7 @@ import { ROOT } from "./repository.ts";
 /** Reports after the first failure mean nothing. */
 export type Report =
   | { readonly type: "alive" }
-  | { readonly type: "passed"; readonly file: string; readonly seconds: number }
+  | { readonly type: "passed"; readonly file: string; readonly seconds: number; readonly longestSeconds: number }
   | { readonly type: "failed"; readonly file: string | undefined; readonly what: string; readonly isTest: boolean };
 
 export default class ParentReporter implements Reporter {
@@ -37,7 +37,11 @@ export default class ParentReporter implements Reporter {
     }
     this.#reportUnhandled();
     const { collectDuration, duration } = module.diagnostic();
-    send({ type: "passed", file, seconds: (collectDuration + duration) / 1000 });
+    const times = Array.from(module.children.allTests(), (test) => test.diagnostic()?.duration ?? 0);
+    // Loading, and the hooks of suites, also pass without a result.
+    const otherMs = collectDuration + duration - times.reduce((sum, ms) => sum + ms, 0);
+    const longestSeconds = Math.max(otherMs, ...times) / 1000;
+    send({ type: "passed", file, seconds: (collectDuration + duration) / 1000, longestSeconds });
   }
 
   onTestRunEnd(): void {

@@ -23,6 +23,8 @@ export interface Plan {
 
 export interface Measured {
   readonly seconds: number;
+  /** The longest time in which no test ended. */
+  readonly longestSeconds: number;
   /** The probes that were hit, as `FILE PROBE`. They include the hits of all modules that the process has loaded. */
   readonly hits: ReadonlySet<string>;
 }
@@ -82,7 +84,7 @@ export async function runTests(plan: Plan): Promise<Failure | undefined> {
       fail({ file: report.file ?? current(), kind: report.isTest ? "test" : "error", what });
     } else if (report.type === "passed") {
       passed.add(report.file);
-      plan.onPassed?.(report.file, { seconds: report.seconds, hits: hitsOf(directory, report.file, loading) });
+      plan.onPassed?.(report.file, { ...report, hits: hitsOf(directory, report.file, loading) });
     }
     clearTimeout(timer);
     timer = setTimeout(hang, plan.limitMs(current()));

@@ -27,13 +27,13 @@ async function verdictsOf(count: number, tests: Record<string, Behaviour>) {
       const kind = fails?.(faults.map(({ probe }) => probe));
       const hits = probes.map((probe) => `${SOURCE} ${probe}`);
       if (kind) return { file, kind, what: "", hits };
-      onPassed?.(file, { seconds: 1, hits: new Set(hits) });
+      onPassed?.(file, { seconds: 1, longestSeconds: 1, hits: new Set(hits) });
     }
     return undefined;
   };
   await new Trial(FAULTS.slice(0, count), {
     tests: Object.keys(tests),
-    coverage: { mayReach: () => true, seconds: () => undefined, cost: () => 1, add() {} },
+    coverage: { mayReach: () => true, longestSeconds: () => undefined, cost: () => 1, add() {} },
     run,
     onVerdict({ fault, result }) {
       results[fault.probe - 1] = result;

@@ -19,7 +19,7 @@ export interface Verdict {
 
 export interface Surroundings {
   readonly tests: readonly string[];
-  readonly coverage: Pick<Coverage, "mayReach" | "seconds" | "cost" | "add">;
+  readonly coverage: Pick<Coverage, "mayReach" | "longestSeconds" | "cost" | "add">;
   run(plan: Plan): Promise<Failure | undefined>;
   onVerdict(verdict: Verdict): void;
   onProgress(left: { readonly faults: number; readonly files: number }): void;
@@ -114,7 +114,7 @@ export class Trial {
     const { coverage } = this.#around;
     const limitMs = (file: string | undefined): number => {
       if (file === undefined || faults.length === 0) return PATIENCE_MS;
-      const seconds = coverage.seconds(file) ?? (this.#distance(file) <= 1 ? NEAR_TEST_SECONDS : undefined);
+      const seconds = coverage.longestSeconds(file) ?? (this.#distance(file) <= 1 ? NEAR_TEST_SECONDS : undefined);
       return seconds === undefined ? PATIENCE_MS : Math.min(PATIENCE_MS, 20_000 + 5000 * seconds);
     };
     const onPassed = (file: string, measured: Measured): void => {

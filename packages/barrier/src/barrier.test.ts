@@ -3,10 +3,12 @@ import { silentLogger } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { CLUSTER_KEY, EPOCH_KEY, KEY_KIND, KEYRING_KEY, Transaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { Barrier } from "./barrier.ts";
 import { decodeClusterRecord } from "./cluster-record.ts";
 import { IntegrityError, SealedError, UnknownFormatError } from "./errors.ts";
+import { createKeyWrap } from "./key-wrap.ts";
+import { unwrapKeyring } from "./keyring-record.ts";
 import { accessorRowKey, tokenRowKey } from "./sealed-rows.ts";
 import { SharedKeys } from "./shared-keys.ts";
 import { openTestBarrier, TEST_SCOPE } from "./testing/test-barrier.ts";
@@ -133,6 +135,26 @@ describe("Barrier", () => {
     view.put("new", plaintext);
     expect(tx.peek(view.storageKey("new"))?.term).toBe(2);
     expect(keys.activeTerm()).toBe(2);
+  });
+
+  it("wipes the keys that it has decrypted to describe the newest one", () => {
+    const { barrier, initialized } = openTestBarrier();
+    const { rootKey, barrierId, keyringRecord } = initialized;
+    const wrap = createKeyWrap({ entropy: new SeededRandom(1) });
+    const { tokenKey } = unwrapKeyring(wrap, rootKey.expose(), barrierId, keyringRecord);
+    const wiped: string[] = [];
+    const spies = [Uint8Array.prototype, Buffer.prototype].map((prototype: Uint8Array) =>
+      vi.spyOn(prototype, "fill").mockImplementation(function (this: Uint8Array) {
+        wiped.push(this.join());
+        this.set(new Uint8Array(this.length));
+        return this;
+      }),
+    );
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore();
+    });
+    barrier.keyInfo(keyringRecord);
+    expect(wiped).toContain(tokenKey.join());
   });
 
   it("rekeys: the new root key opens it, and the old one decrypts neither the row nor a new value", () => {

@@ -67,6 +67,13 @@ describe("a worker of a node with a read lease", () => {
     await run(cluster.close());
   });
 
+  it("serves no read that was cancelled", async () => {
+    const { cluster, run, follower } = await leasedCluster();
+    const signal = AbortSignal.abort(new Error("the client has left"));
+    await expect(follower.store.linearizableSnapshot({ ...cluster.within(5_000), signal })).rejects.toThrow();
+    await run(cluster.close());
+  });
+
   it("loses the lease in the moment in which its replica stops", async () => {
     const { cluster, run, follower } = await leasedCluster();
     const closed = follower.shell.close();

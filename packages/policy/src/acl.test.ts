@@ -5,6 +5,7 @@ import { type CompiledAcl, compileAcl } from "./acl.ts";
 import { BUILT_IN_POLICIES } from "./built-in-policies.ts";
 import type { AclOperation, AclQuery, RequestParameters } from "./decision.ts";
 import { MixedRootPolicyError } from "./errors.ts";
+import { explain } from "./explain.ts";
 import { parsePolicy } from "./parse-policy.ts";
 import type { TemplateContext, TemplateEntity } from "./template-context.ts";
 import { NO_IDENTITY } from "./template-context.ts";
@@ -283,5 +284,14 @@ describe("templates", () => {
     for (const pattern of patterns) expect(matches(pattern, "a/"), pattern).toBe(false);
     const acl = compileAcl([parsePolicy("p", rules("a/{{identity.entity.id}} read", "b read"))], NO_IDENTITY);
     expect([outcome(acl, "read", "a/"), outcome(acl, "read", "b")]).toEqual(["denied", "allowed"]);
+  });
+});
+
+describe("the hint for rules in the form of KV version 1", () => {
+  it("is given for a secret's path, but not for a secret that is named data", () => {
+    const acl = aclOf(rules("secret read", "secret/db read"));
+    const hintsOf = (path: string) => explain(acl, { path, operation: "read" }, true).hints;
+    expect(hintsOf("secret/data/db")).toEqual([expect.stringContaining("rules for KV version 2")]);
+    expect(hintsOf("secret/data")).toEqual([]);
   });
 });

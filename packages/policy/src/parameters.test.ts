@@ -53,6 +53,7 @@ describe("denied parameters", () => {
     ["users", ["root"], ["a, root", `${"a,".repeat(20_000)}root`], ["Root"]],
     ["statements", ["DROP*"], [["SELECT 1", "DROP x"]], ["SELECT 1, DROP"]],
     ["meta", [{ a: "1" }], ["b=2,a=1", [{ a: 1 }], { a: true }], [{ a: "2" }, { b: "1" }]],
+    ["meta", ["team*"], [{ team: "a" }, "role=b,teams=a"], [{ role: "team" }]],
     ["config", [{ ttl: "1h" }], [{ ttl: 3600, other: 1 }, [{ ttl: "60m" }]], [{ ttl: 60 }, {}]],
     ["vhosts", [{ a: 1, b: 2 }], ['{ "b": 2, "a": 1.0 }'], [{ a: 1 }]],
   ])("%s = %j stops every spelling, and no other value", (name, values, matching, others) => {

@@ -137,6 +137,11 @@ path "/secret/+/{{ identity.entity.name }}/x*" {
     for (const [text, message] of table) expect(problemOf(text).slice(0, message.length), text).toBe(message);
   });
 
+  it("takes 10,000 rules, and no more", () => {
+    const rules = 'path "a" { capabilities = ["read"] }\n'.repeat(10_000);
+    expect(problemOf(`${rules}path "b" {}`)).toBe("line 10001, column 6: a policy has at most 10000 rules");
+  });
+
   it.each(["mfa_methods", "expiration", "pagination_limit"])("refuses %s, which it would not enforce", (key) => {
     expect(problemOf(`path "a" {\n  ${key} = 1\n}`)).toBe(
       `line 2, column 3: path "a": this server does not enforce ${key}, so the rule would grant more than intended`,

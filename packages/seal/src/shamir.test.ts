@@ -93,6 +93,11 @@ describe("splitKey and combineShares", () => {
     await expect(combineShares(shares.slice(0, 4), config)).rejects.toThrow(InvalidShareError);
   });
 
+  it("combine nothing under a threshold that no seal can have", async () => {
+    const [first] = await splitKey(key, config);
+    await expect(combineShares([first as Uint8Array], { shares: 5, threshold: 1 })).rejects.toThrow(SealConfigError);
+  });
+
   it("refuse x = 0, which would decide the result alone, and duplicate values of x", async () => {
     const [a, b, c] = (await splitKey(key, config)) as [Uint8Array, Uint8Array, Uint8Array];
     const zero = Uint8Array.from([...c.subarray(0, 32), 0]);

@@ -45,9 +45,10 @@ describe("createServerCertificates", () => {
     };
     const first = at("2030-01-01");
     expect(endOf(first.certPem)).toBe("2030-04-01");
-    expect(at("2030-03-01")).toEqual(first);
-    const second = at("2030-03-03");
-    expect(endOf(second.certPem)).toBe("2030-06-01");
+    const thirtyDaysBeforeEnd = new X509Certificate(first.certPem).validToDate.getTime() - 30 * 86_400_000;
+    expect(at(new Date(thirtyDaysBeforeEnd - 1).toISOString())).toEqual(first);
+    const second = at(new Date(thirtyDaysBeforeEnd).toISOString());
+    expect(endOf(second.certPem)).toBe("2030-05-31");
     expect(second.fingerprint).toBe(first.fingerprint);
     const last = at("2039-12-25");
     expect(endOf(last.certPem)).toBe(endOf(first.caPem));

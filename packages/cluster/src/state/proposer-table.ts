@@ -147,8 +147,7 @@ export class ProposerTable {
     }
     rows.sort((a, b) => compareBytes(a.key, b.key));
     const sha256 = createHash("sha256");
-    for (const { key, value } of rows)
-      sha256.update(new ByteWriter(key.length + value.length + 8).bytes(key).bytes(value).view());
+    for (const { key, value } of rows) sha256.update(new ByteWriter().bytes(key).bytes(value).view());
     return Uint8Array.from(sha256.digest());
   }
 

@@ -4,10 +4,10 @@ import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, connect, createServer } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import { assert, utf8 } from "@strongroom/runtime";
+import { assert, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { eventually } from "@strongroom/runtime/testing";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { caFingerprint, createClusterCa } from "../identity/certificates.ts";
 import type { NodeIdentity } from "../identity/identity.ts";
 import { parseHostPort } from "./address.ts";
@@ -263,9 +263,14 @@ describe("calls", () => {
       message: "not now, ünd why",
     });
     await expect(call("missing")).rejects.toMatchObject({ code: "peer_refused", remoteCode: "unknown_method" });
+    const logged = vi.spyOn(silentLogger, "error");
+    onTestFinished(() => logged.mockRestore());
     await expect(call("bug")).rejects.toMatchObject({
       code: "peer_refused",
       message: expect.not.stringContaining("secret"),
+    });
+    expect(logged).toHaveBeenCalledWith(expect.stringContaining("internal error"), {
+      error: new TypeError("a secret detail"),
     });
     await expect(call("slow", 50)).rejects.toMatchObject({ code: "peer_unavailable" });
     await b.transport.close();

@@ -96,6 +96,22 @@ describe("a damaged log", () => {
     expect(statuses.at(-1)).toBe("ok");
   });
 
+  it("is reported if a segment is from another log with the same indexes and terms", () => {
+    const logOf = (byte: number): MemoryWalDisk => {
+      const disk = new MemoryWalDisk();
+      const wal = openInline(disk, createWal(disk, identity, { segmentBytes: SEGMENT_BYTES }));
+      for (let index = 1; segmentsOf(disk).length < 2; index++) {
+        const entries = [{ ...entry(index, 1), data: Uint8Array.of(byte) }];
+        wal.append({ token: index, entries, hardState: hardState(1, 0, 0) });
+      }
+      return disk;
+    };
+    const [disk, other] = [logOf(1), logOf(2)];
+    const first = segmentsOf(disk)[0] as string;
+    disk.corrupt(first, (bytes) => bytes.set(other.read(first)));
+    expect(recoverWal(disk)).toMatchObject({ status: "damaged", reason: expect.stringMatching(/does not continue/) });
+  });
+
   it("is reported if a segment is missing", () => {
     const { disk } = written(3, 40);
     const names = disk

@@ -9,6 +9,16 @@ describe.each(ROLES)("on the %s", (role) => {
   });
 
   describe("token roles", () => {
+    it("refuse other policies with either list of allowed ones alone", async () => {
+      for (const body of [{ allowed_policies: "reader" }, { allowed_policies_glob: "read*" }]) {
+        const [name] = Object.keys(body);
+        await world.call("update", `auth/token/roles/${name}`, { body });
+        const create = (policy: string) =>
+          world.code("update", `auth/token/create/${name}`, { body: { policies: [policy] } });
+        expect([await create("reader"), await create("admin")]).toEqual(["ok", expect.stringContaining("subset")]);
+      }
+    });
+
     it("limit tokens, and allow policies that the client does not have", async () => {
       const role = {
         allowed_policies: "reader",

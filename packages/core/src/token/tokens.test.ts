@@ -330,6 +330,7 @@ describe.each(ROLES)("on the %s", (role) => {
 
     it("is refused for tokens that cannot be renewed", async () => {
       const fixed = await world.create({ policies: ["app"], ttl: "1h", renewable: false });
+      expect(await lookup(fixed.token)).toMatchObject({ renewable: false, ttl: 3600 });
       expect(await world.code("update", "auth/token/renew-self", { token: fixed.token })).toBe(
         "invalid_request: lease is not renewable",
       );

@@ -2,6 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { EMPTY_CONF_STATE, type Entry, toIndex, toTerm } from "../entry.ts";
 import { CompactedError, RaftInvariantError, SnapshotOutOfDateError, UnavailableError } from "../errors.ts";
+import { ApplyQueue } from "./apply-queue.ts";
 import { MemoryLogStorage } from "./memory-log-storage.ts";
 import { RaftLog } from "./raft-log.ts";
 
@@ -133,5 +134,15 @@ describe("MemoryLogStorage", () => {
     expect(() => storage.createSnapshot(toIndex(6), EMPTY_CONF_STATE, new Uint8Array(0))).toThrow(
       SnapshotOutOfDateError,
     );
+  });
+});
+
+describe("ApplyQueue", () => {
+  it("refuses to count an entry as applied before it is committed", () => {
+    const log = new RaftLog(new MemoryLogStorage(), SILENT);
+    log.append(entries(1, [1]));
+    const queue = new ApplyQueue(log, { maxBytes: ALL, onlyDurable: false });
+    expect(() => queue.done(toIndex(1), 0)).toThrow(RaftInvariantError);
+    expect(queue.applied).toBe(0);
   });
 });

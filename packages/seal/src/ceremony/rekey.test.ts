@@ -100,6 +100,35 @@ describe("rekey", () => {
     expect(await give(cluster, 1, "verify", first as Uint8Array)).toMatchObject({ outcome: "committed" });
   });
 
+  it("restarts no verification while the new seal is being committed", async () => {
+    const cluster = await openCluster();
+    await begin(cluster.node(1).service, NEW_SEAL, true);
+    const [first, second] = (await approve(cluster)).shares.map((share) => share.expose());
+    await give(cluster, 3, "verify", first as Uint8Array);
+    let answer: unknown;
+    cluster.beforeCommit = async () => {
+      answer = await cluster
+        .node(2)
+        .service.operations.restartRekeyVerification()
+        .catch((error: unknown) => error);
+    };
+    expect(await give(cluster, 3, "verify", second as Uint8Array)).toMatchObject({ outcome: "committed" });
+    expect(answer).toBeInstanceOf(CeremonyRefusedError);
+  });
+
+  it("stores no backup unless one was asked for", async () => {
+    const cluster = await openCluster();
+    await begin(cluster.node(1).service, NEW_SEAL, false);
+    expect([(await approve(cluster)).outcome, cluster.backup]).toEqual(["committed", undefined]);
+  });
+
+  it("tells the operator to upgrade a leader that does not know a request", async () => {
+    const cluster = await openCluster();
+    cluster.olderNodes.add(1);
+    const options = { ...NEW_SEAL, verify: false, pgpKeys: [], backup: false, labels: ["a", "b", "c", "d"] };
+    await expect(cluster.node(2).service.operations.beginRekey(options)).rejects.toThrow("upgrade it first");
+  });
+
   it("sends neither shares nor a root key in clear text", async () => {
     const cluster = await openCluster();
     await begin(cluster.node(2).service, NEW_SEAL, false);

@@ -58,6 +58,8 @@ export class TestCluster {
   rootKey: Uint8Array;
   /** Makes every commit of a rekey fail. */
   commitFails = false;
+  /** The commit of a rekey waits for it. */
+  beforeCommit: (() => Promise<void>) | undefined;
   leader: number | undefined = 1;
   record: Uint8Array | undefined;
   shares: readonly Uint8Array[] = [];
@@ -133,6 +135,7 @@ export class TestCluster {
         custodianLabels: () => this.labels,
         recordStep: (step) => this.steps.push(stepText(step)),
         commitRekey: async ({ rootKey, record, previous, labels, backup }) => {
+          await this.beforeCommit?.();
           if (this.commitFails || this.#messagesLeft <= 0) throw new Error("not committed");
           if (this.record === undefined || !equalBytes(previous, this.record)) throw new Error("another seal");
           this.record = copyBytes(record);
