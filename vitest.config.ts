@@ -16,8 +16,14 @@ export default defineConfig({
     isolate: false,
     // Node runs the sources itself, as it does the product's. Vite's runner would turn each imported name into a getter.
     experimental: { viteModuleRunner: false, nodeLoader: false },
-    // A worker's heap is mostly code that later files need again, so V8 may collect it less often.
-    execArgv: ["--heap-growing-percent=200", "--no-flush-bytecode", "--no-memory-reducer"],
+    // A worker's heap is mostly code that later files need again, so V8 may collect it less often. By default it would
+    // also mark all of it for every 64 MiB of new buffers.
+    execArgv: [
+      "--heap-growing-percent=200",
+      "--no-flush-bytecode",
+      "--no-memory-reducer",
+      "--external-memory-accounted-in-global-limit",
+    ],
     // By default vitest leaves a core idle, which is half of a small machine. Tests with services mostly wait.
     maxWorkers: suite === "services" ? Math.max(4, cores) : Math.max(2, cores - 1),
     sequence: { sequencer: LongFilesFirst },

@@ -26,7 +26,7 @@ async function list(within: string, options: CallOptions = {}): Promise<string[]
 }
 
 async function pass(hours: number): Promise<void> {
-  time.advance(hours * 3_600_000);
+  time.skip(hours * 3_600_000);
   await node.core.background.run("scheduler");
 }
 

@@ -48,7 +48,7 @@ describe("a certificate login", () => {
     });
     await expect(mount.login("login", { ...showing(web), body: { name: "A" } })).rejects.toThrow("constraints");
     await expect(login()).rejects.toThrow(INVALID);
-    mount.time.advance(30 * 24 * 60 * MINUTE_MS);
+    mount.time.skip(30 * 24 * 60 * MINUTE_MS);
     await expect(login(web)).rejects.toThrow(INVALID);
   });
 
@@ -152,7 +152,7 @@ describe("a chain", () => {
     await expect(login(openssl.issue("/CN=leaf", { by: middle }))).rejects.toThrow("must also send its intermediate");
     await expect(through([CA], ["extendedKeyUsage=serverAuth"])).rejects.toThrow("the certificate is not for clients");
     await expect(through([CA, "2.999.1=critical,ASN1:NULL"])).rejects.toThrow('"middle" has the unknown critical');
-    mount.time.advance(31 * 24 * 60 * MINUTE_MS);
+    mount.time.skip(31 * 24 * 60 * MINUTE_MS);
     await expect(login(web)).rejects.toThrow(`${INVALID}: the certificate has expired`);
   });
 

@@ -107,7 +107,9 @@ function addRest(branch: Branch, pattern: string, leaf: Leaf, ending: readonly s
 
 /** The captures of `pattern`, in order. */
 export function captureNames(pattern: string): readonly string[] {
-  return pattern.split("/").flatMap((segment) => (/^[:*]/.test(segment) ? [segment.slice(1)] : []));
+  const names: string[] = [];
+  for (const segment of pattern.split("/")) if (segment[0] === ":" || segment[0] === "*") names.push(segment.slice(1));
+  return names;
 }
 
 function newBranch(): Branch {

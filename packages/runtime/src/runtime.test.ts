@@ -57,6 +57,17 @@ describe("VirtualTime", () => {
     time.advance(100);
     expect(seen).toEqual(["a10", "tick10", "b20", "tick20"]);
   });
+
+  it("runs each overdue timer once after a skip, and later ones at their times", () => {
+    const time = new VirtualTime();
+    const seen: string[] = [];
+    time.after(20, () => seen.push(`a${time.monotonicMs()}`));
+    time.after(105, () => seen.push(`b${time.monotonicMs()}`));
+    time.every(10, () => seen.push(`tick${time.monotonicMs()}`));
+    time.skip(100);
+    time.advance(10);
+    expect(seen).toEqual(["tick100", "a100", "b105", "tick110"]);
+  });
 });
 
 describe("SeededRandom", () => {

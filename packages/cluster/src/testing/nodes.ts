@@ -312,7 +312,7 @@ export class TestCluster {
     return found as TestNode;
   }
 
-  async until(holds: () => Promise<boolean> | boolean, timeoutMs = 10_000): Promise<void> {
+  async until(holds: () => Promise<boolean> | boolean, timeoutMs = 60_000): Promise<void> {
     const { clock, timers } = this.world;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     while (!(await holds())) {

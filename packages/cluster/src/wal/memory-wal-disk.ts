@@ -8,6 +8,7 @@ import { copyBytes } from "@strongroom/runtime";
 import type { WalDisk } from "./wal-disk.ts";
 
 const SECTOR_BYTES = 512;
+const EMPTY_SECTOR = new Uint8Array(SECTOR_BYTES);
 
 interface MemoryFile {
   bytes: Uint8Array;
@@ -38,9 +39,11 @@ export class MemoryWalDisk implements WalDisk {
       throw new Error("ENOSPC: no space left on device, write");
     }
     const end = offset + bytes.length;
-    if (end > file.bytes.length) file.bytes = grown(file.bytes, Math.ceil(end / SECTOR_BYTES) * SECTOR_BYTES);
+    const oldEnd = file.bytes.length;
+    if (end > oldEnd) file.bytes = grown(file.bytes, Math.ceil(end / SECTOR_BYTES) * SECTOR_BYTES);
     for (let at = offset - (offset % SECTOR_BYTES); at < end; at += SECTOR_BYTES) {
-      if (!file.unsynced.has(at)) file.unsynced.set(at, file.bytes.slice(at, at + SECTOR_BYTES));
+      if (file.unsynced.has(at)) continue;
+      file.unsynced.set(at, at < oldEnd ? file.bytes.slice(at, at + SECTOR_BYTES) : EMPTY_SECTOR);
     }
     file.bytes.set(bytes, offset);
   }
@@ -90,8 +93,10 @@ export class MemoryWalDisk implements WalDisk {
   }
 }
 
+/** Leaves room behind the file, so that a file that is written piece by piece is copied only a few times. */
 function grown(bytes: Uint8Array, length: number): Uint8Array {
-  const result = new Uint8Array(length);
+  if (length <= bytes.buffer.byteLength) return new Uint8Array(bytes.buffer, 0, length);
+  const result = new Uint8Array(new ArrayBuffer(Math.max(length, 2 * bytes.length)), 0, length);
   result.set(bytes);
   return result;
 }

@@ -112,7 +112,7 @@ describe("a failed revocation", () => {
       attempts: 6,
       error: "the outside world does not answer",
     });
-    world.time.advance(1000 * HOUR_MS);
+    world.time.skip(1000 * HOUR_MS);
     await world.expire();
     expect(world.outside.asked).toHaveLength(6);
     world.outside.failing = false;

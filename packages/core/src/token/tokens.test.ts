@@ -312,9 +312,9 @@ describe.each(ROLES)("on the %s", (role) => {
         const code = await world.code("update", "auth/token/renew-self", { token, body: { increment } });
         expect(code, JSON.stringify(increment)).toMatch(/^invalid_field: /);
       }
-      world.time.advance(2_700_000_000);
+      world.time.skip(2_700_000_000);
       expect(await world.works(token)).toBe(true);
-      world.time.advance(100_000_000);
+      world.time.skip(100_000_000);
       expect(await world.works(token)).toBe(false);
     });
 

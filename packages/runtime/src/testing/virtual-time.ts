@@ -66,6 +66,15 @@ export class VirtualTime implements Clock, Timers {
     this.#nowMs = endMs;
   }
 
+  /**
+   * Advances by `durationMs` as if the process had been paused: each callback that is due by then runs once. Use it for
+   * days, in which `advance` would run a node's periodic checks a million times.
+   */
+  skip(durationMs: number): void {
+    this.#nowMs += durationMs;
+    this.advance(0);
+  }
+
   /** Advances to the next callback and runs it. Returns false, and stays, if none is due by the monotonic time `endMs`. */
   step(endMs: number): boolean {
     const next = this.#alarms.at(-1);

@@ -88,7 +88,7 @@ describe("the versions of a policy", () => {
     const texts = async () => (await world.store.rows()).filter(({ row }) => row.value.length > 5000).length;
     for (let i = 0; i < 23; i++) await put("big", `# ${i} ${"x".repeat(5000)}`);
     await world.call("delete", `${ACL}/big`);
-    world.time.advance(29 * DAY_MS);
+    world.time.skip(29 * DAY_MS);
     await runJobs();
     expect([await read("big"), (await numbers("big"))?.length, await texts()]).toEqual([undefined, 20, 20]);
     world.time.advance(DAY_MS);
