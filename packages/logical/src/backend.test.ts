@@ -18,13 +18,15 @@ const path: PathDefinition = {
   description: "Keys have names.",
 };
 
+const { object: _, ...withoutObject } = path;
+
 function backend(...paths: readonly PathDefinition[]): Backend {
   return defineBackend({ type: "test", help: "Holds keys.", paths });
 }
 
 describe("defineBackend", () => {
   it.each<[string, PathDefinition]>([
-    ["a write without an effect", { ...path, object: undefined, operations: { delete: path.operations.read } }],
+    ["a write without an effect", withoutObject],
     ["a twin that is no route", { ...path, effect: { sameAs: "key/:name" } }],
     ["a capture without a field", { ...path, pattern: "keys/:other" }],
     [
@@ -64,6 +66,7 @@ describe("help", () => {
           "/kms/keys/{name}",
           new Map<string, unknown>([
             ["description", "Named keys."],
+            ["x-strongroom-object", { noun: "key" }],
             [
               "parameters",
               [
@@ -80,6 +83,7 @@ describe("help", () => {
               "get",
               {
                 summary: "Read a key.",
+                "x-strongroom-effect": { class: "none" },
                 parameters: [{ name: "size", in: "query", description: "Bits.", schema }],
                 responses: { "200": { description: "OK" } },
               },
@@ -88,6 +92,7 @@ describe("help", () => {
               "post",
               {
                 summary: "Change a key.",
+                "x-strongroom-effect": { class: "setting" },
                 requestBody: {
                   content: {
                     "application/json": { schema: { type: "object", properties: new Map([["size", schema]]) } },

@@ -17,7 +17,7 @@ import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
-import type { LogicalResponse } from "./response.ts";
+import type { LogicalResponse, NeedResponse } from "./response.ts";
 import { captureNames } from "./router.ts";
 import type { StandingHooks } from "./standing.ts";
 import type { LogicalStorage } from "./storage.ts";
@@ -29,7 +29,7 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   readonly effect?: DeclaredEffect<S>;
   /** Runs before the transaction, once for each attempt. The handler receives the result as `context.prepared`. */
   prepare?(context: PrepareContext, request: LogicalRequest, fields: Fields<S>): Promise<unknown>;
-  /** `prepare` runs only after the handler has thrown `PreparedStaleError`, for an operation that rarely needs it. */
+  /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`, for an operation that rarely needs it. */
   readonly preparesOnDemand?: true;
   /** A read or list whose handler may write, such as one that creates what it shows. */
   readonly writes?: true;
@@ -155,10 +155,10 @@ export interface Backend {
    * The grant for renewing a token of this auth method; without this hook, the grant of the login. Throws
    * `LogicalError` if the login would no longer be granted.
    */
-  renewLogin?(context: RequestContext, login: HeldLogin): TokenGrant | Promise<TokenGrant>;
+  renewLogin?(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse | Promise<TokenGrant>;
   /**
    * Runs before the transaction of a renewal, for a method that asks another system whether the login still holds.
-   * `renewLogin` receives the result as `context.prepared`, and may throw `PreparedStaleError`.
+   * `renewLogin` receives the result as `context.prepared`, and may return `NEEDS_PREPARE`.
    */
   prepareRenewal?(context: PrepareContext, login: HeldLogin): Promise<unknown>;
   /**

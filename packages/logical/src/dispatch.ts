@@ -13,9 +13,8 @@ import { checkTexts } from "./field-size.ts";
 import { type Normalizer, normalizerOf } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { impossiblePolicyNames } from "./policy-name.ts";
-import { PreparedStaleError } from "./prepare.ts";
 import type { LogicalRequest, RequestContext } from "./request.ts";
-import { type LogicalResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
+import { type LogicalResponse, withWarnings } from "./response.ts";
 import type { RouteMatch } from "./router.ts";
 import { isScan } from "./scan.ts";
 
@@ -80,18 +79,9 @@ export function dispatch(
 
 export function runCall(call: Call, context: RequestContext): LogicalResponse | Promise<LogicalResponse> {
   const { definition, request, fields, warnings } = call;
-  try {
-    const response = definition.handler(context, request, fields);
-    if (response instanceof Promise) return response.then((settled) => withWarnings(settled, warnings), asNeed);
-    return withWarnings(response, warnings);
-  } catch (error) {
-    return asNeed(error);
-  }
-}
-
-function asNeed(error: unknown): LogicalResponse {
-  if (error instanceof PreparedStaleError) return NEEDS_PREPARE;
-  throw error;
+  const response = definition.handler(context, request, fields);
+  if (response instanceof Promise) return response.then((settled) => withWarnings(settled, warnings));
+  return withWarnings(response, warnings);
 }
 
 const NOTHING: ReadonlySet<string> = new Set();

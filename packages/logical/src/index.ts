@@ -130,7 +130,6 @@ export { flatMapPaced } from "./paced.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
-export { PreparedStaleError } from "./prepare.ts";
 export type {
   Caller,
   Ended,
@@ -158,7 +157,7 @@ export type {
   RefusalResponse,
   StreamResponse,
 } from "./response.ts";
-export { listResponse, withWarnings } from "./response.ts";
+export { listResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
 export type { Rotatable, RotationContext } from "./rotation.ts";
 export { claimRotation, completeRotation, rotatePassword, rotationBusyError, rotationFreeMs } from "./rotation.ts";
 export type { RouteMatch } from "./router.ts";

@@ -48,7 +48,7 @@ export interface ObjectKind {
 }
 
 /** What is done to an object. A patch is an update. */
-export type Action = Exclude<Operation, "patch">;
+type Action = Exclude<Operation, "patch">;
 
 /** The part of an effect that no request changes. Routes are named by their patterns. */
 export interface StaticEffect {
@@ -82,8 +82,8 @@ export interface Touch {
 export interface TouchContext {
   readonly storage: RowReader;
   readonly mount: MountInfo;
-  mountAt(path: string): MountInfo | undefined;
-  mountWith(uuid: string): MountInfo | undefined;
+  readonly mountAt: (path: string) => MountInfo | undefined;
+  readonly mountWith: (uuid: string) => MountInfo | undefined;
 }
 
 /** The functions run only for a token with gates, and before the handler has checked the fields. */

@@ -2,7 +2,7 @@
  * The work of an operation before its transaction that must not be repeated with it, such as hashing a password or a
  * call to another system. It reads a state that is at least as new as the request, and cannot write.
  */
-import { type Entropy, type Logger, type Metrics, StrongroomError } from "@strongroom/runtime";
+import type { Entropy, Logger, Metrics } from "@strongroom/runtime";
 import type { MountInfo } from "./request.ts";
 import type { LogicalStorage } from "./storage.ts";
 
@@ -30,17 +30,4 @@ export interface PasswordHasher {
   hash(password: Uint8Array): Promise<string>;
   /** True if `password` matches. Takes as long for an invalid hash as for a valid one. Throws as `hash`. */
   verify(password: Uint8Array, hash: string): Promise<boolean>;
-}
-
-/**
- * Thrown by a handler that finds another state than its `prepare` saw. The operation is then prepared and run again,
- * until the request's deadline. It depends on stored state, so it counts only on a fresh one.
- */
-export class PreparedStaleError extends StrongroomError {
-  readonly code = "prepared_stale";
-  readonly fromState = true;
-
-  constructor() {
-    super("what the request was prepared with has changed; try again");
-  }
 }

@@ -2,7 +2,7 @@
  * The secret IDs of imported roles, which only the old server knows. One with unlimited uses is copied with its limits at
  * its first login here. The others stay there, and each login here spends a use there.
  */
-import { type LogicalRequest, type PrepareContext, PreparedStaleError, type RequestContext } from "@strongroom/logical";
+import type { LogicalRequest, PrepareContext, RequestContext } from "@strongroom/logical";
 import { type Bridge, bridgeTo, countCheck, OldServer, OldServerError, unexpected } from "@strongroom/logical/bridge";
 import { Networks } from "@strongroom/runtime";
 import { findRole, type RoleRow } from "./role-row.ts";
@@ -35,14 +35,18 @@ interface Answer {
 }
 
 /**
- * Returns the row for a secret ID that is not stored, if the old server has accepted it. Throws `PreparedStaleError` to
+ * Returns the row for a secret ID that is not stored, if the old server has accepted it. Returns "unasked" to
  * have it asked, but only once for a request, because each question may spend a use.
  */
-export function oldSecretId(context: RequestContext, role: RoleRow, hash: string): SecretIdRow | "outside" | undefined {
+export function oldSecretId(
+  context: RequestContext,
+  role: RoleRow,
+  hash: string,
+): SecretIdRow | "outside" | "unasked" | undefined {
   const { storage } = context;
   if (bridgeTo(context, role.imported?.from) === undefined || isSettled(storage, role, hash)) return undefined;
   const answer = context.prepared as Answer | undefined;
-  if (answer?.hash !== hash) throw new PreparedStaleError();
+  if (answer?.hash !== hash) return "unasked";
   if (answer.found === undefined || isSettled(storage, role, answer.found.row.accessor)) return undefined;
   const { row, use } = answer.found;
   if (use === "outside") return use;

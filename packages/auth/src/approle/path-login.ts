@@ -7,6 +7,7 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -74,6 +75,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   if (secretId === "") throw missingSecretId();
   const hash = hashSecretId(context.storage, role, secretId);
   const secret = readSecretId(context.storage, role, hash) ?? oldSecretId(context, role, hash);
+  if (secret === "unasked") return NEEDS_PREPARE;
   if (secret === "outside") throw outside();
   if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");
   if (!admits(secret.cidrList, request)) throw outside();

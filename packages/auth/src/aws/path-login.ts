@@ -7,9 +7,9 @@ import {
   type Fields,
   type HeldLogin,
   type LogicalStorage,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
   refused,
   type TokenGrant,
@@ -48,7 +48,7 @@ export const pathLogin: PathDefinition = definePath({
       prepare: (context, _request, fields) => identify(context, fields),
       handler: ({ storage, prepared }, { remoteAddress }) => {
         const { login, client } = prepared as Identified;
-        if (!isDeepStrictEqual(client, CLIENT.read(storage))) throw new PreparedStaleError();
+        if (!isDeepStrictEqual(client, CLIENT.read(storage))) return NEEDS_PREPARE;
         const role = admittingRole(storage, login);
         const grant = grantFor(storage, role, login);
         return {

@@ -7,10 +7,10 @@ import {
   type Fields,
   LogicalError,
   type LogicalRequest,
+  NEEDS_PREPARE,
   type OperationDefinition,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   refusedField,
 } from "@strongroom/logical";
 import { fromUtf8, toUuid } from "@strongroom/runtime";
@@ -63,7 +63,7 @@ const write: OperationDefinition<typeof FIELDS> = {
   },
   handler: ({ storage, prepared }, _request, fields) => {
     const { before, after } = prepared as Change;
-    if (!isDeepStrictEqual(before, ROLES.read(storage, roleName(fields)))) throw new PreparedStaleError();
+    if (!isDeepStrictEqual(before, ROLES.read(storage, roleName(fields)))) return NEEDS_PREPARE;
     ROLES.write(storage, roleName(fields), after);
     return { kind: "empty" };
   },

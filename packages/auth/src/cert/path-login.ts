@@ -4,8 +4,8 @@ import {
   definePath,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
-  PreparedStaleError,
   type RequestContext,
 } from "@strongroom/logical";
 import { withColons } from "@strongroom/x509";
@@ -45,7 +45,7 @@ export function pathLogin(ocsp: OcspClient): PathDefinition {
 function login({ storage, prepared }: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
   const admission = prepared as Admission;
   const { name, role, certificate } = admission;
-  if (!isDeepStrictEqual(ROLES.read(storage, name), role)) throw new PreparedStaleError();
+  if (!isDeepStrictEqual(ROLES.read(storage, name), role)) return NEEDS_PREPARE;
   const metadata = metadataOf(admission);
   const grant = grantOf(role.token, {
     displayName: role.display_name,

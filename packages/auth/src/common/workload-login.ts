@@ -12,9 +12,9 @@ import {
   type Internal,
   invalid,
   type NamedRows,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
   type RowReader,
   refused,
@@ -80,11 +80,13 @@ export function workloadLogin<
     subject,
     admitted: await method.admit(attempt, subject),
   });
-  const grantFor = ({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant => {
+  const isStale = ({ storage, prepared }: RequestContext): boolean => {
+    const { config, role, roleName } = (prepared as Prepared).attempt;
+    return !isDeepStrictEqual([config, role], [method.configOf(storage), roles.read(storage, roleName)]);
+  };
+  const grantFor = ({ prepared }: RequestContext, remoteAddress?: string): TokenGrant => {
     const { attempt, subject, admitted } = prepared as Prepared;
-    const { config, role, roleName } = attempt;
-    if (!isDeepStrictEqual([config, role], [method.configOf(storage), roles.read(storage, roleName)]))
-      throw new PreparedStaleError();
+    const { role, roleName } = attempt;
     const { facts, ...names } = admitted;
     return grantOf(loginSettings(role.token, [], remoteAddress), {
       ...names,
@@ -108,7 +110,8 @@ export function workloadLogin<
           const attempt = attemptOf(context, nameOf(given, "role name"), false);
           return prepare(attempt, await method.identify(attempt, fields));
         },
-        handler: (context, { remoteAddress }) => ({ kind: "auth", grant: grantFor(context, remoteAddress) }),
+        handler: (context, { remoteAddress }) =>
+          isStale(context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
       },
     },
     synopsis: `Log in with a token of ${method.cloud}.`,
@@ -120,6 +123,7 @@ export function workloadLogin<
     prepareRenewal: async (context, { internal }) =>
       prepare(attemptOf(context, internal["role"] as string, true), internal["subject"] as Subject),
     renewLogin(context, { policies }) {
+      if (isStale(context)) return NEEDS_PREPARE;
       const grant = grantFor(context);
       if (!hasPolicies(policies, grant)) throw refused("policies have changed, not renewing");
       return grant;

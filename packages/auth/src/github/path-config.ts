@@ -5,8 +5,8 @@ import {
   boundedWait,
   definePath,
   invalidField,
+  NEEDS_PREPARE,
   type PathDefinition,
-  PreparedStaleError,
   publicAddress,
   refusedField,
 } from "@strongroom/logical";
@@ -62,7 +62,7 @@ export function pathConfig(github: Github): PathDefinition {
         },
         handler: ({ storage, prepared }) => {
           const { before, after } = prepared as Change;
-          if (!isDeepStrictEqual(before, CONFIG.read(storage))) throw new PreparedStaleError();
+          if (!isDeepStrictEqual(before, CONFIG.read(storage))) return NEEDS_PREPARE;
           CONFIG.write(storage, after);
           return { kind: "empty" };
         },

@@ -4,6 +4,7 @@ import {
   boundedWait,
   definePath,
   invalid,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -33,7 +34,8 @@ export function pathLogin(github: Github): PathDefinition {
       update: {
         summary: "Log in.",
         prepare: (context, _request, fields) => verify(github, context, fields.get("token") ?? ""),
-        handler: (context, { remoteAddress }) => ({ kind: "auth", grant: grantFor(context, remoteAddress) }),
+        handler: (context, { remoteAddress }) =>
+          isStale(context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
       },
     },
     synopsis: "Log in with a token of GitHub.",
@@ -44,7 +46,7 @@ export function pathLogin(github: Github): PathDefinition {
 export function renewalHooks(github: Github): Pick<Backend, "prepareRenewal" | "renewLogin"> {
   return {
     prepareRenewal: (context, { internal }) => verify(github, context, internal["token"] as string),
-    renewLogin: (context, login) => concludeRenewal(login, grantFor(context)),
+    renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
   };
 }
 
@@ -55,10 +57,13 @@ async function verify(github: Github, { storage, signal }: PrepareContext, token
   return { config, token, member: await github.member(config, token, boundedWait(signal).signal) };
 }
 
+function isStale({ storage, prepared }: RequestContext): boolean {
+  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
+}
+
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant {
   const { config, token, member } = prepared as Prepared;
   const { login, teams } = member;
-  CONFIG.checkUnchanged(storage, config);
   const mappings = [...readMappings(storage, TEAMS, teams), ...readMappings(storage, USERS, [login])];
   const policies = mappings.flatMap((mapping) => mapping.policies);
   return grantOf(loginSettings(memberSettings(storage, config), policies, remoteAddress), {

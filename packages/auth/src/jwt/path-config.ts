@@ -6,9 +6,9 @@ import {
   type Fields,
   isChoice,
   LogicalError,
+  NEEDS_PREPARE,
   type OperationDefinition,
   type PathDefinition,
-  PreparedStaleError,
   type RowReader,
   readPemField,
   refused,
@@ -101,7 +101,7 @@ function writeOperation(
     handler: (context, _request, fields) => {
       const { storage } = context;
       const { config, problems } = context.prepared as { config: JwtConfig; problems: readonly string[] };
-      if (JSON.stringify(configOf(storage, fields)) !== JSON.stringify(config)) throw new PreparedStaleError();
+      if (JSON.stringify(configOf(storage, fields)) !== JSON.stringify(config)) return NEEDS_PREPARE;
       checkMembers(context, config);
       CONFIG.write(storage, config);
       saveAliasCase(context, fields.get("aliases_ignore_case"));

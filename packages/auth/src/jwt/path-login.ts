@@ -1,5 +1,12 @@
 /** `login`: exchanges a signed JWT for a token. */
-import { definePath, type Fields, type PathDefinition, type PrepareContext, refused } from "@strongroom/logical";
+import {
+  definePath,
+  type Fields,
+  NEEDS_PREPARE,
+  type PathDefinition,
+  type PrepareContext,
+  refused,
+} from "@strongroom/logical";
 import type { Claims } from "../common/signed-jwt.ts";
 import { CONFIG, type JwtConfig } from "./config-row.ts";
 import type { ProviderCache } from "./provider.ts";
@@ -29,7 +36,7 @@ export function pathLogin(providers: ProviderCache): PathDefinition {
         prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
         handler: ({ storage, nowMs, prepared }, { remoteAddress }) => {
           const { config, roleName, claims } = prepared as VerifiedLogin;
-          CONFIG.checkUnchanged(storage, config);
+          if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
           const role = requireRole(storage, roleName, "jwt");
           checkValidity(claims, role, nowMs);
           if (role.bound_audiences.length === 0 && audiencesOf(claims).length > 0) {

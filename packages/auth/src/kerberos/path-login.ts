@@ -6,6 +6,7 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -96,8 +97,7 @@ function checkSpelling(names: readonly string[], username: string): void {
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
   const { storage } = context;
   const { config, ldap, verified, groups } = context.prepared as Prepared;
-  CONFIG.checkUnchanged(storage, config);
-  LDAP_CONFIG.checkUnchanged(storage, ldap);
+  if (CONFIG.differsFrom(storage, config) || LDAP_CONFIG.differsFrom(storage, ldap)) return NEEDS_PREPARE;
   useOnce(context, verified);
   const user = verified.client.name.join("/");
   const policies = readMappings(storage, GROUPS, groups).flatMap((mapping) => mapping.policies);

@@ -9,9 +9,10 @@ import {
   type HeldLogin,
   LogicalError,
   matchesGlob,
+  NEEDS_PREPARE,
+  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
   refused,
   type TokenGrant,
@@ -71,7 +72,7 @@ export const pathLogin: PathDefinition = definePath({
       },
       handler: ({ storage, prepared }, { remoteAddress }) => {
         const { login, rules } = prepared as Reviewed;
-        if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) throw new PreparedStaleError();
+        if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
         const grant = grantFor(rules.role, login);
         return {
           kind: "auth",
@@ -105,9 +106,9 @@ export async function prepareRenewal(context: PrepareContext, { internal }: Held
   return { login: { roleName, account }, rules };
 }
 
-export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant {
+export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant | NeedResponse {
   const { login, rules } = prepared as Reviewed;
-  if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) throw new PreparedStaleError();
+  if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
   if (!hasPolicies(policies, rules.role.token)) throw refused("policies have changed, not renewing");
   return grantFor(rules.role, login);
 }

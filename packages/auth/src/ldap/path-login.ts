@@ -6,6 +6,8 @@ import {
   type HeldLogin,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
+  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -60,8 +62,8 @@ export async function prepareRenewal({ storage, signal, mount }: PrepareContext,
   return { ...verdict, config, credentials };
 }
 
-export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant {
-  return concludeRenewal(login, responseOf(context)?.grant);
+export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
+  return isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, responseOf(context)?.grant);
 }
 
 async function prepareLogin(context: PrepareContext, { username, password }: Credentials): Promise<Prepared> {
@@ -77,6 +79,7 @@ async function prepareLogin(context: PrepareContext, { username, password }: Cre
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
+  if (isStale(context)) return NEEDS_PREPARE;
   const { name, exists } = (context.prepared as Prepared).account;
   return concludeLogin(context, new Lockout(context, name, exists), {
     granted: responseOf(context, remoteAddress),
@@ -84,10 +87,13 @@ function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): Logi
   });
 }
 
+function isStale({ storage, prepared }: RequestContext): boolean {
+  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
+}
+
 /** Undefined if the directory has refused the user. */
 function responseOf({ storage, prepared }: RequestContext, remoteAddress?: string): AuthResponse | undefined {
   const { config, credentials, user } = prepared as Prepared;
-  CONFIG.checkUnchanged(storage, config);
   if (user === undefined) return undefined;
   const { username } = credentials;
   const own = readMappings(storage, USERS, [username]);

@@ -2,6 +2,7 @@
 import {
   type Backend,
   definePath,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -54,6 +55,7 @@ export function pathLogin(okta: Okta): PathDefinition {
           return verify(okta, context, { username, password }, { totp, provider, nonce });
         },
         handler: (context, { remoteAddress }) => {
+          if (isStale(context)) return NEEDS_PREPARE;
           const { credentials, refusal } = context.prepared as Prepared;
           const grant = grantFor(context, remoteAddress);
           const granted = grant && ({ kind: "auth", grant } as const);
@@ -88,7 +90,7 @@ export function pathVerify(okta: Okta): PathDefinition {
 export function renewalHooks(okta: Okta): Pick<Backend, "prepareRenewal" | "renewLogin"> {
   return {
     prepareRenewal: (context, { internal }) => verify(okta, context, internal as Credentials, undefined),
-    renewLogin: (context, login) => concludeRenewal(login, grantFor(context)),
+    renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
   };
 }
 
@@ -106,9 +108,12 @@ function lockoutOf(context: PrepareContext | RequestContext, username: string): 
   return new Lockout(context, username.toLowerCase(), "unconfirmed");
 }
 
+function isStale({ storage, prepared }: RequestContext): boolean {
+  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
+}
+
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {
   const { config, credentials, user } = prepared as Prepared;
-  CONFIG.checkUnchanged(storage, config);
   if (user === undefined) return undefined;
   // Okta also accepts the part before the `@`. The user has one alias, and a mapping may have either name.
   const [login, typed] = [user.login.toLowerCase(), credentials.username.toLowerCase()];

@@ -4,6 +4,8 @@ import {
   type HeldLogin,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
+  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -58,8 +60,8 @@ export function prepareRenewal(context: PrepareContext, login: HeldLogin): Promi
   return verify(context, login.internal as Credentials);
 }
 
-export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant {
-  return concludeRenewal(login, grantFor(context));
+export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
+  return isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context));
 }
 
 async function verify(context: PrepareContext, credentials: Credentials): Promise<Prepared> {
@@ -69,6 +71,7 @@ async function verify(context: PrepareContext, credentials: Credentials): Promis
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
+  if (isStale(context)) return NEEDS_PREPARE;
   const grant = grantFor(context, remoteAddress);
   return concludeLogin(context, lockoutOf(context, (context.prepared as Prepared).credentials.username), {
     granted: grant && { kind: "auth", grant },
@@ -81,9 +84,12 @@ function lockoutOf(context: PrepareContext | RequestContext, username: string): 
   return new Lockout(context, username.toLowerCase(), "unconfirmed");
 }
 
+function isStale({ storage, prepared }: RequestContext): boolean {
+  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
+}
+
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {
   const { config, credentials, user } = prepared as Prepared;
-  CONFIG.checkUnchanged(storage, config);
   if (user === undefined) return undefined;
   const username = credentials.username.toLowerCase();
   const policies = readMappings(storage, USERS, [username])[0]?.policies ?? config.unregisteredPolicies;

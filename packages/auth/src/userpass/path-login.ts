@@ -8,9 +8,9 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
@@ -74,8 +74,8 @@ async function compare(
 function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
   const { hash, right, verdict } = context.prepared as Compared;
   const user = USERS.read(context.storage, name);
-  if (user?.passwordHash !== hash) throw new PreparedStaleError();
-  if (verdict !== undefined && bridgeTo(context, user?.imported?.from) === undefined) throw new PreparedStaleError();
+  if (user?.passwordHash !== hash) return NEEDS_PREPARE;
+  if (verdict !== undefined && bridgeTo(context, user?.imported?.from) === undefined) return NEEDS_PREPARE;
   const lockout = new Lockout(context, name, user !== undefined);
   lockout.check();
   if (user !== undefined && verdict?.change) USERS.write(context.storage, name, { ...user, ...verdict.change });

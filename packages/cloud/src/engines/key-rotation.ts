@@ -9,8 +9,8 @@ import {
   type EngineTransactions,
   type JobKind,
   LogicalError,
+  NEEDS_PREPARE,
   type PathDefinition,
-  PreparedStaleError,
   refused,
   WAIT_LIMIT_MS,
 } from "@strongroom/logical";
@@ -38,7 +38,7 @@ export function pathRotateRoot(rows: ConnectionRows, configPattern: string): Pat
         handler: ({ storage, nowMs, prepared }) => {
           const before = rotatable(rows.read(storage));
           const { accessKey, ...owner } = prepared as KeyOwner;
-          if (accessKey !== before.accessKey) throw new PreparedStaleError();
+          if (accessKey !== before.accessKey) return NEEDS_PREPARE;
           const begun = { ...before, rotation: { ...owner, startedMs: nowMs, busyUntilMs: nowMs + CLAIM_MS } };
           rows.write(storage, begun);
           return {

@@ -96,7 +96,7 @@ export interface SystemOperation<S extends FieldSchemas, Context> {
   readonly scans?: true;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
   prepare?(context: Context, fields: Fields<S>): Promise<unknown>;
-  /** `prepare` runs only after the handler has thrown `PreparedStaleError`. */
+  /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`. */
   readonly preparesOnDemand?: true;
   /** `request` has the body and the query as they were sent, for the few endpoints whose fields do not describe them. */
   handler(context: Context, fields: Fields<S>, request: LogicalRequest): LogicalResponse | Promise<LogicalResponse>;

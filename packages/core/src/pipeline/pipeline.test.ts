@@ -4,7 +4,7 @@ import {
   definePath,
   type HeldLogin,
   LogicalError,
-  PreparedStaleError,
+  NEEDS_PREPARE,
   type TokenGrant,
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
@@ -59,7 +59,7 @@ class Method {
             expect(context.prepared).toBe(`prepared ${this.prepared}`);
             if (this.stale > 0) {
               this.stale--;
-              throw new PreparedStaleError();
+              return NEEDS_PREPARE;
             }
             this.callers.push(request.caller?.accessor);
             context.storage.put("seen", utf8("yes"));
@@ -82,7 +82,7 @@ class Method {
           preparesOnDemand: true,
           handler: (context) => {
             this.handled++;
-            if (this.stale > 0 && context.prepared === undefined) throw new PreparedStaleError();
+            if (this.stale > 0 && context.prepared === undefined) return NEEDS_PREPARE;
             return { kind: "data", data: { prepared: String(context.prepared) } };
           },
         },

@@ -3,7 +3,7 @@
  * times. Around it are the parts that run only once: the rate limit, effects, and the audit of the response.
  */
 import { NamespaceSealedError } from "@strongroom/barrier";
-import { LogicalError, PreparedStaleError } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/logical";
 import { readSnapshot, runTransaction, type Transaction } from "@strongroom/storage";
 import { AuditTrail } from "../audit/audit-trail.ts";
 import { accountOfToken } from "../budgets/budgets.ts";
@@ -13,6 +13,7 @@ import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import { takesPolicy } from "../endpoint/target.ts";
 import type { OnceOnly } from "../idempotency/idempotency.ts";
+import { PreparedStaleError } from "../request/errors.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import { resultBytes } from "../request/result.ts";
 import type { Presented } from "../token/authenticator.ts";

@@ -34,6 +34,15 @@ export function approvalRequired({ factors }: Gate): PermissionDeniedError {
   return new PermissionDeniedError(message, true, "approval_required");
 }
 
+/** The rows that a request is prepared with have changed again and again, until its deadline. */
+export class PreparedStaleError extends StrongroomError {
+  readonly code = "prepared_stale";
+
+  constructor() {
+    super("what the request was prepared with has changed; try again");
+  }
+}
+
 /** The cluster is already initialised; also thrown for every init that loses a race. */
 export class AlreadyInitializedError extends StrongroomError {
   readonly code = "already_initialized";

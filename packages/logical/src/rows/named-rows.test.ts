@@ -1,5 +1,4 @@
 import { describe, expect, it } from "vitest";
-import { PreparedStaleError } from "../prepare.ts";
 import { MemoryLogicalStorage } from "../testing/memory-logical-storage.ts";
 import { NamedRows } from "./named-rows.ts";
 import { SingleRow } from "./single-row.ts";
@@ -42,8 +41,8 @@ describe("SingleRow", () => {
     expect(() => config.require(storage)).toThrow("no server");
     config.write(storage, { url: "a" });
     const prepared = config.require(storage);
-    config.checkUnchanged(storage, prepared);
+    expect(config.differsFrom(storage, prepared)).toBe(false);
     config.write(storage, { url: "b" });
-    expect(() => config.checkUnchanged(storage, prepared)).toThrow(PreparedStaleError);
+    expect(config.differsFrom(storage, prepared)).toBe(true);
   });
 });

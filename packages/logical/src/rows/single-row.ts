@@ -2,7 +2,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { refused } from "../errors.ts";
 import type { RowReader } from "../job.ts";
-import { PreparedStaleError } from "../prepare.ts";
 import type { LogicalStorage } from "../storage.ts";
 import { JsonRow, type RowFormat } from "./json-row.ts";
 
@@ -36,9 +35,9 @@ export class SingleRow<T extends object> {
     throw refused(this.#kind.missing ?? `the mount is not configured: write its ${this.path} first`);
   }
 
-  /** Throws `PreparedStaleError` if the row has changed since `prepared` was read. */
-  checkUnchanged(storage: RowReader, prepared: T): void {
-    if (!isDeepStrictEqual(this.read(storage), prepared)) throw new PreparedStaleError();
+  /** True if the row is no longer the one that `prepare` has read. */
+  differsFrom(storage: RowReader, prepared: T): boolean {
+    return !isDeepStrictEqual(this.read(storage), prepared);
   }
 
   write(storage: LogicalStorage, row: T): void {

@@ -1,7 +1,7 @@
 /** New credentials: what the client gets, and what the database is told. */
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from "node:crypto";
 import { promisify } from "node:util";
-import { type EngineTransactions, LogicalError, PreparedStaleError, type RequestContext } from "@strongroom/logical";
+import { type EngineTransactions, LogicalError, type RequestContext } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { randomPassword } from "../common/random-text.ts";
 import { signClientCertificate } from "./client-certificate.ts";
@@ -41,17 +41,14 @@ export async function newRsaKey({ settings }: CredentialConfig): Promise<string>
   return pemOf(privateKey);
 }
 
-/**
- * A new password or private key for a static role. Throws `PreparedStaleError` unless `prepareSecret` has made the key.
- */
+/** A new password or private key for a static role. Undefined if `prepareSecret` has not made the key. */
 export function newSecret(
   context: Pick<RequestContext, "entropy" | "generatePassword" | "prepared">,
   connection: ConnectionRow,
   credential: CredentialConfig,
-): string {
+): string | undefined {
   if (credential.type !== "rsa_private_key") return newPassword(context, connection, credential);
-  if (typeof context.prepared === "string") return context.prepared;
-  throw new PreparedStaleError();
+  return typeof context.prepared === "string" ? context.prepared : undefined;
 }
 
 /** What `newSecret` needs, for the `prepare` of an operation. */

@@ -4,14 +4,7 @@
  * looks for them beforehand, and the row `owners/HASH` of the username tells whether another request has added one since.
  */
 import { createHash } from "node:crypto";
-import {
-  JsonRow,
-  type LogicalStorage,
-  type PrepareContext,
-  PreparedStaleError,
-  type RequestContext,
-  refused,
-} from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { hasVersion7 } from "../common/version.ts";
 import { usersOf } from "./alternate-user.ts";
@@ -52,14 +45,15 @@ export async function checkOwners(
 }
 
 /**
- * Records a new owner of the usernames' passwords. Throws `PreparedStaleError` if one of them has got another owner since
+ * Records a new owner of the usernames' passwords. Returns false if one of them has got another owner since
  * `checkOwners` returned `revision`.
  */
-export function addOwner(context: RequestContext, usernames: readonly string[], revision: string | undefined): void {
+export function addOwner(context: RequestContext, usernames: readonly string[], revision: string | undefined): boolean {
   const { storage, entropy } = context;
-  if (revision !== revisionOf(storage, usernames)) throw new PreparedStaleError();
-  if (!hasVersion7(context)) return;
+  if (revision !== revisionOf(storage, usernames)) return false;
+  if (!hasVersion7(context)) return true;
   for (const username of usernames) OWNER.write(storage, pathOf(username), { revision: toHex(entropy.bytes(8)) });
+  return true;
 }
 
 export function removeOwner(storage: LogicalStorage, username: string): void {

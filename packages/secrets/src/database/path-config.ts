@@ -8,9 +8,9 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
   refused,
   rotationBusyError,
@@ -162,8 +162,9 @@ function configure(context: RequestContext, fields: Given): LogicalResponse {
     makeUsername(template, { displayName: "token", roleName: "role", nowMs, entropy });
   }
   const prepared = context.prepared as Prepared | undefined;
-  if (prepared?.revision !== row.revision) throw new PreparedStaleError();
-  if (prepared.owners !== undefined) addOwner(context, [accountOf(row).username], prepared.owners);
+  if (prepared?.revision !== row.revision) return NEEDS_PREPARE;
+  if (prepared.owners !== undefined && !addOwner(context, [accountOf(row).username], prepared.owners))
+    return NEEDS_PREPARE;
   const response = RETIRED.replace(context, () => writeConnection(context, name, row), name);
   return shownUrl(row) === (row.details["connection_url"] ?? "") ? response : withWarnings(response, [PASSWORD_IN_URL]);
 }

@@ -1,5 +1,5 @@
 /** `reset/:name` and `reload/:plugin_name`: close the connections to databases on every node. The next request opens new ones. */
-import { definePath, flatMapPaced, type PathDefinition, PreparedStaleError } from "@strongroom/logical";
+import { definePath, flatMapPaced, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { CONNECTIONS, requireConnection, writeConnection } from "./connection-row.ts";
 import { CONNECTION_NAME, nameOf } from "./fields.ts";
 
@@ -31,7 +31,7 @@ export const pathReload: PathDefinition = definePath({
       // A transaction that lists names cannot write.
       prepare: ({ storage }) => storage.list(CONNECTIONS.folder),
       handler: async (context, _request, fields) => {
-        if (context.prepared === undefined) throw new PreparedStaleError();
+        if (context.prepared === undefined) return NEEDS_PREPARE;
         const reset = await flatMapPaced(context.storage.pacer, context.prepared as readonly string[], (name) => {
           const row = CONNECTIONS.read(context.storage, name);
           if (row === undefined || row.plugin !== fields.get("plugin_name")) return [];

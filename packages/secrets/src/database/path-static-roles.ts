@@ -11,6 +11,7 @@ import {
   type JsonValue,
   type LogicalError,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -186,7 +187,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
     throw refused("alternate_username needs cluster version 8: upgrade all members first");
   }
   if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {
-    addOwner(context, accountNames(row, role), prepared?.owners);
+    if (!addOwner(context, accountNames(row, role), prepared?.owners)) return NEEDS_PREPARE;
   }
   if (fields.get("paused") === true) requirePausable(context);
   if (fields.get("password") && role.credential.type !== "password" && (before === undefined || before.paused)) {
@@ -264,7 +265,9 @@ function create(
     if (password !== "") storage.announce?.([{ name, kind: "put", operation: "static-role-create" }], nowMs);
     return { kind: "empty" };
   }
-  const first = { row: created, password: newSecret(context, row, role.credential) };
+  const secret = newSecret(context, row, role.credential);
+  if (secret === undefined) return NEEDS_PREPARE;
+  const first = { row: created, password: secret };
   const claim = claimRotation(context, staticRow(name, { creates: true }), first);
   return rotationEffect(async (effect, warn) => {
     await completeRotation(effect, staticPassword(effect, { name, connections, warn }), claim);

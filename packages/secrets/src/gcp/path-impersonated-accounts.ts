@@ -3,9 +3,9 @@ import { boundedWork, type GoogleAccount } from "@strongroom/cloud/engines";
 import {
   definePath,
   invalidField,
+  NEEDS_PREPARE,
   type OperationDefinition,
   type PathDefinition,
-  PreparedStaleError,
 } from "@strongroom/logical";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { nameOf } from "../common/name-field.ts";
@@ -45,7 +45,7 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
     handler: ({ storage, prepared }, _request, fields) => {
       const [name, account] = [nameOf(fields), prepared as GoogleAccount];
       const before = IMPERSONATIONS.read(storage, name);
-      if (account.email !== emailOf(before, fields)) throw new PreparedStaleError();
+      if (account.email !== emailOf(before, fields)) return NEEDS_PREPARE;
       const token_scopes = checkedScopes(fields.get("token_scopes") ?? before?.token_scopes ?? []);
       const ttl = fields.get("ttl") ?? before?.ttl ?? 0;
       if (ttl > MAX_SECONDS) throw invalidField("ttl can be at most 12h");

@@ -6,8 +6,8 @@ import {
   type FieldSchemas,
   type Fields,
   LogicalError,
+  NEEDS_PREPARE,
   type PathDefinition,
-  PreparedStaleError,
   publicAddress,
   type RequestContext,
 } from "@strongroom/logical";
@@ -74,7 +74,7 @@ export const pathConnection: PathDefinition = definePath({
       },
       handler: (context) => {
         const row = context.prepared as ConnectionRow | undefined;
-        if (row === undefined) throw new PreparedStaleError();
+        if (row === undefined) return NEEDS_PREPARE;
         checkTemplate(context, row);
         return RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
       },

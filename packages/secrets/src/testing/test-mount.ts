@@ -12,7 +12,6 @@ import {
   type LogicalResponse,
   type LogicalStorage,
   type MountConfig,
-  PreparedStaleError,
   type RequestContext,
   resolveOperation,
 } from "@strongroom/logical";
@@ -118,7 +117,7 @@ export class TestMount {
       );
       if (response.kind !== "need") return response;
       this.#restore(rows);
-      if (attempt === MAX_ATTEMPTS) throw new PreparedStaleError();
+      if (attempt === MAX_ATTEMPTS) throw new Error("the handler is never satisfied with its preparation");
       prepared = await this.#prepare(context, request);
     }
   }

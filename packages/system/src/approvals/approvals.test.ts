@@ -294,6 +294,7 @@ describe("the approvers", () => {
   ])("see the parameters of %s, but no secret", async (path, body, shown) => {
     await world.write("sys/mounts/plain", { type: "kv" });
     await world.policy("own", gated(path));
+    await world.policy("more", open("secret/data/*"));
     const { accessor } = await hold("update", path, { body });
     expect((await world.send("bob", REQUEST, accessor))["request_data"]).toEqual(shown);
   });

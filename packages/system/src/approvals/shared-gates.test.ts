@@ -16,7 +16,8 @@ const RULE = { policy: open("a") };
 let world: ApprovalWorld;
 /** Stands for the IDs that a table cannot know. */
 const ids: Record<string, unknown> = {};
-const filled = <T>(value: T): T => JSON.parse(JSON.stringify(value).replace(/<(\w+)>/g, (_, name) => `${ids[name]}`));
+const filled = <T>(value: T): T =>
+  JSON.parse(JSON.stringify(value).replace(/<(\w+)>/g, (_, name) => String(ids[name])));
 
 beforeAll(async () => {
   world = await ApprovalWorld.open();
@@ -41,7 +42,7 @@ function send(request: Request, headers = {}) {
 async function withPolicies(own: string, more = open("*")): Promise<void> {
   await world.policy(
     "own",
-    own.replace(/<(\w+)>/g, (_, name) => `${ids[name]}`),
+    own.replace(/<(\w+)>/g, (_, name) => String(ids[name])),
   );
   await world.policy("more", more);
 }
@@ -223,20 +224,20 @@ describe("a gate covers an effect", () => {
 });
 
 describe("an approved request", () => {
-  it.each<Request>([
+  it.each<[Operation, string, Record<string, unknown>]>([
     ["update", "secret/copy/prod/db", { destination: "secret/a/db" }],
     ["update", "secret/move/a", { destination: "secret/b", recursive: true }],
     ["update", "secret/restore/c", { versions: { 1: { created_time: "2020-01-01T00:00:00Z", data: { a: "b" } } } }],
     ["update", "secret/rotation/c", { period: "720h", key: "a" }],
-    ["update", "secret/rotate/c"],
-    ["delete", "secret/rotation/c"],
+    ["update", "secret/rotate/c", {}],
+    ["delete", "secret/rotation/c", {}],
     ["update", "identity/membership/<devs>/<leaver>", { ttl: "1h" }],
     ["update", "identity/entity-alias", { name: "x", mount_accessor: "<mount>", canonical_id: "<twin>" }],
     ["update", "identity/group-alias", { name: "x", mount_accessor: "<mount>", canonical_id: "<outside>" }],
     ["update", "identity/entity/merge", { from_entity_ids: ["<twin>"], to_entity_id: "<leaver>" }],
-  ])("passes the second checks of %s %s", async (...request) => {
+  ])("passes the second checks of %s %s", async (operation, path, body) => {
     await withPolicies(gated("secret/*") + gated("identity/*"));
-    await approveAndRun(request);
+    await approveAndRun([operation, path, body]);
   });
 
   it("is audited as a read of its source only when it runs", async () => {
@@ -296,7 +297,7 @@ describe("the answers about policies", () => {
       ["*", ["approval"]],
       ["<devs>", []],
     ]) {
-      const asked = filled({ path: `identity/group/id/${path}`, operation: "update" });
+      const asked = filled({ path: `identity/group/id/${String(path)}`, operation: "update" });
       const { holders } = await world.write("sys/policies/who-can", asked);
       expect(holders, asked.path).toContainEqual(
         expect.objectContaining({ name: "auth/userpass/users/ann", conditions }),

@@ -59,8 +59,10 @@ export async function* sharedRequests(
 
 function sharingOperations({ paths }: Backend, route: PathDefinition): readonly Operation[] {
   return (Object.keys(route.operations) as Operation[]).filter((operation) => {
-    const { names, touches } = effectOf(route, operation);
-    return names !== undefined || touches !== undefined || relatedRoutes(paths, route, operation).length > 1;
+    const effect = effectOf(route, operation);
+    return (
+      effect.names !== undefined || effect.touches !== undefined || relatedRoutes(paths, route, operation).length > 1
+    );
   });
 }
 

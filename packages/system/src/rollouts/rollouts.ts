@@ -60,8 +60,8 @@ function statusPath({ identities }: Services): SystemPath {
 function resumePath({ identities }: Services): SystemPath {
   return defineSystemPath({
     pattern: "rollouts/resume",
-    effect: "setting",
     access: "policy",
+    effect: "setting",
     run: "transaction",
     reply: "envelope",
     fields: {

@@ -7,7 +7,15 @@ import { inNamespace, ROOT_NAMESPACE, textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
 import type { TokenEntry } from "@strongroom/core/token";
-import { type DataResponse, encodeJson, formatTimestamp, type JsonValue, RawJson, refused } from "@strongroom/logical";
+import {
+  type DataResponse,
+  encodeJson,
+  formatTimestamp,
+  type JsonValue,
+  NEEDS_PREPARE,
+  RawJson,
+  refused,
+} from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
 import type { ReviewServices } from "../policies/review.ts";
 import { prepareName, tokenOfName } from "./named-accessor.ts";
@@ -100,6 +108,7 @@ export function tokenLookupAccessorPath(services: ReviewServices): SystemPath {
         handler: (context, fields) => {
           const { transaction, nowMs } = context;
           const hash = tokenOfName(services, context, fields.get("accessor") ?? "", "read");
+          if (hash === "unprepared") return NEEDS_PREPARE;
           const entry = hash === undefined ? undefined : tokens.store.live(transaction, hash, "read", nowMs);
           if (entry === undefined) throw refused("invalid accessor");
           return {

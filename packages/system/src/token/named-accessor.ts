@@ -5,7 +5,7 @@
 import { tokenIdOf } from "@strongroom/audit";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { PermissionDeniedError } from "@strongroom/core/request";
-import { invalid, PreparedStaleError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { resolveClient } from "../clients/resolve-client.ts";
 import { type ReviewServices, reviewOf } from "../policies/review.ts";
 
@@ -28,19 +28,19 @@ export async function prepareName(services: ReviewServices, context: SystemConte
   return { accessor: client.entry.accessor };
 }
 
-/** Returns the hash of the named token, or undefined. Throws `PermissionDeniedError` and `PreparedStaleError`. */
+/** Returns the hash of the named token, or undefined; "unprepared" before `prepareName`. Throws `PermissionDeniedError`. */
 export function tokenOfName(
   services: Pick<CoreServices, "policies" | "tokens">,
   context: SystemContext,
   name: string,
   mode: "read" | "write",
-): Uint8Array | undefined {
+): Uint8Array | "unprepared" | undefined {
   if (name === "") throw invalid("missing accessor");
   const prepared = context.prepared as Prepared | undefined;
   const hash = services.tokens.store.byAccessor(context.transaction, prepared?.accessor ?? name, mode);
   if (hash !== undefined || ACCESSOR.test(name)) return hash;
   if (mayListAccessors(services, context)) {
-    if (prepared === undefined) throw new PreparedStaleError();
+    if (prepared === undefined) return "unprepared";
   } else if (tokenIdOf(name) !== undefined) {
     throw new PermissionDeniedError(
       "permission denied: a token's name from the audit trail needs list and sudo on auth/token/accessors",

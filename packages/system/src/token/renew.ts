@@ -19,7 +19,8 @@ import {
   type HeldLogin,
   LogicalError,
   type LogicalResponse,
-  PreparedStaleError,
+  NEEDS_PREPARE,
+  type NeedResponse,
   type RequestContext,
   refused,
   type TokenGrant,
@@ -172,6 +173,7 @@ async function renew(services: Services, context: SystemContext, token: Renewed)
   if (token.entry.type === "batch") throw batch();
   const login = loginOf(services, context, token);
   const grant = login && (await currentGrant(login, context.prepared as Prepared | undefined));
+  if (grant !== undefined && "kind" in grant) return grant;
   const { identities } = services;
   const entity = identities.of(transaction, token.entry.entityId)?.entity;
   if (login !== undefined && grant !== undefined && entity !== undefined) {
@@ -222,8 +224,8 @@ function loginOf(
 async function currentGrant(
   { backend, context, held }: Login,
   prepared: Prepared | undefined,
-): Promise<TokenGrant | undefined> {
-  if (backend.prepareRenewal !== undefined && prepared === undefined) throw new PreparedStaleError();
+): Promise<TokenGrant | NeedResponse | undefined> {
+  if (backend.prepareRenewal !== undefined && prepared === undefined) return NEEDS_PREPARE;
   return backend.renewLogin?.({ ...context, prepared: prepared?.value }, held);
 }
 

@@ -6,7 +6,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Closing, isBatchId } from "@strongroom/core/token";
-import { LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { LogicalError, type LogicalResponse, NEEDS_PREPARE } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
 import type { ReviewServices } from "../policies/review.ts";
@@ -69,6 +69,7 @@ export function tokenRevokeAccessorPath(services: ReviewServices): SystemPath {
         prepare: (context, fields) => prepareName(services, context, fields.get("accessor") ?? ""),
         handler: (context, fields) => {
           const hash = tokenOfName(services, context, fields.get("accessor") ?? "", "write");
+          if (hash === "unprepared") return NEEDS_PREPARE;
           if (hash === undefined) return { ...DONE, warnings: ["No token found with this accessor"] };
           return revoke(services, context, hash, "tree");
         },

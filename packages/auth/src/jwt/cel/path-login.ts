@@ -1,5 +1,5 @@
 /** `cel/login`: exchanges a signed JWT for the token that a role's program grants. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
 import { CONFIG } from "../config-row.ts";
 import { LOGIN_FIELDS, type VerifiedLogin, verifyLogin } from "../path-login.ts";
 import type { ProviderCache } from "../provider.ts";
@@ -17,7 +17,7 @@ export function pathCelLogin(providers: ProviderCache): PathDefinition {
         prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
         handler: async ({ storage, nowMs, prepared }) => {
           const { config, roleName, claims } = prepared as VerifiedLogin;
-          CONFIG.checkUnchanged(storage, config);
+          if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
           const role = CEL_ROLES.read(storage, roleName);
           if (role === undefined) throw refused(`role "${roleName}" could not be found`);
           checkValidity(claims, role, nowMs);

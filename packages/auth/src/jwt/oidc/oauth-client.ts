@@ -1,12 +1,6 @@
 /** The mount as the provider's client: redeems a code, and verifies the ID token (OpenID Connect Core §3.1.3). */
 
-import {
-  LogicalError,
-  type PrepareContext,
-  PreparedStaleError,
-  type RequestContext,
-  refused,
-} from "@strongroom/logical";
+import { LogicalError, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
 import type { Claims } from "../../common/signed-jwt.ts";
 import { CONFIG, type JwtConfig } from "../config-row.ts";
 import type { ProviderCache } from "../provider.ts";
@@ -54,12 +48,11 @@ export async function redeem(
   return { config, claims: userinfo?.["sub"] === claims["sub"] ? { ...claims, ...userinfo } : claims };
 }
 
-/** The result of `redeem` as the operation's `prepare`. Throws `PreparedStaleError` to have it run. */
-export function redeemedClaims({ storage, prepared }: RequestContext): Claims {
-  if (prepared === undefined) throw new PreparedStaleError();
+/** The result of `redeem` as the operation's `prepare`. Undefined if that must run first. */
+export function redeemedClaims({ storage, prepared }: RequestContext): Claims | undefined {
+  if (prepared === undefined) return undefined;
   const { config, claims } = prepared as Redeemed;
-  CONFIG.checkUnchanged(storage, config);
-  return claims;
+  return CONFIG.differsFrom(storage, config) ? undefined : claims;
 }
 
 /** Sends the client's credentials in the header, and else in the form (RFC 6749 §2.3.1). Throws `LogicalError`. */

@@ -7,6 +7,7 @@ import {
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type OperationDefinition,
   type PathDefinition,
   type RequestContext,
@@ -77,16 +78,18 @@ function callback(
   checkUnconfirmed(storage, state);
   if (fields.get("error") !== "") throw providerRefusal(fields.get("error"));
   if (fields.get("code") === "") throw refused("No code received.");
+  const claims = redeemedClaims(context);
   const isPost = operation === "update";
   if (state.mode === "client") {
     // Vault's client relays a form_post, and then sends the same code with a GET.
     if (isPost) return closingPage();
     checkClientNonce(state, fields.get("client_nonce"));
-    return finishLogin(storage, state, redeemedClaims(context), remoteAddress);
+    return claims === undefined ? NEEDS_PREPARE : finishLogin(storage, state, claims, remoteAddress);
   }
   if (!(isPost && fields.get("confirmed")) && !requireRole(storage, state.role, "oidc").oidc_disable_confirmation) {
     return confirmationPage(state, { state: fields.get("state"), code: fields.get("code"), confirmed: "true" });
   }
-  keepClaims(storage, state, redeemedClaims(context));
+  if (claims === undefined) return NEEDS_PREPARE;
+  keepClaims(storage, state, claims);
   return closingPage();
 }

@@ -1,5 +1,5 @@
 /** `oidc/poll`: returns the token of a login whose browser does not return to the client. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
 import type { ProviderCache } from "../provider.ts";
 import { checkClientNonce, openState } from "./login-state.ts";
 import { redeem, redeemedClaims } from "./oauth-client.ts";
@@ -35,6 +35,7 @@ export function pathPoll(providers: ProviderCache): PathDefinition {
           checkClientNonce(state, fields.get("client_nonce"));
           const waiting = waitingClaims(context.storage, state);
           const claims = state.mode === "device" ? redeemedClaims(context) : waiting;
+          if (claims === undefined && state.mode === "device") return NEEDS_PREPARE;
           if (claims === undefined) throw refused("authorization_pending");
           return finishLogin(context.storage, state, claims, remoteAddress);
         },

@@ -6,9 +6,9 @@ import {
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
-  PreparedStaleError,
   type RequestContext,
   type RowReader,
   refused,
@@ -87,12 +87,13 @@ function write(context: RequestContext, _request: LogicalRequest, fields: SetFie
   const wanted = wantedMembers(storage, fields);
   const kept = new Set(wanted.values());
   removeMembers(context, name, (id) => !kept.has(id));
-  const accountIds = [...wanted].map(([username, known]) => {
+  const accountIds: string[] = [];
+  for (const [username, known] of wanted) {
     const id = known ?? (context.prepared as ReadonlyMap<string, string>).get(username);
-    if (id === undefined) throw new PreparedStaleError();
+    if (id === undefined) return NEEDS_PREPARE;
     if (known === undefined) addAccount(storage, id, { username, dn: "", owner: SETS.path(name), dueMs: nowMs });
-    return id;
-  });
+    accountIds.push(id);
+  }
   SETS.write(storage, name, { settings, accountIds });
   const added = accountIds.filter((id) => !kept.has(id));
   return { kind: "effect", run: (effect) => rotateAdded(effect, name, added) };

@@ -6,8 +6,8 @@ import {
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
-  PreparedStaleError,
   type RequestContext,
   refused,
   rotationBusyError,
@@ -76,7 +76,7 @@ function create(context: RequestContext, _request: LogicalRequest, fields: RoleF
   const name = nameOf(fields);
   const account = accountOf(fields);
   const accountId = (prepared as ReadonlyMap<string, string> | undefined)?.get(account.username);
-  if (accountId === undefined) throw new PreparedStaleError();
+  if (accountId === undefined) return NEEDS_PREPARE;
   const paused = fields.get("paused") === true;
   if (paused) requirePausable(context);
   const pause = paused && { paused, password: fields.get("password") ?? "" };

@@ -5,6 +5,7 @@ import {
   invalid,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -51,7 +52,8 @@ export const celIssuePaths: readonly PathDefinition[] = [
           prepareKey(specOf(await decide(context, request, fields.get("role")))),
         async handler(context, request, fields) {
           const decision = await decide(context, request, fields.get("role"));
-          return issue(context, fields, decision, newKey(context, specOf(decision)));
+          const key = newKey(context, specOf(decision));
+          return key === undefined ? NEEDS_PREPARE : issue(context, fields, decision, key);
         },
       },
     },

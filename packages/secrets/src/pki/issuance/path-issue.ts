@@ -1,6 +1,13 @@
 /** `issue/:role`: a new key with its certificate. */
 
-import { definePath, type Fields, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
+import {
+  definePath,
+  type Fields,
+  NEEDS_PREPARE,
+  type PathDefinition,
+  refused,
+  withWarnings,
+} from "@strongroom/logical";
 import { NEXT_STAGE } from "@strongroom/runtime";
 import { KEY_TYPES, type KeySpec, keySpecOf } from "@strongroom/x509";
 import { storeCertificate } from "../certificates/certificate-row.ts";
@@ -47,6 +54,7 @@ export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:r
           const { subject, validity, extensions } = leafTemplate(context, order, spec.type);
           await NEXT_STAGE;
           const key = newKey(context, spec);
+          if (key === undefined) return NEEDS_PREPARE;
           await NEXT_STAGE;
           const issued = signTemplate(context, order.issuer, { subject, validity, extensions, spki: key.spki }, role);
           await NEXT_STAGE;

@@ -32,20 +32,21 @@ export function prepareCaKey(fields: Given): Promise<unknown> {
 }
 
 /**
- * Returns the new or existing key of a CA. Throws `LogicalError` for invalid settings, and `PreparedStaleError` if a
- * new key must be prepared first.
+ * Returns the new or existing key of a CA, or undefined if a new key must be prepared first. Throws `LogicalError` for
+ * invalid settings.
  */
 export async function caKey(
   context: RequestContext,
   source: string,
   fields: Given,
-): Promise<{ readonly key: StoredKey; readonly exported?: KeyPair }> {
+): Promise<{ readonly key: StoredKey; readonly exported?: KeyPair } | undefined> {
   const { storage } = context;
   if (source === "existing") return { key: readKey(storage, KEYS.require(storage, fields.get("key_ref")).id) };
   if (source === "kms") throw invalid("keys in a key service are not supported; use internal, exported or existing");
   if (source !== "internal" && source !== "exported")
     throw invalid("the path must end in internal, exported or existing");
   const pair = newKey(context, keySpecOf(fields.get("key_type"), fields.get("key_bits")));
+  if (pair === undefined) return undefined;
   const { id } = await importKey(context, privateKeyOf(pair.secret), fields.get("key_name"));
   const key = readKey(storage, id);
   if (source === "exported") return { key, exported: pair };

@@ -1,5 +1,5 @@
 /** The endpoints that generate the CSR of an intermediate CA. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { algorithmFor, caConstraints, keyUsage, usageMask, writeCsr } from "@strongroom/x509";
 import { documentData, outputOf } from "../issuance/output.ts";
 import { CA_KEY_FIELDS, caKey, KEY_SOURCE_FIELD, prepareCaKey } from "./ca-key.ts";
@@ -51,11 +51,9 @@ export const intermediatePaths: readonly PathDefinition[] = [
           const { subject, extensions: names } = caNames(request);
           const constraints = fields.get("add_basic_constraints") ? caConstraints(request.max_path_length) : undefined;
           const extensions = [...names, constraints, keyUsage(usageMask(request.key_usage))];
-          const { key, exported } = await caKey(
-            context,
-            pattern === CROSS_SIGN ? "existing" : fields.get("exported"),
-            fields,
-          );
+          const made = await caKey(context, pattern === CROSS_SIGN ? "existing" : fields.get("exported"), fields);
+          if (made === undefined) return NEEDS_PREPARE;
+          const { key, exported } = made;
           const der = writeCsr(
             { subject, spki: key.spki, extensions },
             { key: key.privateKey, algorithm: algorithmFor(key, request) },

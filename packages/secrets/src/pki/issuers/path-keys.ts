@@ -2,6 +2,7 @@
 import {
   definePath,
   invalid,
+  NEEDS_PREPARE,
   PAGE_FIELDS,
   type PathDefinition,
   pageOf,
@@ -90,7 +91,9 @@ const generatePaths = ["internal", "exported", "kms"].map((type) =>
         preparesOnDemand: true,
         prepare: (_context, _request, fields) => prepareCaKey(fields),
         async handler(context, _request, fields) {
-          const { key, exported } = await caKey(context, type, fields);
+          const made = await caKey(context, type, fields);
+          if (made === undefined) return NEEDS_PREPARE;
+          const { key, exported } = made;
           const secret = exported && { private_key: privateKeyText(exported, outputOf(fields)) };
           return { kind: "data", data: { ...keyData(context.storage, key.id), ...secret } };
         },

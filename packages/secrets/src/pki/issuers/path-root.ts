@@ -5,6 +5,7 @@ import {
   invalid,
   type LogicalRequest,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
@@ -107,7 +108,9 @@ async function generateRoot(
     ...urlExtensions(storage, { id, settings: DEFAULT_SETTINGS }),
   ];
 
-  const { key, exported } = await caKey(context, fields.get("exported"), fields);
+  const made = await caKey(context, fields.get("exported"), fields);
+  if (made === undefined) return NEEDS_PREPARE;
+  const { key, exported } = made;
   const algorithm = algorithmFor(key, request);
   const serial = newSerial(entropy);
   const signer = { key: key.privateKey, algorithm, subject, keyIdentifier: keyHashOf(key.spki) };

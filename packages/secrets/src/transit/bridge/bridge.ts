@@ -1,6 +1,7 @@
 /** Makes the keys that an import left out: their versions so far stay at the old server, and the next one is made here. */
 import { flatMapPaced, LogicalError, type LogicalStorage } from "@strongroom/logical";
 import { type BridgeHooks, type BridgeSync, type OldServerReply, unexpected } from "@strongroom/logical/bridge";
+import { present } from "@strongroom/runtime";
 import { createKeyAfter, readSettings } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
 import { type KeyType, keyTypeOf, supportsEncryption } from "../keys/key-types.ts";
@@ -106,7 +107,10 @@ async function adopt(sync: BridgeSync, name: string, data: OldServerReply["data"
   await sync.write((storage) => {
     const reservation = RESERVATIONS.read(storage, name);
     if (reservation?.from !== sync.source || reservation.taken || readSettings(storage, name) !== undefined) return;
-    const material = newMaterial(type, { entropy: sync.entropy, keyBytes: 0, prepared, purpose });
+    const material = present(
+      newMaterial(type, { entropy: sync.entropy, keyBytes: 0, prepared, purpose }),
+      "an RSA key was prepared",
+    );
     createKeyAfter(storage, name, settings, { material, createdMs: Math.floor(sync.nowMs()) });
     RESERVATIONS.write(storage, name, { from: sync.source, taken: true });
   });

@@ -1,5 +1,5 @@
 /** The ciphertexts of versions that only the old server has. It decrypts those of one request in one call. */
-import { invalid, type PrepareContext, PreparedStaleError, type RequestContext, refused } from "@strongroom/logical";
+import { invalid, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
 import { type Bridge, bridgeTo, countCheck, OldServer, OldServerError, unexpected } from "@strongroom/logical/bridge";
 import { decodeBase64 } from "../base64.ts";
 import type { Item } from "../batch.ts";
@@ -25,18 +25,18 @@ interface Decryption {
 }
 
 /**
- * Returns the function that decrypts an item: by `local`, or by the old server's result. Throws `PreparedStaleError` if
+ * Returns the function that decrypts an item: by `local`, or by the old server's result. Undefined if
  * the old server must be asked first.
  */
 export function decrypter(
   context: RequestContext,
   { name, settings, items, prepared }: Decryption,
   local: (item: Item) => Buffer,
-): (item: Item) => Buffer {
+): ((item: Item) => Buffer) | undefined {
   if (settings.remoteVersions === undefined) return local;
   const isOpen = bridgeOf(context, name) !== undefined;
   if (isOpen && items.some((item) => isOld(settings, item) && prepared?.has(idOf(item)) !== true)) {
-    throw new PreparedStaleError();
+    return undefined;
   }
   return (item) => {
     if (!isOld(settings, item)) return local(item);

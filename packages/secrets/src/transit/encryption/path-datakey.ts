@@ -1,5 +1,12 @@
 /** `datakey/:plaintext/:name`: a new random key, encrypted with the named one. */
-import { definePath, type FieldSchemas, isChoice, LogicalError, type PathDefinition } from "@strongroom/logical";
+import {
+  definePath,
+  type FieldSchemas,
+  isChoice,
+  LogicalError,
+  NEEDS_PREPARE,
+  type PathDefinition,
+} from "@strongroom/logical";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
@@ -43,6 +50,7 @@ export const pathDatakey: PathDefinition = definePath({
         const bits = fields.get("bits");
         if (!isChoice(FIELDS.bits, bits)) throw new LogicalError("invalid_request", "invalid bit length");
         const settings = settingsForUse(context, name, "encryption key not found");
+        if (settings === undefined) return NEEDS_PREPARE;
         const key = entropy.bytes(bits / 8);
         const circumstances = {
           context: fields.get("context") ?? "",

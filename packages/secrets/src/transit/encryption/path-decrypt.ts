@@ -1,5 +1,12 @@
 /** `decrypt/:name`. */
-import { definePath, type FieldSchemas, type Fields, LogicalError, type PathDefinition } from "@strongroom/logical";
+import {
+  definePath,
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  NEEDS_PREPARE,
+  type PathDefinition,
+} from "@strongroom/logical";
 import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf } from "../fields.ts";
@@ -45,6 +52,7 @@ export const pathDecrypt: PathDefinition = definePath({
         const open = decrypter(context, { name, settings, items: items.items, prepared }, (item) =>
           encryption.decrypt(item.ciphertext ?? "", item),
         );
+        if (open === undefined) return NEEDS_PREPARE;
         const decrypt = (item: Item): { readonly plaintext: string } => ({
           plaintext: open(item).toString("base64"),
         });

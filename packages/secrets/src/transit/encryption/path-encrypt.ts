@@ -1,14 +1,17 @@
 /** `encrypt/:name`: encrypts, and makes the key if there is none and the token may create one. */
+
 import {
   definePath,
   type FieldSchemas,
   type Fields,
   LogicalError,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
@@ -83,6 +86,7 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
   checkItems(items);
   const isNew = readSettings(storage, name) === undefined;
   const settings = isNew ? newKey(context, name, fields, items) : settingsForUse(context, name, NO_KEY);
+  if (settings === undefined) return NEEDS_PREPARE;
   const encryption = new Encryption({ storage, name, settings });
   const options = {
     pacer: storage.pacer,
@@ -136,7 +140,10 @@ function newKey(
     const message = "a new convergent key is derived, so the request needs a context";
     throw new LogicalError("invalid_request", message);
   }
-  const material = newMaterial(type, { entropy, keyBytes: 0, prepared: undefined, purpose: "" });
+  const material = present(
+    newMaterial(type, { entropy, keyBytes: 0, prepared: undefined, purpose: "" }),
+    "the key is symmetric",
+  );
   const first = { material, createdMs: Math.floor(nowMs) };
   return createKey(storage, name, { ...NEW_KEY, type, derived, convergent }, first);
 }

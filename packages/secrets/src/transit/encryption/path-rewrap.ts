@@ -1,5 +1,5 @@
 /** `rewrap/:name`: encrypts anew with the latest version, without showing the plaintext to the client. */
-import { definePath, type FieldSchemas, type Fields, type PathDefinition } from "@strongroom/logical";
+import { definePath, type FieldSchemas, type Fields, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
@@ -48,10 +48,12 @@ export const pathRewrap: PathDefinition = definePath({
         requireCiphertexts(items);
         const { rotation, plaintexts } = (context.prepared ?? {}) as Partial<Prepared>;
         const settings = settingsForUse({ ...context, prepared: rotation }, name, "encryption key not found");
+        if (settings === undefined) return NEEDS_PREPARE;
         const encryption = new Encryption({ storage, name, settings });
         const open = decrypter(context, { name, settings, items: items.items, prepared: plaintexts }, (item) =>
           encryption.decrypt(item.ciphertext ?? "", item),
         );
+        if (open === undefined) return NEEDS_PREPARE;
         const rewrap = (item: Item): ReturnType<Encryption["encrypt"]> => {
           const plaintext = open(item);
           const result = encryption.encrypt(plaintext, item.key_version ?? 0, item, entropy);

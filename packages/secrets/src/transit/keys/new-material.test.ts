@@ -1,4 +1,3 @@
-import { PreparedStaleError } from "@strongroom/logical";
 import { testContext } from "@strongroom/logical/testing";
 import { describe, expect, it } from "vitest";
 import { keyTypeOf } from "./key-types.ts";
@@ -20,9 +19,9 @@ describe("a prepared RSA key", () => {
   it("is used only for the version that it was generated for", async () => {
     const prepared = await prepareRsaKey(CONTEXT, { bits: 2048 }, versionId("k", 2));
     const source = { entropy: CONTEXT.entropy, keyBytes: 0, prepared };
-    expect(newMaterial(TYPE, { ...source, purpose: versionId("k", 2) }).secret).toBe(prepared.secret);
+    expect(newMaterial(TYPE, { ...source, purpose: versionId("k", 2) })?.secret).toBe(prepared.secret);
     for (const purpose of [versionId("k", 3), versionId("other", 2)]) {
-      expect(() => newMaterial(TYPE, { ...source, purpose })).toThrow(PreparedStaleError);
+      expect(newMaterial(TYPE, { ...source, purpose })).toBeUndefined();
     }
   });
 });

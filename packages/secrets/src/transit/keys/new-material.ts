@@ -4,7 +4,7 @@
  */
 import { createECDH, createPrivateKey, createPublicKey, generateKeyPair } from "node:crypto";
 import { promisify } from "node:util";
-import { type PrepareContext, PreparedStaleError } from "@strongroom/logical";
+import type { PrepareContext } from "@strongroom/logical";
 import { compareBytes, copyBytes, type Entropy, fromHex } from "@strongroom/runtime";
 import type { EcdsaKeyType, KeyType, RsaKeyType } from "./key-types.ts";
 import { SEED_BYTES, seededMaterial } from "./seeded-key.ts";
@@ -83,10 +83,13 @@ interface MaterialSource {
 }
 
 /**
- * `keyBytes` is the length of an HMAC key. Throws `PreparedStaleError` if the type needs an RSA key and `prepared` is
+ * `keyBytes` is the length of an HMAC key. Returns undefined if the type needs an RSA key and `prepared` is
  * not one for this `purpose`.
  */
-export function newMaterial(type: KeyType, { entropy, keyBytes, prepared, purpose }: MaterialSource): KeyMaterial {
+export function newMaterial(
+  type: KeyType,
+  { entropy, keyBytes, prepared, purpose }: MaterialSource,
+): KeyMaterial | undefined {
   if (type.family === "hmac") {
     const secret = entropy.bytes(keyBytes);
     return { hmacKey: secret, secret, publicKey: NO_BYTES };
@@ -102,8 +105,7 @@ export function newMaterial(type: KeyType, { entropy, keyBytes, prepared, purpos
       return { hmacKey, ...ecdsaMaterial(type, entropy) };
     case "rsa": {
       const fits = prepared instanceof PreparedRsaKey && prepared.purpose === purpose && prepared.bits === type.bits;
-      if (!fits) throw new PreparedStaleError();
-      return { hmacKey, secret: prepared.secret, publicKey: prepared.publicKey };
+      return fits ? { hmacKey, secret: prepared.secret, publicKey: prepared.publicKey } : undefined;
     }
   }
 }

@@ -1,5 +1,5 @@
 /** `keys/:name/rotate`: makes the next version of a key. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
 import { NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { requireSettings } from "./key-rows.ts";
@@ -23,7 +23,8 @@ export const pathKeyRotate: PathDefinition = definePath({
           const message = `imported key ${name} does not allow rotation: import a version instead`;
           throw refused(message);
         }
-        return keyReply(storage, name, rotateKey(context, name, settings));
+        const rotated = rotateKey(context, name, settings);
+        return rotated === undefined ? NEEDS_PREPARE : keyReply(storage, name, rotated);
       },
     },
   },

@@ -1,5 +1,12 @@
 /** `keys/:name/skip`: gives up the versions that a restore has lost, so that their numbers get no second meaning. */
-import { definePath, invalid, type PathDefinition, type RequestContext, refused } from "@strongroom/logical";
+import {
+  definePath,
+  invalid,
+  NEEDS_PREPARE,
+  type PathDefinition,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
 import { hasVersion9 } from "../../common/version.ts";
 import { NAME, nameOf } from "../fields.ts";
 import { addVersion, MAX_VERSIONS, readSettings } from "./key-rows.ts";
@@ -34,7 +41,7 @@ export const pathKeySkip: PathDefinition = definePath({
           LOST_KEYS.write(storage, name, {
             lastVersion: Math.max(version, LOST_KEYS.read(storage, name)?.lastVersion ?? 0),
           });
-        } else if (version >= settings.latestVersion) skip(context, name, settings, version);
+        } else if (version >= settings.latestVersion && !skip(context, name, settings, version)) return NEEDS_PREPARE;
         return { kind: "empty" };
       },
     },
@@ -44,15 +51,17 @@ export const pathKeySkip: PathDefinition = definePath({
     "The key gets the version after the given one, and refuses the texts of those between. If it does not exist, a new key with its name will begin there.",
 });
 
-/** The versions of a key have no gaps, so each lost one gets a copy of the new material, which nothing uses. */
-function skip(context: RequestContext, name: string, before: KeySettings, version: number): void {
+/** The versions of a key have no gaps, so each lost one gets a copy of the new material, which nothing uses. False if that is not prepared. */
+function skip(context: RequestContext, name: string, before: KeySettings, version: number): boolean {
   const { storage, entropy, nowMs, prepared } = context;
   const { type, keyBytes, latestVersion, lostVersions = [] } = before;
   if (!mayRotate(before)) throw refused(`imported key ${name} does not allow rotation: import its versions again`);
   if (version - latestVersion >= MAX_VERSIONS) throw invalid(`a key has at most ${MAX_VERSIONS} versions`);
   const material = newMaterial(type, { entropy, keyBytes, prepared, purpose: versionId(name, latestVersion + 1) });
+  if (material === undefined) return false;
   let settings: KeySettings =
     version === latestVersion ? before : { ...before, lostVersions: [...lostVersions, [latestVersion + 1, version]] };
   while (settings.latestVersion <= version)
     settings = addVersion(storage, name, settings, { material, createdMs: Math.floor(nowMs) });
+  return true;
 }

@@ -6,6 +6,7 @@ import {
   LogicalError,
   type LogicalResponse,
   listPath,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -111,10 +112,9 @@ function create(context: RequestContext, name: string, fields: Fields<typeof FIE
   const autoRotateSeconds = checkAutoRotate(fields.get("auto_rotate_period") ?? 0);
   const existing = readSettings(storage, name);
   if (existing !== undefined) return keyReply(storage, name, existing);
-  const first = {
-    material: newMaterial(type, { entropy, keyBytes, prepared, purpose: versionId(name, 1) }),
-    createdMs: Math.floor(nowMs),
-  };
+  const material = newMaterial(type, { entropy, keyBytes, prepared, purpose: versionId(name, 1) });
+  if (material === undefined) return NEEDS_PREPARE;
+  const first = { material, createdMs: Math.floor(nowMs) };
   const given = {
     ...NEW_KEY,
     type,

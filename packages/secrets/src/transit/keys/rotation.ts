@@ -16,19 +16,19 @@ import type { KeySettings } from "./key-settings.ts";
 import { newMaterial, type PreparedRsaKey, prepareRsaKey, versionId } from "./new-material.ts";
 
 /**
- * Adds a version to a key. Throws `LogicalError` if the key cannot be rotated, and `PreparedStaleError` for an RSA key
- * that was not prepared.
+ * Adds a version to a key. Returns undefined for an RSA key that was not prepared. Throws `LogicalError` if the key
+ * cannot be rotated.
  */
-export function rotateKey(context: RequestContext, name: string, settings: KeySettings): KeySettings {
+export function rotateKey(context: RequestContext, name: string, settings: KeySettings): KeySettings | undefined {
   const { storage, entropy, nowMs, prepared } = context;
   const { type, keyBytes, latestVersion } = settings;
   const purpose = versionId(name, latestVersion + 1);
   const material = newMaterial(type, { entropy, keyBytes, prepared, purpose });
-  return addVersion(storage, name, settings, { material, createdMs: Math.floor(nowMs) });
+  return material && addVersion(storage, name, settings, { material, createdMs: Math.floor(nowMs) });
 }
 
-/** The settings of a key whose latest version is about to be used, after the rotation that may be due. */
-export function settingsForUse(context: RequestContext, name: string, missing: string): KeySettings {
+/** The settings of a key whose latest version is about to be used, after the rotation that may be due. Undefined as for `rotateKey`. */
+export function settingsForUse(context: RequestContext, name: string, missing: string): KeySettings | undefined {
   const settings = requireSettings(context.storage, name, missing);
   refuseSoftDeleted(settings);
   const rotates = isDue(settings, context.nowMs) && hasRoomForVersion(context.storage, name, settings);

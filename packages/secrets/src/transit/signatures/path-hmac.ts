@@ -6,6 +6,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
@@ -76,6 +77,7 @@ function hmac(
   const hash = hmacHash(algorithm);
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "key_version"]);
   const settings = settingsForUse(context, name, "encryption key not found");
+  if (settings === undefined) return NEEDS_PREPARE;
   const key = { storage, name, settings };
   return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
     if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");

@@ -5,6 +5,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
@@ -69,6 +70,7 @@ async function sign(
   const options = signatureOptions(fields, hash);
   const items = itemsOf(fields, fields.get("batch_input"), ["input", "context", "key_version"]);
   const settings = settingsForUse(context, name, "signing key not found");
+  if (settings === undefined) return NEEDS_PREPARE;
   const signing = await Signing.of({ storage, name, settings }, options, "signing");
   return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");

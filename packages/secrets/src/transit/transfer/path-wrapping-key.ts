@@ -1,5 +1,5 @@
 /** `wrapping_key`: the public key for which clients wrap the keys that they import. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { ensureWrappingKey, prepareWrappingKey } from "./wrapping-key.ts";
 
 export const pathWrappingKey: PathDefinition = definePath({
@@ -13,7 +13,8 @@ export const pathWrappingKey: PathDefinition = definePath({
       preparesOnDemand: true,
       writes: true,
       handler: (context) => {
-        const { publicObject } = ensureWrappingKey(context);
+        const publicObject = ensureWrappingKey(context)?.publicObject;
+        if (publicObject === undefined) return NEEDS_PREPARE;
         return { kind: "data", data: { public_key: String(publicObject.export({ format: "pem", type: "spki" })) } };
       },
     },

@@ -15,10 +15,12 @@ export async function prepareWrappingKey(context: PrepareContext): Promise<Prepa
 }
 
 /** The stored key, or the one that was prepared, which is stored now. */
-export function ensureWrappingKey({ storage, entropy, prepared }: RequestContext): VersionKey {
+export function ensureWrappingKey({ storage, entropy, prepared }: RequestContext): VersionKey | undefined {
   const stored = storage.decoded(PATH, decodeVersionKey);
   if (stored !== undefined) return stored;
-  const key = new VersionKey(TYPE, newMaterial(TYPE, { entropy, keyBytes: 0, prepared, purpose: PATH }));
+  const material = newMaterial(TYPE, { entropy, keyBytes: 0, prepared, purpose: PATH });
+  if (material === undefined) return undefined;
+  const key = new VersionKey(TYPE, material);
   storage.put(PATH, key.encode());
   return key;
 }
