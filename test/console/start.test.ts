@@ -248,6 +248,11 @@ describe("an approval", () => {
     await inspect(bob, "menu");
     await link(bob.getByRole("banner"), "Approvals").click();
     await row(bob, "Update secret/data/apps/shop/prod/db").click();
+    await bob
+      .getByRole("table", { name: "Changes" })
+      .getByRole("row", { name: /^host (changed|written)/ })
+      .waitFor();
+    await inspect(bob, "approval-change");
     await button(bob, "Approve").click();
     await confirm(bob, "Approve");
 

@@ -5,6 +5,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 const APPROVALS = "packages/system/src/approvals/approvals.test.ts";
 const ACCESS = "packages/system/src/approvals/access.test.ts";
 const SHARED = "packages/system/src/approvals/shared-gates.test.ts";
+const HELD_WRITE = "packages/system/src/approvals/held-write.test.ts";
 const unit = (name: string, test = APPROVALS) => ({ file: `packages/system/src/approvals/${name}.ts`, test });
 
 export const APPROVAL_MUTANTS: readonly Mutant[] = [
@@ -102,6 +103,37 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
       "request-runs-twice",
       "an approved request runs again",
       'requests.close(request, { state: "done", entityId: request.requesterId, reason: "" });',
+    ],
+  ]),
+  ...mutantsOf(unit("gatekeeper", HELD_WRITE), [
+    [
+      "changed-object-written",
+      "an approved write replaces what changed since",
+      "|| !isOutdated(write)) return;",
+      "|| write) return;",
+    ],
+  ]),
+  ...mutantsOf(unit("decisions", HELD_WRITE), [
+    [
+      "outdated-approval-counts",
+      "an approval outlasts a change of its object",
+      "return isOutdated(write) ?",
+      "return false ?",
+    ],
+  ]),
+  ...mutantsOf(unit("shown-request", HELD_WRITE), [
+    [
+      "guess-confirmed",
+      "an approver who may not read confirms a guess",
+      "if (!isReader && before !== undefined",
+      "if (false && before !== undefined",
+    ],
+    ["values-shown-to-all", "any approver gets the values", "if (values && !isReader)", "if (false)"],
+    [
+      "requester-learns-keys",
+      "a requester who may not read learns the keys",
+      "if (!isReader && !isApprover)",
+      "if (false)",
     ],
   ]),
   ...mutantsOf(unit("kept-gates"), [

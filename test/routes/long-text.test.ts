@@ -1,8 +1,9 @@
-import { type FieldSchema, maxTextLength, type Operation, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
+import { maxTextLength, type Operation, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
-import { type Answer, capturesOf, isWrite, MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";
+import { type Answer, capturesOf, isWrite, MOUNT_PATHS, pathOf, RouteTable } from "./route-table.ts";
+import { textFields, valueWith } from "./text-fields.ts";
 
 /** What parsers and regular expressions scan for. */
 const UNITS = [
@@ -47,26 +48,6 @@ function repetitive(random: SeededRandom, units: readonly string[], length: numb
       .repeat(length)
       .slice(0, length - 2) + pick().repeat(2).slice(0, 2)
   );
-}
-
-/** `text` as a value of the field; undefined for numbers, booleans and durations. */
-function valueWith({ type }: FieldSchema, text: string): unknown {
-  if (type === "string" || type === "json") return text;
-  if (type === "comma-string-slice" || type === "string-slice") return [text];
-  return type === "kv-pairs" || type === "object" ? { key: text } : undefined;
-}
-
-/** Each field that takes text, with each operation of the route that can be given it. */
-function* textFields(route: Route): Generator<{ operation: Operation; name: string; schema: FieldSchema }> {
-  const captures = capturesOf(route);
-  const operations = Object.keys(route.definition.operations) as Operation[];
-  // Reads take their fields from the query, and deletes would remove what later routes need.
-  const writes = operations.filter((operation) => isWrite(operation) && operation !== "create");
-  for (const operation of writes.length > 0 ? writes : operations.filter((each) => each !== "delete")) {
-    for (const [name, schema] of Object.entries(route.definition.fields)) {
-      if (!captures.includes(name) && valueWith(schema, "") !== undefined) yield { operation, name, schema };
-    }
-  }
 }
 
 /** Vault returns 500 for some refusals and for an external system that is not reachable. Any other 5xx is a fault. */

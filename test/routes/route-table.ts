@@ -122,6 +122,10 @@ export class RouteTable {
     return path.startsWith("sys/") ? this.time.advanceUntil(request) : request;
   }
 
+  advanceTime(seconds: number): void {
+    this.#time.advance(seconds * 1000);
+  }
+
   close(): Promise<void> {
     return this.node.core.close();
   }

@@ -181,3 +181,25 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Readonly<Record<string, unk
   "auth/approle/role/:role_name/policies": { policies: ["a"] },
   "auth/userpass/users/:username/policies": { policies: ["a"] },
 };
+
+/** Bodies in which `$` is a secret inside a text or a map, in each spelling that the route takes. They extend its sample. */
+export const SAMPLE_SECRETS: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>> = {
+  "sys/audit/*path": [
+    { type: "http", options: { uri: "http://127.0.0.1:1", headers: '{"Authorization":"Bearer $"}' } },
+    { type: "http", options: { uri: "http://127.0.0.1:1", headers: '{"$' } },
+  ],
+  "database/config/:name": [
+    ...[
+      "host=127.0.0.1 port=1 user=admin password = $",
+      "host=127.0.0.1 port=1 user=admin password='correct $ battery'",
+      "postgresql://admin:$@127.0.0.1:1/shop",
+      "postgresql://127.0.0.1:1/shop?user=admin&pass%77ord=$",
+    ].map((url) => ({ connection_url: url })),
+    { plugin_name: "mysql-database-plugin", connection_url: "admin:a@b/$@tcp(127.0.0.1:1)/shop" },
+    { plugin_name: "mongodb-database-plugin", connection_url: "mongodb://admin:$@127.0.0.1:1/admin" },
+    { pem_json: '{"private_key":"$"}' },
+  ],
+  "database/roles/:name": [{ credential_config: { ca_private_key: "$" } }, { credential_config: "ca_private_key=$" }],
+  "transit/encrypt/:name": [{ batch_input: [{ plaintext: "$" }] }],
+  "kv2/data/*path": [{ data: { a: { b: ["$"] } } }],
+};

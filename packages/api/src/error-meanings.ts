@@ -259,6 +259,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
   invalid_request: {
     approvals_missing: "The held request needs more approvals.",
     extension_not_allowed: "The SSH role does not allow an extension.",
+    object_changed: "The object of a held write has changed since an approver saw it.",
     older_cluster: "The feature waits until all members run the new release.",
     request_done: "The held request has already run.",
     request_refused: "An approver has refused the request.",

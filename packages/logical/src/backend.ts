@@ -56,6 +56,18 @@ type Recovery<S extends FieldSchemas> = {
   write(context: RequestContext, target: Fields<S>, mode: string | undefined): Promise<LogicalResponse>;
 }["write"];
 
+/** How approvers compare a write with the object that the path's read returns. By default they compare its fields. */
+interface WriteComparison {
+  /** The object is a map of secrets, which a write replaces and a patch merges: the whole body, or the field of this name. */
+  readonly contents?: true | string;
+  /** Fields that the read returns with another meaning than the write gives them. */
+  readonly ignores?: readonly string[];
+  /** Fields whose default the handler computes, or that the read returns in another form. They count as written. */
+  readonly uncompared?: readonly string[];
+  /** Further members of the read, by operation. An approval does not outlast a change of them. */
+  readonly dependsOn?: Readonly<Partial<Record<Operation, readonly string[]>>>;
+}
+
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {
   /**
    * Segments: a literal, `:name` (one segment), or at the end `*name` (the rest, with its slashes, possibly empty) or
@@ -82,10 +94,11 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
    */
   readonly emptyIsAbsent?: true | "duration";
   /**
-   * What an update does to an object that exists, for clients that generate forms. `whole`: it resets the omitted fields.
-   * `never`: it is no edit, as when it makes a new key. Otherwise omitted fields are kept, unless the path has a patch.
+   * What an update does to an object that exists, for approvers and generated forms. `whole`: it resets the omitted fields.
+   * `never`: it is no edit, as when it makes a new key. `given`: it keeps them, which is the default unless the path has a patch.
    */
-  readonly rewrite?: "whole" | "never";
+  readonly rewrite?: "whole" | "never" | "given";
+  readonly comparison?: WriteComparison;
   /** The body is not JSON. The handler receives it as `request.rawBody`; policies and the audit see no parameters. */
   readonly rawBody?: true;
   /** `login`: reachable without a token. All other paths need a token whose policies allow them. */

@@ -32,7 +32,7 @@ export function publicText(
   { keys = [], field = NO_FIELDS }: Partial<TextPlace> = {},
 ): string | undefined {
   if (schema === undefined || schema.secret === true) return undefined;
-  const shown = schema.secret === undefined ? text : schema.secret(text, { keys, field });
+  const shown = schema.secret ? schema.secret(text, { keys, field }) : text;
   // A key in PEM says itself that it is private, also in a field that it was not meant for.
   return shown?.replaceAll(/(PRIVATE KEY-----)[A-Za-z0-9+/=\s\\]{16,}/g, `$1${HIDDEN_VALUE}`);
 }
@@ -58,7 +58,7 @@ export function publicMembers(names: readonly string[]): PublicPart {
 
 /** Says in one sentence of help what is secret of a field. */
 export function secrecyOf({ secret }: FieldSchema): string | undefined {
-  return secret && (secret === true ? "Secret." : "May contain a secret.");
+  return secret ? (secret === true ? "Secret." : "May contain a secret.") : undefined;
 }
 
 interface Scope {
@@ -73,7 +73,7 @@ function parameter(name: string, input: FieldInput, scope: Scope): JsonValue {
   if (schema === undefined || schema.secret === true || scope.depth >= MAX_DEPTH) return namesOf(input);
   const text = (given: string, keys: readonly string[]): string =>
     publicText(schema, given, { keys, field }) ?? HIDDEN_VALUE;
-  const pairs = schema.type === "kv-pairs" && schema.secret !== undefined ? pairsOf(input) : undefined;
+  const pairs = schema.type === "kv-pairs" && schema.secret ? pairsOf(input) : undefined;
   if (pairs !== undefined) return Object.fromEntries([...pairs].map(([key, value]) => [key, text(value, [key])]));
   const members = schema.isBatch ? fields : schema.members;
   if (members !== undefined) return objects(input, { fields: members, field, depth: scope.depth + 1 });

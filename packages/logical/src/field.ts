@@ -50,9 +50,10 @@ export interface FieldSchema {
   readonly description: string;
   /**
    * The value is a secret, or a function returns the public part of each text in it. Approvers see only what is public,
-   * and the console masks the rest and keeps it out of commands.
+   * and the console masks the rest and keeps it out of commands. `false`, with the reason in a comment, is for a public field
+   * that looks secret to `test/routes/secrets.test.ts`.
    */
-  readonly secret?: true | PublicPart;
+  readonly secret?: boolean | PublicPart;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
   /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */

@@ -189,7 +189,7 @@ function hintsOf(field: FieldSchema | undefined): { readonly [key: string]: Json
   if (field === undefined) return {};
   const refersTo = field.namesPolicies === true ? "policy" : field.refersTo;
   return {
-    ...((field.secret ?? field.isBatch) && { "x-strongroom-secret": field.secret === true ? "whole" : "part" }),
+    ...((field.secret || field.isBatch) && { "x-strongroom-secret": field.secret === true ? "whole" : "part" }),
     ...(field.choices && { "x-strongroom-choices": field.choices }),
     ...(refersTo && { "x-strongroom-refers-to": refersTo }),
     ...(splitsAtCommas(field) && { "x-strongroom-commas": true }),

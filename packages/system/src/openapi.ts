@@ -23,7 +23,13 @@ import {
 import { visibleMounts } from "./mounts/internal-ui-mounts.ts";
 
 const FIELDS = {
-  context: { type: "string", description: "Ignored: the document is the same for all clients.", default: "" },
+  context: {
+    type: "string",
+    // Not the context of an encryption.
+    secret: false,
+    description: "Ignored: the document is the same for all clients.",
+    default: "",
+  },
   generic_mount_paths: {
     type: "bool",
     description: "Replace mount paths with parameters such as {kv_mount_path}.",

@@ -211,7 +211,6 @@ const SYSTEM_PATHS = [
 
 /** Endpoints that every namespace has. They must touch nothing outside of their transaction's namespace. */
 const NAMESPACE_PATHS = [
-  approvalPaths,
   auditSearchPath,
   auditTailPath,
   counterPaths,
@@ -276,6 +275,7 @@ const NAMESPACE_PATHS = [
 
 /** Endpoints that know all paths, these included. */
 const PATHS_ABOUT_PATHS = [
+  approvalPaths,
   capabilitiesPath,
   capabilitiesAccessorPath,
   capabilitiesSelfPath,
@@ -319,7 +319,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
         [
           ...SYSTEM_PATHS.flatMap((make) => make(services)),
           ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
-          ...PATHS_ABOUT_PATHS.map((make) => make(services, () => backends)).map(namespaced),
+          ...PATHS_ABOUT_PATHS.flatMap((make) => make(services, () => backends)).map(namespaced),
         ],
         "The server itself.",
       ),

@@ -130,7 +130,12 @@ describe("a gate", () => {
     const id = await nextRequest();
     expect(held).toMatchObject({ code: 2, err: expect.stringContaining(`approvals run ${id}`) });
     expect((await ours("bob", "approvals list")).out).toContain('"password":"(hidden)"');
-    await ours("bob", `approvals approve ${id}`);
+    const { out } = await ours("bob", `approvals show ${id}`);
+    expect(out).toMatch(/password +written/);
+    expect(out).not.toMatch(/first|second/);
+    expect((await ours("bob", `approvals show -values ${id}`)).err).toContain("may read the object");
+    expect((await ours("bob", `approvals approve -change-id=0 ${id}`)).err).toContain("has changed since you saw");
+    await ours("bob", `approvals approve -change-id=${/Change ID: (\w+)/.exec(out)?.[1]} ${id}`);
     expect(await ours("ann", `approvals run ${id}`)).toMatchObject({ code: 0 });
     expect(await operate("kv get -field=password secret/db")).toBe("second");
   });

@@ -1,7 +1,7 @@
 /** Requests that wait for other people's approval. They live in the namespace of the token, whatever the page's is. */
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useSession } from "../session/store.ts";
-import type { JsonObject } from "./json.ts";
+import type { Json, JsonObject } from "./json.ts";
 import { encodePath } from "./paths.ts";
 import { shownName } from "./people.ts";
 import { useRead } from "./queries.ts";
@@ -13,12 +13,32 @@ export interface Decision {
   readonly time: string;
 }
 
+export interface ChangeEntry {
+  readonly name: string;
+  readonly kind: "added" | "changed" | "removed" | "written";
+  readonly before?: Json;
+  readonly after?: Json;
+}
+
+/** What a held write would do to its object now. */
+export interface Change {
+  readonly id: string;
+  readonly outdated: boolean;
+  readonly exists: boolean | null;
+  /** Null if the write is not compared with an object. */
+  readonly entries: readonly ChangeEntry[] | null;
+  readonly has_values: boolean;
+  readonly policy?: { readonly before: string; readonly after: string };
+}
+
 export interface HeldRequest {
   readonly id: string;
   readonly state: "pending" | "approved" | "done" | "refused" | "withdrawn";
   readonly request_path?: string;
   readonly request_operation?: string;
   readonly request_data: JsonObject | null;
+  /** Lists do not have it. */
+  readonly change?: Change | null;
   /** The group, if the request is for a membership. */
   readonly group?: { readonly name: string };
   readonly request_entity: { readonly id: string; readonly name: string; readonly alias_names: readonly string[] };

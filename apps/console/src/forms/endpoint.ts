@@ -13,7 +13,7 @@ export interface PathItem extends Partial<Record<"get" | "post" | "patch" | "del
   readonly parameters?: Endpoint["parameters"];
   readonly "x-vault-unauthenticated"?: boolean;
   readonly "x-vault-sudo"?: boolean;
-  readonly "x-strongroom-rewrite"?: "whole" | "never";
+  readonly "x-strongroom-rewrite"?: Endpoint["rewrite"];
   readonly "x-strongroom-returns-secrets"?: readonly string[];
   readonly "x-strongroom-form"?: FormHints;
 }

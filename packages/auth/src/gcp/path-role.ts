@@ -34,7 +34,12 @@ const FIELDS = {
     description: "iam for service accounts, or gce for instances. It cannot be changed.",
   },
   ...SETTINGS,
-  project_id: { type: "comma-string-slice", description: "Older name of bound_projects." },
+  project_id: {
+    type: "comma-string-slice",
+    // A read returns it under the newer name.
+    secret: false,
+    description: "Older name of bound_projects.",
+  },
   service_accounts: { type: "comma-string-slice", description: "Older name of bound_service_accounts." },
   bound_zone: { type: "comma-string-slice", description: "Older name of bound_zones." },
   bound_region: { type: "comma-string-slice", description: "Older name of bound_regions." },

@@ -30,7 +30,12 @@ const FIELDS = {
     description: "A token that may read groups. It is never shown.",
   },
   bypass_okta_mfa: { type: "bool", description: "Accept the password alone where Okta asks for a second factor." },
-  organization: { type: "string", description: "Older name of org_name." },
+  organization: {
+    type: "string",
+    // A read returns it under the newer name.
+    secret: false,
+    description: "Older name of org_name.",
+  },
   token: { type: "string", secret: true, description: "Older name of api_token." },
   ...TOKEN_FIELDS,
 } as const;

@@ -7,6 +7,7 @@ export {
   enclosingOwner,
   enterNamespace,
   inNamespace,
+  inNamespaceAsync,
   isBehindSeal,
   isSealable,
   isWithin,

@@ -64,6 +64,17 @@ export function inNamespace<T>(tx: Transaction, namespace: Namespace, body: () =
   }
 }
 
+/** Works like `inNamespace`. Nothing else may use the transaction until `body` has settled. */
+export async function inNamespaceAsync<T>(tx: Transaction, namespace: Namespace, body: () => Promise<T>): Promise<T> {
+  const before = namespaceOf(tx);
+  enterNamespace(tx, namespace);
+  try {
+    return await body();
+  } finally {
+    enterNamespace(tx, before);
+  }
+}
+
 /** The id of the namespace that an entry belongs to. */
 export function ownerId({ namespaceId }: Owned): string {
   return namespaceId ?? ROOT_NAMESPACE.id;

@@ -37,6 +37,11 @@ export interface Gatekeeper<Services> {
   hold(gated: GatedRequest<Services>): { readonly result: CoreResult; readonly afterCommit: AfterCommit };
   /** Requires that the held request has the approvals that its gate needs now. */
   pass(gated: GatedRequest<Services>, id: string): void;
+  /** Requires that the object of an approved write is as its approvers saw it. It is asked also if the gate is gone. */
+  requireUnchanged(
+    run: Requester<Services> & Pick<GatedRequest<Services>, "request" | "target">,
+    id: string,
+  ): Promise<void>;
   /** Ends the held request in the transaction that runs it. */
   finish(requester: Requester<Services>, id: string): void;
   /** Undefined if the requester may make the request without its memberships that have an end. */

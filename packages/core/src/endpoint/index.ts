@@ -15,5 +15,5 @@ export {
   type SystemPath,
   type SystemTouchContext,
 } from "./system-path.ts";
-export { aclPathOf, type Target, takesPolicy, targetOf } from "./target.ts";
+export { aclPathOf, sealableSystemTarget, type Target, takesPolicy, targetOf } from "./target.ts";
 export { withoutTrailingSlash } from "./trailing-slash.ts";

@@ -9,6 +9,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  type JsonNode,
   type LogicalRequest,
   type LogicalResponse,
   type MountInfo,
@@ -19,7 +20,7 @@ import {
   type TouchContext,
 } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import type { OpenCeremony } from "../request/request.ts";
+import type { JsonMembers, OpenCeremony } from "../request/request.ts";
 import type { ReplyForm } from "../request/result.ts";
 import { SystemContext } from "./system-context.ts";
 
@@ -68,6 +69,17 @@ interface SystemAccess {
   readonly batch?: "reads" | "writes";
   /** The audit record of the response omits its data, which is large and has no secret without a record of its own. */
   readonly omitsAuditedData?: true;
+  /** Returns what approvers need to know about a held write besides its fields, as further members of its `change`. */
+  readonly explain?: (context: SystemContext, write: ExplainedWrite) => Promise<JsonMembers>;
+}
+
+interface ExplainedWrite {
+  readonly operation: Operation;
+  readonly captures: ReadonlyMap<string, string>;
+  readonly fields: FieldSchemas;
+  readonly body: JsonNode | undefined;
+  /** The client may learn whose access changes, and the transaction guards none of the rows that it reads for that. */
+  readonly listsHolders: boolean;
 }
 
 /** An endpoint as the router and the pipeline use it. */
@@ -109,7 +121,14 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
   extends SystemAccess,
     Pick<
       PathDefinition<S>,
-      "pattern" | "fields" | "synopsis" | "description" | "takesArbitraryInput" | "returnsSecrets" | "object"
+      | "pattern"
+      | "fields"
+      | "synopsis"
+      | "description"
+      | "takesArbitraryInput"
+      | "returnsSecrets"
+      | "object"
+      | "comparison"
     >,
     Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form"> {
   /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
@@ -126,7 +145,8 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
 export function defineSystemPath<const S extends FieldSchemas, const R extends Run>(
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
-  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect } = definition;
+  const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect, comparison } =
+    definition;
   const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
@@ -142,6 +162,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     ...(keepsSpelling && { keepsSpelling }),
     ...(requestHeaders && { requestHeaders }),
     ...(emptyIsAbsent && { emptyIsAbsent }),
+    ...(comparison && { comparison }),
     ...(returnsSecrets && { returnsSecrets }),
     ...(takesArbitraryInput && { takesArbitraryInput }),
     operations: Object.fromEntries(operations),

@@ -19,7 +19,7 @@ import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
 import { writeAll } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
-import { atGate, finishApproved } from "./gate.ts";
+import { atGate, finishApproved, requireUnchanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { credentialHeaders } from "./mount-headers.ts";
@@ -74,6 +74,7 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) return answerWithoutHandler(attempt);
   const { target, asked, context } = admitted;
+  if (state.request.approved !== undefined) await requireUnchanged(attempt, target, state.request.approved);
   if (target.kind === "system" && target.declared?.run === "effect") {
     if (admitted.showsKey !== undefined) throw unfilterable();
     return { kind: "effect", target, asked, context: SystemContext.of(context) };

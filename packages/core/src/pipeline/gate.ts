@@ -4,6 +4,7 @@ import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
+import type { Target } from "../endpoint/target.ts";
 import { approvalRequired } from "../request/errors.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
 import { callHandler, prepare, unmetNeed } from "./handler.ts";
@@ -55,6 +56,14 @@ async function rehearse(attempt: Attempt, admitted: Admitted): Promise<Restart> 
   attempt.state.isRehearsal = true;
   await callHandler(attempt, admitted, call);
   return { kind: "restart", reason: "rehearsed" };
+}
+
+/** Refuses an approved write that would now do something else. */
+export function requireUnchanged(attempt: Attempt, target: Target, id: string): Promise<void> {
+  return attempt.services.gatekeeper.requireUnchanged(
+    { ...requesterOf(attempt), request: attempt.state.request, target },
+    id,
+  );
 }
 
 /** Ends an approved request in the command that runs it. Of two concurrent runs, one therefore commits. */

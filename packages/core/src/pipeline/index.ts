@@ -1,3 +1,11 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export { requestCommands } from "./request-commands.ts";
+export {
+  type InspectedWrite,
+  type InspectorServices,
+  mayRead,
+  type StoredObject,
+  storedObject,
+  systemContextOf,
+} from "./stored-object.ts";

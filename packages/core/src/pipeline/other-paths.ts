@@ -14,7 +14,7 @@ export function otherPaths(
   tx: Transaction,
   mode: Mode,
   loadAcl: () => CompiledAcl,
-  state: Pick<RequestState, "approval" | "isRehearsal" | "trail">,
+  state: Pick<RequestState, "approval" | "isRehearsal"> & { readonly trail: Pick<RequestState["trail"], "read"> },
 ): OtherPaths {
   let loaded: CompiledAcl | undefined;
   const acl = (): CompiledAcl => {

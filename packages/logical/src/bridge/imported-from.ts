@@ -6,6 +6,8 @@ const BRIDGE_VERSION = 9;
 
 export const IMPORTED_FROM = {
   type: "string",
+  // It is kept only when an object is created.
+  secret: false,
   description: "The source of a new object, set by `strongroom import`: a cluster ID, a slash and the mount there.",
 } as const;
 

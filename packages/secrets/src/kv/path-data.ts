@@ -65,6 +65,7 @@ export const pathData: PathDefinition = definePath({
   },
   snapshots: { recover },
   batchable: true,
+  comparison: { contents: "data" },
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "The value of a secret, by version.",
   description:

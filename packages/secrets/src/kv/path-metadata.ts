@@ -40,7 +40,12 @@ const fields = {
     type: "object",
     description: "A map of strings that describes the secret. Replaced whole by a write.",
   },
-  after: { type: "string", description: "List only what comes after this name." },
+  after: {
+    type: "string",
+    // Only a list takes it.
+    secret: false,
+    description: "List only what comes after this name.",
+  },
   limit: { type: "int", description: "List at most this many names; all of them if it is not positive." },
 } as const satisfies FieldSchemas;
 
@@ -66,6 +71,8 @@ export const pathMetadata: PathDefinition = definePath({
     },
   },
   snapshots: {},
+  rewrite: "given",
+  comparison: { dependsOn: { delete: ["current_version"] } },
   existence: (context, _request, given) => KvRows.of(context).metadata(secretKey(given)) !== undefined,
   synopsis: "A secret's history and settings, without its values.",
   description: "Reading this needs no access to the data, nor gives it.",

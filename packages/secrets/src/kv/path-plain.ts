@@ -26,6 +26,7 @@ export const pathPlain: PathDefinition = definePath({
   fields: { path: PATH_FIELD },
   takesArbitraryInput: true,
   batchable: true,
+  comparison: { contents: true },
   operations: {
     read: { summary: "Read a secret.", handler: (context, _request, fields) => read(context, readableKey(fields)) },
     list: {

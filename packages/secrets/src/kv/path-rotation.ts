@@ -38,6 +38,8 @@ const fields = {
   period: { type: "duration", description: "The time between two rotations, or from a new version to its due date." },
   key: {
     type: "string",
+    // The name of a key, not its value.
+    secret: false,
     description: "The key of the secret that gets a new value. Without one, the secret only gets a due date.",
   },
   password_policy: {

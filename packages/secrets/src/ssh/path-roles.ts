@@ -25,7 +25,9 @@ const flag = (description: string) => ({ type: "bool", description, default: fal
 const templated = (field: string) => flag(`If true, ${field} can contain templates such as {{identity.entity.name}}.`);
 
 /** hvac sends these with every role, and does not expect a warning. */
-const OBSOLETE = text("Ignored: a setting of dynamic keys, which Vault has removed.");
+/** A read leaves out these, and the settings of the other type of role. */
+const UNREAD = { secret: false } as const;
+const OBSOLETE = { ...text("Ignored: a setting of dynamic keys, which Vault has removed."), ...UNREAD };
 
 const FIELDS = {
   role: ROLE,
@@ -69,8 +71,8 @@ const FIELDS = {
     ...text("ca: For a CA with an rsa key: rsa-sha2-256, rsa-sha2-512 or ssh-rsa."),
     choices: [...SIGNERS],
   },
-  cidr_list: list("otp: The networks of the hosts, separated by commas."),
-  exclude_cidr_list: list("otp: Networks that are left out."),
+  cidr_list: { ...list("otp: The networks of the hosts, separated by commas."), ...UNREAD },
+  exclude_cidr_list: { ...list("otp: Networks that are left out."), ...UNREAD },
   port: { type: "int", description: "otp: The port of sshd, for information.", default: SSH_PORT },
   key: OBSOLETE,
   admin_user: OBSOLETE,
@@ -128,6 +130,7 @@ export const pathRoles: PathDefinition = definePath({
     ],
   },
   rewrite: "whole",
+  comparison: { uncompared: ["algorithm_signer"] },
   emptyIsAbsent: true,
   fields: FIELDS,
   operations: {

@@ -4,11 +4,34 @@ import { refused } from "@strongroom/logical";
 import { grantAccess } from "./access.ts";
 import { denied, requireEntity, requireOpen } from "./checks.ts";
 import { type FoundRequest, isMember } from "./held-requests.ts";
+import { type HeldWrite, isOutdated, isWrite } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import type { HeldRequest } from "./request-rows.ts";
 
 /** Bounds the row. It is twice the number that a factor can require. */
 const MAX_APPROVALS = 64;
+
+/**
+ * Makes the approvals of a write stand for its object as it is now, and drops those of an earlier state. `seen` is the basis
+ * that the approver was shown, or empty.
+ */
+export function rebased(found: FoundRequest, write: HeldWrite | undefined, seen: string): FoundRequest {
+  const { requests, request } = found;
+  if (write === undefined) {
+    // The approval would stand for no object, and so for any that a new mount has.
+    if (isWrite(request) && requests.payloadOf(request)?.basis !== undefined) {
+      throw refused("no mount serves the path of the request any more");
+    }
+    return found;
+  }
+  const { payload, basis } = write;
+  if (seen !== "" && seen !== basis) {
+    throw refused("the object has changed since you saw the request: look at it again", "object_changed");
+  }
+  if (payload.basis === undefined || payload.basis === basis) return found;
+  requests.savePayload(request, { ...payload, basis });
+  return isOutdated(write) ? { requests, request: { ...request, approvals: [] } } : found;
+}
 
 /** A second approval by one entity adds nothing. The last approval of an access begins the membership. */
 export function approve(found: FoundRequest, approver: Identity): HeldRequest {
@@ -60,7 +83,7 @@ export function requireInvolved({ requests, request }: FoundRequest, identity: I
   throw denied("only its requester and its approvers see a request");
 }
 
-function requireApprover({ requests, request }: FoundRequest, approver: Identity): string {
+export function requireApprover({ requests, request }: FoundRequest, approver: Identity): string {
   const { id } = requireEntity(approver);
   if (requests.isOwn(request, approver)) throw denied("a requester cannot decide about its own request");
   if (!mayApprove(request, approver))

@@ -9,10 +9,11 @@ import { boundOf } from "../identity/membership-end.ts";
 import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { HeldRequests } from "./held-requests.ts";
+import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
-import { shownParameters } from "./shown-parameters.ts";
+import { shownParameters, shownPath } from "./shown-parameters.ts";
 
 const REASON_HEADER = "strongroom-reason";
 const MAX_CALL_KIB = 128;
@@ -25,7 +26,7 @@ const PLACEHOLDER = {
   warnings: ["this token stood for a request that a gate holds, and only sys/wrapping/unwrap runs that"],
 } as const;
 
-export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, finish, boundOf };
+export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish, boundOf };
 
 function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServices>["hold"]> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
@@ -41,7 +42,7 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
     subject: {
       kind: "call",
       ...ownedBy(place),
-      path: place.path.slice(requests.home.path.length) + target.path,
+      path: place.path.slice(requests.home.path.length) + shownPath(target),
       operation: asked.operation,
       tokenHash: toHex(services.tokens.store.hash(wrap.token)),
     },
@@ -55,7 +56,8 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
   requests.add(held);
   PAYLOAD_ROW.write(services.identities.rows.view(tx), PAYLOADS + held.id, {
     expiresMs: held.expiresMs,
-    shown: shownParameters(target, request.query, asked.body),
+    shown: shownParameters(target, { query: [...request.query], body: asked.body }),
+    basis: "",
     namespace: request.namespace,
     path: request.path,
     query: [...request.query],
@@ -88,6 +90,18 @@ function pass(gated: GatedRequest<CoreServices>, id: string): void {
   if (missing.length === 0) return;
   throw refused(
     `the policies have changed, and now also require ${describeNamed(requests, missing)}: make a new request`,
+  );
+}
+
+async function requireUnchanged(...[run, id]: Parameters<Gatekeeper<CoreServices>["requireUnchanged"]>): Promise<void> {
+  const found = requireRequest(requestsOf(run), id);
+  const payload = found.requests.payloadOf(found.request);
+  const write = payload?.basis ? await heldWrite(run, found, payload) : undefined;
+  if (write === undefined || !isOutdated(write)) return;
+  throw refused(
+    "the object has changed since the approval, so the write would do something else: " +
+      "ask the approvers to look at it and approve it again, or make a new request",
+    "object_changed",
   );
 }
 

@@ -123,6 +123,19 @@ export class HeldRequests {
     return view && PAYLOAD_ROW.read(view, PAYLOADS + id);
   }
 
+  savePayload({ id, subject }: HeldRequest, payload: Payload): void {
+    const view = subject.kind === "call" ? this.#payloads(subject) : undefined;
+    if (view !== undefined) PAYLOAD_ROW.write(view, PAYLOADS + id, payload);
+  }
+
+  /** The namespace that a call runs in. Undefined while it is sealed, locked or deleted. */
+  placeOf({ subject }: Pick<HeldRequest, "subject">): Namespace | undefined {
+    const place = subject.kind === "call" ? this.services.namespaces.tree(this.tx, "read").ownerOf(subject) : undefined;
+    return place === undefined || place.closing || isBehindSeal(place) || lockedBy(place) !== undefined
+      ? undefined
+      : place;
+  }
+
   /** Follows merges. Undefined for an entity that is disabled or deleted. */
   identityOf(entityId: string): Identity | undefined {
     return inNamespace(this.tx, this.home, () => this.services.identities.of(this.tx, entityId));
@@ -171,9 +184,8 @@ export class HeldRequests {
   }
 
   #payloads(call: HeldCall): BarrierView | undefined {
-    const place = this.services.namespaces.tree(this.tx, "read").ownerOf(call);
-    if (place === undefined || place.closing || isBehindSeal(place) || lockedBy(place) !== undefined) return undefined;
-    return this.#viewOf(place);
+    const place = this.placeOf({ subject: call });
+    return place && this.#viewOf(place);
   }
 
   #viewOf(namespace: Namespace): BarrierView {

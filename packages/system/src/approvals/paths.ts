@@ -2,29 +2,53 @@
  * `sys/control-group` and `sys/approvals`. All of them run in the namespace of the client's token, which has its entity and
  * its groups. Only an approval needs a rule, as in Vault: the others show or end what already concerns the entity.
  */
-import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemBackend,
+  type SystemContext,
+  type SystemPath,
+} from "@strongroom/core/endpoint";
+import type { InspectorServices } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type DataResponse, invalidField, refused } from "@strongroom/logical";
+import { type DataResponse, invalidField, NEEDS_PREPARE, refused } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { accessPath } from "./access.ts";
 import { type ApprovalStep, counted } from "./approval-metrics.ts";
 import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
-import { approve, refuse, requireInvolved, requireRequester, withdraw } from "./decisions.ts";
+import { approve, rebased, refuse, requireApprover, requireRequester, withdraw } from "./decisions.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
+import { type Inspector, withHeldWrite } from "./held-write.ts";
 import { webhookPath } from "./notices.ts";
-import { requestBody } from "./request-body.ts";
+import { requestBody, summaryOf } from "./request-body.ts";
 import { type HeldRequest, idAt } from "./request-rows.ts";
 import { runHeld } from "./run-held.ts";
+import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
-type Services = RequestServices & Pick<CoreServices, "budgets" | "clusterVersion" | "dependencies" | "streams">;
+type Services = RequestServices & InspectorServices & Pick<CoreServices, "streams">;
 
 const OWN = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
+const SHOW_FIELDS = {
+  values: {
+    type: "bool",
+    description:
+      "Add the old and new values of a secret's keys. The client must be allowed to read it, and this is audited as a read.",
+    default: false,
+  },
+  holders: { type: "bool", description: "For a policy, list who gains and loses.", default: true },
+} as const;
+const CHANGE_ID = {
+  type: "string",
+  description: "The id of the change that the approver saw. The approval is refused if the object has changed since.",
+  default: "",
+} as const;
 const MAX_PAGE = 200;
 const STEPS_OF_A_REQUEST = 500;
 
-export function approvalPaths(services: Services): readonly SystemPath[] {
+export function approvalPaths(services: Services, systems: () => readonly SystemBackend[]): readonly SystemPath[] {
+  const inspector = (context: SystemContext): Inspector => ({ services, systems: systems(), context });
   const find = (context: SystemContext, id: string): FoundRequest =>
     requireRequest(new HeldRequests(services, context, context.namespace), id);
   /** Returns the request after `change`. */
@@ -37,25 +61,31 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
     const found = find(context, id);
     const changed = change(found);
     if (changed !== found.request) context.doAfterCommit(counted(services, step));
-    return { kind: "data", data: requestBody(found.requests, changed) };
+    return { kind: "data", data: requestBody(found.requests, changed, systems()) };
   };
   return [
     defineSystemPath({
       ...OWN,
       pattern: "control-group/request",
       effect: "none",
-      fields: ID,
+      fields: { ...ID, ...SHOW_FIELDS },
       operations: {
         update: {
-          summary: "Show a request for approval.",
-          handler: (context, fields) => {
+          summary: "Show a request for approval, and what it would change.",
+          // The holders of a policy are too many rows to guard.
+          preparesOnDemand: true,
+          prepare: (context, fields) =>
+            shownRequest(inspector(context), find(context, fields.get("accessor")), { holders: true }),
+          handler: async (context, fields) => {
             const found = find(context, fields.get("accessor"));
-            requireInvolved(found, context.identity);
-            return { kind: "data", data: requestBody(found.requests, found.request) };
+            const data = await shownRequest(inspector(context), found, { values: fields.get("values") });
+            const hasHolders = fields.get("holders") && "policy" in Object(data["change"]);
+            if (!hasHolders) return { kind: "data", data };
+            return context.prepared ? { kind: "data", data: context.prepared as JsonMembers } : NEEDS_PREPARE;
           },
         },
       },
-      synopsis: "A request, its state and its approvals.",
+      synopsis: "A request, its state, its approvals and its change.",
       description: "Only its requester and its approvers see it. The values of secret parameters are hidden.",
     }),
     defineSystemPath({
@@ -63,16 +93,28 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
       pattern: "control-group/authorize",
       effect: "setting",
       access: "policy",
-      fields: ID,
+      fields: { ...ID, change_id: CHANGE_ID },
       operations: {
         update: {
           summary: "Approve a request.",
-          handler: (context, fields) =>
-            answer(context, fields.get("accessor"), "approval", (found) => approve(found, context.identity)),
+          handler: async (context, fields) => {
+            const { identity } = context;
+            const found = find(context, fields.get("accessor"));
+            requireApprover(found, identity);
+            const write = await withHeldWrite(inspector(context), found, (held) => held);
+            // The object cannot be read once the transaction has written.
+            const { request_data = null, change } = await shownRequest(inspector(context), found);
+            const request = approve(rebased(found, write, fields.get("change_id")), identity);
+            if (request !== found.request) context.doAfterCommit(counted(services, "approval"));
+            const current = change ? { ...(change as JsonMembers), outdated: false } : null;
+            return { kind: "data", data: { ...summaryOf(found.requests, request), request_data, change: current } };
+          },
         },
       },
       synopsis: "Approve a request.",
-      description: "The client's entity must be in a group that the request names, and must not be the requester.",
+      description:
+        "The client's entity must be in a group that the request names, and must not be the requester. If the object of a " +
+        "write has changed since earlier approvals, they no longer count.",
     }),
     defineSystemPath({
       ...OWN,
@@ -127,14 +169,14 @@ export function approvalPaths(services: Services): readonly SystemPath[] {
       description:
         "It runs once, with the client's token, which must be of the requester's entity. The response is that of the request.",
     }),
-    listPath(services),
+    listPath(services, systems),
     accessPath(services),
-    approvalsWatchPath(services),
+    approvalsWatchPath(services, systems),
     webhookPath(services),
   ];
 }
 
-function listPath(services: Services): SystemPath {
+function listPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     ...OWN,
     pattern: "approvals",
@@ -154,7 +196,7 @@ function listPath(services: Services): SystemPath {
           if (limit < 1 || limit > MAX_PAGE) throw invalidField(`limit must be from 1 to ${MAX_PAGE}`);
           const requests = new HeldRequests(services, context, context.namespace);
           if (fields.get("mine")) {
-            const own = requests.ofEntity(entity.id).map((request) => requestBody(requests, request));
+            const own = requests.ofEntity(entity.id).map((request) => requestBody(requests, request, systems()));
             return { kind: "data", data: { requests: own, next: "" } };
           }
           const { pacer } = context;
@@ -171,7 +213,7 @@ function listPath(services: Services): SystemPath {
             last = position;
             const request = requests.get(idAt(position));
             if (request === undefined || requests.isOwn(request, identity)) continue;
-            if (fields.get("all") || waits(request)) page.push(requestBody(requests, request));
+            if (fields.get("all") || waits(request)) page.push(requestBody(requests, request, systems()));
           }
           return { kind: "data", data: { requests: page, next: "" } };
         },

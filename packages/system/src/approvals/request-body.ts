@@ -1,18 +1,31 @@
 /** Held requests in responses and in notices. */
 import { inNamespace } from "@strongroom/core/common";
+import type { SystemBackend } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp } from "@strongroom/logical";
+import { formatTimestamp, type JsonValue } from "@strongroom/logical";
 import { authMountOf } from "../identity/identity-body.ts";
 import { describeNamed } from "./checks.ts";
-import { type HeldRequests, isMember } from "./held-requests.ts";
+import { type FoundRequest, type HeldRequests, isMember } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
+import { bodyOf, heldTarget, shownParameters } from "./shown-parameters.ts";
 
-/** The members of Vault's `sys/control-group/request`, and more. */
-export function requestBody(requests: HeldRequests, request: HeldRequest): JsonMembers {
+/** The members of Vault's `sys/control-group/request`, and more. `systems` are the server's own routes. */
+export function requestBody(
+  requests: HeldRequests,
+  request: HeldRequest,
+  systems: readonly SystemBackend[] = [],
+): JsonMembers {
   const { subject } = request;
-  const shown = subject.kind === "call" ? requests.payloadOf(request)?.shown : { ttl: subject.ttlSeconds };
-  return { ...summaryOf(requests, request), request_data: shown ?? null };
+  const shown = subject.kind === "call" ? parametersOf({ requests, request }, systems) : { ttl: subject.ttlSeconds };
+  return { ...summaryOf(requests, request), request_data: shown };
+}
+
+function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): JsonValue {
+  const payload = found.requests.payloadOf(found.request);
+  if (payload === undefined) return null;
+  if (payload.basis !== undefined) return payload.shown;
+  return shownParameters(heldTarget(found, payload, systems)?.target, { query: payload.query, body: bodyOf(payload) });
 }
 
 /** Leaves out the parameters. */

@@ -56,6 +56,11 @@ export interface Payload {
   readonly expiresMs: number;
   /** The parameters as approvers see them. */
   readonly shown: JsonValue;
+  /**
+   * Stands for the stored values that the approvers agreed to replace; empty before the first approval. Missing if 0.4.0
+   * held the call: its `shown` may have secrets, and it runs whatever has changed.
+   */
+  readonly basis?: string;
   readonly namespace: string;
   readonly path: string;
   readonly query: readonly (readonly [string, readonly string[]])[];

@@ -1,5 +1,5 @@
 /** `sys/approvals/watch`: the open requests that name a group of the client, as they come and go. */
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { StreamBudget } from "@strongroom/core/streams";
@@ -22,6 +22,7 @@ type Read = <T>(body: (requests: HeldRequests) => Promise<T> | T) => Promise<T>;
 
 export function approvalsWatchPath(
   services: RequestServices & Pick<CoreServices, "dependencies" | "streams">,
+  systems: () => readonly SystemBackend[],
 ): SystemPath {
   const { store, clock, timers } = services.dependencies;
 
@@ -49,7 +50,7 @@ export function approvalsWatchPath(
       for (const position of queue.filter((each) => !known.has(each))) {
         budget.draw(POSITION_BYTES);
         await budget.take(REQUEST_MS);
-        const request = await read((requests) => describe(requests, entityId, position));
+        const request = await read((requests) => describe(requests, { entityId, position }, systems()));
         known.set(position, request !== undefined);
         if (request !== undefined) yield { type: "request", request };
       }
@@ -95,8 +96,12 @@ export function approvalsWatchPath(
 }
 
 /** The membership is checked again, since it may have ended after the queue was listed. */
-function describe(requests: HeldRequests, entityId: string, position: string): JsonMembers | undefined {
+function describe(
+  requests: HeldRequests,
+  { entityId, position }: { readonly entityId: string; readonly position: string },
+  systems: readonly SystemBackend[],
+): JsonMembers | undefined {
   const [request, identity] = [requests.get(idAt(position)), requests.identityOf(entityId)];
   if (request === undefined || identity === undefined || requests.isOwn(request, identity)) return undefined;
-  return mayApprove(request, identity) ? requestBody(requests, request) : undefined;
+  return mayApprove(request, identity) ? requestBody(requests, request, systems) : undefined;
 }

@@ -45,7 +45,15 @@ const SETTINGS = {
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
 } as const satisfies FieldSchemas;
 
-const WITH_ID = { ...SETTINGS, id: { type: "string", description: "The ID of an alias that exists." } } as const;
+const WITH_ID = {
+  ...SETTINGS,
+  id: {
+    type: "string",
+    // An ID of the identity store is no credential.
+    secret: false,
+    description: "The ID of an alias that exists.",
+  },
+} as const;
 
 type Settings = Fields<typeof SETTINGS>;
 

@@ -39,7 +39,16 @@ export function entityPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The entity to change, if it exists." } },
+      fields: {
+        ...SETTINGS,
+        name: NAME,
+        id: {
+          type: "string",
+          // An ID of the identity store is no credential.
+          secret: false,
+          description: "The entity to change, if it exists.",
+        },
+      },
       operations: {
         update: {
           summary: "Create or change an entity.",

@@ -48,7 +48,15 @@ const SETTINGS = {
   },
 } as const satisfies FieldSchemas;
 
-const WITH_ID = { ...SETTINGS, id: { type: "string", description: "The ID of an alias that exists." } } as const;
+const WITH_ID = {
+  ...SETTINGS,
+  id: {
+    type: "string",
+    // An ID of the identity store is no credential.
+    secret: false,
+    description: "The ID of an alias that exists.",
+  },
+} as const;
 
 export function groupAliasPaths(services: Services): readonly SystemPath[] {
   const { groups } = services.identities;

@@ -51,7 +51,16 @@ export function groupPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The group to change, if it exists." } },
+      fields: {
+        ...SETTINGS,
+        name: NAME,
+        id: {
+          type: "string",
+          // An ID of the identity store is no credential.
+          secret: false,
+          description: "The group to change, if it exists.",
+        },
+      },
       operations: {
         update: {
           summary: "Create or change a group.",

@@ -11,7 +11,13 @@ import { requireIdentityVersion } from "./identity-fields.ts";
 const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?:\.[0-9A-Za-z]{5,6})?$/;
 
 const FIELDS = {
-  id: { type: "string", description: "The ID, a UUID that is not in use in the namespace.", default: "" },
+  id: {
+    type: "string",
+    // An ID of the identity store is no credential.
+    secret: false,
+    description: "The ID, a UUID that is not in use in the namespace.",
+    default: "",
+  },
   name: { type: "string", meaning: "lower-case", description: "The name, which must not be in use.", default: "" },
 } as const;
 

@@ -7,7 +7,13 @@ import { aliasNameAt } from "./mount-alias.ts";
 
 const FIELDS = {
   name: { type: "string", meaning: "lower-case", description: "The name of the entity or group.", default: "" },
-  id: { type: "string", description: "The id of the entity or group.", default: "" },
+  id: {
+    type: "string",
+    // An ID of the identity store is no credential.
+    secret: false,
+    description: "The id of the entity or group.",
+    default: "",
+  },
   alias_id: { type: "string", description: "The id of an alias.", default: "" },
   alias_name: {
     type: "string",

@@ -1,6 +1,7 @@
 /** The holders in the response of a review, under the names that the other tools accept, and what the review could not see. */
 import { inNamespace, isWithin, type Namespace } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
+import type { JsonMembers } from "@strongroom/core/request";
 import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
@@ -100,6 +101,12 @@ export class HolderList {
     if (!this.#isClientKnown) throw unknownClient(this.#client?.name ?? "");
     const holders = new RawJson(utf8(`[${this.#encoded.join(",")}]`));
     return withWarnings({ kind: "data", data: { ...data, holders } }, [...this.#warnings]);
+  }
+
+  /** Returns at most `count` holders, the number of all, and the warnings. */
+  first(count: number): JsonMembers {
+    const holders = new RawJson(utf8(`[${this.#encoded.slice(0, count).join(",")}]`));
+    return { holders, holder_count: this.#encoded.length, warnings: [...this.#warnings] };
   }
 
   #add(body: object): void {

@@ -11,12 +11,14 @@ import { type FieldSchemas, type LogicalResponse, listResponse, refused, withWar
 import { requirePolicyName } from "@strongroom/policy";
 import { policiesBelow } from "./policies-acl.ts";
 import { policyTextOf } from "./policy-body.ts";
+import { policyChange } from "./policy-change.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { READ_FIELDS, readPolicy } from "./policy-read.ts";
 import { SETTING_FIELDS } from "./policy-settings.ts";
 import { putPolicy } from "./policy-write.ts";
+import type { ReviewServices } from "./review.ts";
 
-type Services = Pick<CoreServices, "budgets" | "dependencies" | "mounts" | "namespaces"> & HistoryServices;
+type Services = Pick<CoreServices, "dependencies" | "mounts" | "namespaces"> & HistoryServices & ReviewServices;
 
 const FIELDS = {
   name: { type: "string", description: "The policy's name; case-insensitive." },
@@ -30,6 +32,10 @@ const FIELDS = {
   ...READ_FIELDS,
 } as const satisfies FieldSchemas;
 
+const TEXTS = ["policy", "rules"];
+/** `policyChange` shows the text. */
+const COMPARISON = { ignores: [...TEXTS, "version"], dependsOn: { update: TEXTS, patch: TEXTS, delete: TEXTS } };
+
 export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
@@ -41,6 +47,8 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
     caseless: true,
     keepsSpelling: true,
     emptyIsAbsent: "duration",
+    comparison: COMPARISON,
+    explain: (context, write) => policyChange({ services, systems: systems() }, context, write),
     fields: FIELDS,
     operations: {
       read: {
@@ -94,6 +102,8 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
     caseless: true,
     keepsSpelling: true,
     emptyIsAbsent: "duration",
+    comparison: COMPARISON,
+    explain: (context, write) => policyChange({ services, systems: systems() }, context, write),
     fields: {
       ...FIELDS,
       rules: { type: "string", aliases: ["policy"], size: "body", description: "Older name of policy.", default: "" },

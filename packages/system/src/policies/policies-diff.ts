@@ -53,7 +53,7 @@ export function policiesDiffPath(services: ReviewServices, systems: () => readon
             const proposed = parsePolicy(name, policyTextOf(fields.get("policy")));
             await review.pacer.step(proposed.text.length);
             const list = await HolderList.open(review, context, fields.get("client"));
-            await diff({ review, systems: systems(), list }, context, proposed);
+            await addChangedHolders({ review, systems: systems(), list }, context, proposed);
             return list.response({ name });
           });
         },
@@ -67,7 +67,8 @@ export function policiesDiffPath(services: ReviewServices, systems: () => readon
   });
 }
 
-async function diff(
+/** Adds the holders whose access would change to `list`. */
+export async function addChangedHolders(
   {
     review,
     systems,

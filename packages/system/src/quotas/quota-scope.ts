@@ -22,7 +22,12 @@ export const SCOPE_FIELDS = {
     description: "Limit only logins with this role of the auth method at path.",
   },
   inheritable: { type: "bool", description: "Cover the namespace's descendants too (default: only without a path)." },
-  type: { type: "string", description: "This parameter is ignored." },
+  type: {
+    type: "string",
+    // It is not stored.
+    secret: false,
+    description: "This parameter is ignored.",
+  },
 } as const;
 
 /** The scope of the quota that a request writes. `quotas`: those of its type, by name. Throws `LogicalError`. */

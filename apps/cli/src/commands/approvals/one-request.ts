@@ -1,36 +1,52 @@
 /** The commands that send the ID of one request, and print that request. */
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { about, heldRequestOf } from "../../http/held-request.ts";
+import { about, type HeldRequest, heldRequestOf } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
+import type { Change } from "./change-text.ts";
 import { detailsOf } from "./request-text.ts";
 
-const REASON_FLAG = {
+/** Each command takes at most one of them. */
+const OWN_FLAGS = {
   reason: { kind: "string", value: "TEXT", help: "The reason, which the requester sees." },
+  values: {
+    kind: "switch",
+    help: "Print the old and new values of a secret that you may read. This is audited as a read.",
+  },
+  "change-id": {
+    kind: "string",
+    value: "ID",
+    help: "The change ID that approvals show has printed. The approval fails if the object has changed since.",
+  },
 } as const;
 
-function command(path: string, description: string, more: Partial<typeof REASON_FLAG> = {}): Command {
+function command(path: string, description: string, own?: keyof typeof OWN_FLAGS): Command {
   return defineCommand({
     usage: "[options] ID",
     description,
-    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...(more as typeof REASON_FLAG) },
+    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...((own ? { [own]: OWN_FLAGS[own] } : {}) as typeof OWN_FLAGS) },
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional: [id = ""] }) {
       const format = formatFrom(context, flags.format);
       const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
-      const response = await api.call(about(path, id, { reason: flags.reason }));
-      return print(context, format, { body: response.json ?? {}, table: () => detailsOf(heldRequestOf(response)) });
+      const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
+      const response = await api.call(about(path, id, fields));
+      const held: HeldRequest & { readonly change?: Change | null } = heldRequestOf(response);
+      const { change, request_operation: operation = "" } = held;
+      const changes = change ? (await import("./change-text.ts")).changeText(change, operation) : "";
+      return print(context, format, { body: response.json ?? {}, table: () => detailsOf(held) + changes });
     },
   });
 }
 
 export const approvalsShow: Command = command(
   "sys/control-group/request",
-  `Shows a request to its requester and its approvers: its state, its approvals, and every parameter that is not a secret.
+  `Shows a request to its requester and its approvers: its state, its approvals, and every parameter that is not a secret. For a write it lists the keys or fields that change, and for a policy who gains and loses.
 
   strongroom approvals show ID`,
+  "values",
 );
 
 export const approvalsApprove: Command = command(
@@ -38,6 +54,7 @@ export const approvalsApprove: Command = command(
   `Approves a request. Your entity must be in a group that the request names, and your token needs update on sys/control-group/authorize.
 
   strongroom approvals approve ID`,
+  "change-id",
 );
 
 export const approvalsRefuse: Command = command(
@@ -45,7 +62,7 @@ export const approvalsRefuse: Command = command(
   `Refuses a request that you may approve. One refusal ends it, whatever approvals it has.
 
   strongroom approvals refuse -reason="use the replica" ID`,
-  REASON_FLAG,
+  "reason",
 );
 
 export const approvalsWithdraw: Command = command(

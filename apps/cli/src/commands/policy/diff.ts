@@ -4,18 +4,8 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { print, table } from "../../output/output.ts";
-import { CLIENT_FLAG, HOLDER_HEADER, type Holder, holderCells, inOrder } from "./holders.ts";
-
-interface Changed extends Holder {
-  readonly changes: readonly {
-    readonly path: string;
-    readonly gained: readonly string[];
-    readonly lost: readonly string[];
-    readonly conditions_changed: boolean;
-    readonly weakened?: readonly string[];
-  }[];
-}
+import { print } from "../../output/output.ts";
+import { type ChangedHolder, CLIENT_FLAG, changesText } from "./holders.ts";
 
 export const policyDiff: Command = defineCommand({
   usage: "[options] NAME [FILE | -]",
@@ -56,23 +46,8 @@ With -from in place of FILE, it shows the lines that differ between two versions
       body: JSON.stringify({ name, policy, client: flags.client }),
     } as const;
     const body = (await api.call(request)).json ?? {};
-    const holders = (body.data?.["holders"] ?? []) as readonly Changed[];
-    await print(context, format, { body, table: () => text(holders) });
+    const holders = (body.data?.["holders"] ?? []) as readonly ChangedHolder[];
+    await print(context, format, { body, table: () => changesText(holders) });
     return EXIT.ok;
   },
 });
-
-function text(holders: readonly Changed[]): string {
-  if (holders.length === 0) return "No entity, group, token, login role, link or webhook gains or loses access.\n";
-  const rows = inOrder(holders).flatMap((holder) =>
-    holder.changes.map(({ path, gained, lost, conditions_changed, weakened }) => {
-      const parts = [
-        ...(gained.length > 0 ? [`gains ${gained.join(", ")}`] : []),
-        ...(lost.length > 0 ? [`loses ${lost.join(", ")}`] : []),
-        ...(weakened ? [`weakens ${weakened.join(", ")}`] : conditions_changed ? ["other conditions"] : []),
-      ];
-      return [...holderCells(holder), path, parts.join("; ")];
-    }),
-  );
-  return table([...HOLDER_HEADER, "Path", "Change"], rows);
-}

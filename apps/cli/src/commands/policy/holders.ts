@@ -1,4 +1,5 @@
 /** The entities, groups, tokens, login roles, links and webhooks in the output of `who-can` and `diff`. */
+import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
 export interface Holder {
@@ -21,6 +22,16 @@ export interface Holder {
     readonly login: string;
     readonly role: string;
   } | null;
+}
+
+export interface ChangedHolder extends Holder {
+  readonly changes: readonly {
+    readonly path: string;
+    readonly gained: readonly string[];
+    readonly lost: readonly string[];
+    readonly conditions_changed: boolean;
+    readonly weakened?: readonly string[];
+  }[];
 }
 
 export const CLIENT_FLAG = {
@@ -48,6 +59,21 @@ export function holderCells(holder: Holder): readonly string[] {
   return [kind, namespace + name, id === name || kind === "batch" ? "" : place + id, detailsOf(holder)].map(
     withoutControls,
   );
+}
+
+export function changesText(holders: readonly ChangedHolder[]): string {
+  if (holders.length === 0) return "No entity, group, token, login role, link or webhook gains or loses access.\n";
+  const rows = inOrder(holders).flatMap((holder) =>
+    holder.changes.map(({ path, gained, lost, conditions_changed, weakened }) => {
+      const parts = [
+        ...(gained.length > 0 ? [`gains ${gained.join(", ")}`] : []),
+        ...(lost.length > 0 ? [`loses ${lost.join(", ")}`] : []),
+        ...(weakened ? [`weakens ${weakened.join(", ")}`] : conditions_changed ? ["other conditions"] : []),
+      ];
+      return [...holderCells(holder), withoutControls(path), parts.join("; ")];
+    }),
+  );
+  return table([...HOLDER_HEADER, "Path", "Change"], rows);
 }
 
 function detailsOf({

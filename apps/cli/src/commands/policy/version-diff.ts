@@ -12,17 +12,26 @@ export async function versionDiff(
   { from, to: given }: { readonly from: number; readonly to: number | undefined },
 ): Promise<Printable> {
   const to = given ?? (await readHistory(api, name)).history.version;
-  const linesOf = async (version: number): Promise<string> =>
-    `${(await readVersion(api, name, version)).text.trimEnd()}\n`;
-  const { hunks } = structuredPatch(name, name, await linesOf(from), await linesOf(to), "", "", { context: 3 });
-  const changes = hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
+  const textOf = async (version: number): Promise<string> => (await readVersion(api, name, version)).text;
+  const changes = changedLines(await textOf(from), await textOf(to));
+  const lines = changes.length === 0 ? [] : [`--- ${name} version ${from}`, `+++ ${name} version ${to}`, ...changes];
+  return {
+    body: { data: { name, from, to, diff: lines.map((line) => `${line}\n`).join("") } },
+    table: () => `${printable(lines) || `The versions ${from} and ${to} have the same text.`}\n`,
+  };
+}
+
+/** Returns the hunks of a unified diff, line by line. */
+export function changedLines(before: string, after: string): string[] {
+  const ended = (text: string): string => text && `${text.trimEnd()}\n`;
+  const { hunks } = structuredPatch("", "", ended(before), ended(after), "", "", { context: 3 });
+  return hunks.flatMap(({ oldStart, oldLines, newStart, newLines, lines }) => [
     `@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`,
     ...lines,
   ]);
-  const lines = changes.length === 0 ? [] : [`--- ${name} version ${from}`, `+++ ${name} version ${to}`, ...changes];
-  const shown = lines.map((line) => line.split("\t").map(withoutControls).join("\t"));
-  return {
-    body: { data: { name, from, to, diff: lines.map((line) => `${line}\n`).join("") } },
-    table: () => `${shown.join("\n") || `The versions ${from} and ${to} have the same text.`}\n`,
-  };
+}
+
+/** Joins lines, and escapes their control characters except tabs. */
+export function printable(lines: readonly string[]): string {
+  return lines.map((line) => line.split("\t").map(withoutControls).join("\t")).join("\n");
 }

@@ -10,7 +10,7 @@ import { Table } from "../../components/table.tsx";
 import { HolderName, type NamedHolder } from "./holder-name.tsx";
 import "./policy-effects.css";
 
-interface Holder extends NamedHolder {
+export interface ChangedHolder extends NamedHolder {
   readonly changes: readonly {
     readonly path: string;
     readonly gained: readonly string[];
@@ -47,7 +47,7 @@ export function Effects({ name, text }: { readonly name: string; readonly text: 
   const call = { operation: "update", path: "sys/policies/diff", body: { name, policy: text } } as const;
   const { may } = useRules();
   const enabled = may(call.path, "update") && may(call.path, "sudo");
-  const load = (signal: AbortSignal) => request<Envelope<{ holders: Holder[] }>>({ ...call, signal });
+  const load = (signal: AbortSignal) => request<Envelope<{ holders: ChangedHolder[] }>>({ ...call, signal });
   const query = useLoad(["diff", name, text], load, { enabled });
   if (!enabled || hasStatus(query.error, 403)) {
     return (
@@ -61,38 +61,46 @@ export function Effects({ name, text }: { readonly name: string; readonly text: 
     <Loaded query={query}>
       {({ data: { holders }, warnings }) => (
         <>
-          <h3>Who gains and who loses</h3>
-          {holders.length === 0 ? (
-            <p className="muted">No entity, group, token, login role, link or webhook gains or loses access.</p>
-          ) : (
-            <div className="card">
-              <Table
-                label="Changes of access"
-                rowsAtOnce={20}
-                rows={holders.flatMap((holder) => holder.changes.map((change) => ({ ...holder, ...change })))}
-                keyOf={(_row, index) => String(index)}
-                columns={{
-                  Holder: (row) => (
-                    <>
-                      <HolderName holder={row} /> <span className="muted">{row.kind}</span>
-                    </>
-                  ),
-                  Path: ({ path }) => <code>{path}</code>,
-                  Change: ({ gained, lost, conditions_changed: hasConditions, weakened }) => (
-                    <div className="row">
-                      {gained.length > 0 && <Badge tone="good">gains {gained.join(", ")}</Badge>}
-                      {lost.length > 0 && <Badge tone="bad">loses {lost.join(", ")}</Badge>}
-                      {weakened && <Badge tone="warn">weakens {weakened.join(", ")}</Badge>}
-                      {hasConditions && !weakened && <Badge tone="warn">other conditions</Badge>}
-                    </div>
-                  ),
-                }}
-              />
-            </div>
-          )}
+          <HolderChanges holders={holders} />
           {warnings && <Notice tone="warn">{warnings.join(" ")}</Notice>}
         </>
       )}
     </Loaded>
+  );
+}
+
+export function HolderChanges({ holders }: { readonly holders: readonly ChangedHolder[] }): ReactNode {
+  return (
+    <>
+      <h3>Who gains and who loses</h3>
+      {holders.length === 0 ? (
+        <p className="muted">No entity, group, token, login role, link or webhook gains or loses access.</p>
+      ) : (
+        <div className="card">
+          <Table
+            label="Changes of access"
+            rowsAtOnce={20}
+            rows={holders.flatMap((holder) => holder.changes.map((change) => ({ ...holder, ...change })))}
+            keyOf={(_row, index) => String(index)}
+            columns={{
+              Holder: (row) => (
+                <>
+                  <HolderName holder={row} /> <span className="muted">{row.kind}</span>
+                </>
+              ),
+              Path: ({ path }) => <code>{path}</code>,
+              Change: ({ gained, lost, conditions_changed: hasConditions, weakened }) => (
+                <div className="row">
+                  {gained.length > 0 && <Badge tone="good">gains {gained.join(", ")}</Badge>}
+                  {lost.length > 0 && <Badge tone="bad">loses {lost.join(", ")}</Badge>}
+                  {weakened && <Badge tone="warn">weakens {weakened.join(", ")}</Badge>}
+                  {hasConditions && !weakened && <Badge tone="warn">other conditions</Badge>}
+                </div>
+              ),
+            }}
+          />
+        </div>
+      )}
+    </>
   );
 }

@@ -18,6 +18,7 @@ import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { durationText } from "../../forms/values.ts";
 import { useSession } from "../../session/store.ts";
+import { ChangeCard } from "./change.tsx";
 import { StateBadge } from "./request-list.tsx";
 
 const CRUMBS = [{ text: "Approvals", href: "/approvals" }];
@@ -29,7 +30,7 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
   const [hasEnded, setEnded] = useState(false);
   const query = useLoad(
     ["held-request", id],
-    (signal) => write<HeldRequest>("sys/control-group/request", { accessor: id }, { signal }),
+    (signal) => write<HeldRequest>("sys/control-group/request", { accessor: id, holders: false }, { signal }),
     hasEnded ? {} : { everyMs: POLL_MS },
   );
   // The result stays on the page whatever becomes of the request's query.
@@ -61,6 +62,7 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
         {(request) => (
           <>
             <Details request={request} />
+            {request.change && <ChangeCard key={request.change.id} request={request} change={request.change} />}
             <Failure error={run.error} />
             {isOpen(request) &&
               (request.request_entity.id === entityId ? (
@@ -153,11 +155,12 @@ function RequesterSteps({ request, children }: { request: HeldRequest; children:
 }
 
 function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNode {
-  const { id, group, state, authorizations } = request;
+  const { id, group, state, authorizations, change } = request;
   const session = useSession();
   const { isKnown, may } = useRules(session?.namespace);
   const [reason, setReason] = useState("");
-  const isAsked = state === "pending" && !authorizations.some(({ entity_id: each }) => each === session?.entityId);
+  const hasApproved = authorizations.some(({ entity_id: each }) => each === session?.entityId);
+  const isAsked = change?.outdated === true || (state === "pending" && !hasApproved);
   const mayApprove = may(AUTHORIZE, "update");
   return (
     <>
@@ -184,12 +187,14 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
         </ActionButton>
         {isAsked && mayApprove && (
           <ActionButton
+            // The dialog closes if the object changes behind it.
+            key={change?.id}
             look="primary"
             verb="Approve"
             icon={Check}
             title="Approve the request?"
             command={["approvals", "approve", id]}
-            run={() => write(AUTHORIZE, { accessor: id })}
+            run={() => write(AUTHORIZE, { accessor: id, ...(change && { change_id: change.id }) })}
           >
             <p>
               With all approvals, <strong>{requesterOf(request)}</strong>{" "}

@@ -65,6 +65,7 @@ export const pathReferences: PathDefinition = definePath({
   pattern: "references/*path",
   object: { noun: "reference" },
   effect: { asksPolicies: true, touches: touchesOf, sharesRows: "a write of the secret wakes its reference" },
+  comparison: { uncompared: ["keys"] },
   fields,
   operations: {
     read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },

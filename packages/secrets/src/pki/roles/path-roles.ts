@@ -36,6 +36,7 @@ export const rolePaths: readonly PathDefinition[] = [
   definePath({
     pattern: "roles/:name",
     object: { noun: "role", list: "roles" },
+    comparison: { uncompared: ["cn_validations", "key_bits", "key_usage"] },
     form: {
       common: ["allowed_domains", "allow_subdomains", "allow_bare_domains", "ttl", "max_ttl", "key_type", "issuer_ref"],
     },

@@ -60,6 +60,7 @@ export const pathKeys: PathDefinition = definePath({
     ],
   },
   rewrite: "never",
+  comparison: { dependsOn: { delete: ["latest_version"] } },
   fields: FIELDS,
   operations: {
     read: {

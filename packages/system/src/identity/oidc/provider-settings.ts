@@ -229,7 +229,12 @@ function clientPaths(services: Services): readonly SystemPath[] {
       reply: "envelope",
       fields: {
         name: { type: "string", description: "The application's name." },
-        key: { type: "string", description: "The key that signs its ID tokens (default: default). Cannot be changed." },
+        key: {
+          type: "string",
+          // The name of a key.
+          secret: false,
+          description: "The key that signs its ID tokens (default: default). Cannot be changed.",
+        },
         redirect_uris: { type: "comma-string-slice", description: "Where people return to after the login." },
         assignments: { type: "comma-string-slice", description: "Assignments of entities that may log in." },
         client_type: {

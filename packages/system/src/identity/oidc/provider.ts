@@ -55,6 +55,7 @@ const AUTHORIZE_FIELDS = {
   response_type: { type: "string", description: "The response type, which must be code.", default: "" },
   state: {
     type: "string",
+    secret: true,
     size: "medium",
     description: "A value of the application, which is returned unchanged.",
     default: "",

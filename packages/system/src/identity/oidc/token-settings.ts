@@ -231,7 +231,12 @@ function rolePaths(services: Services): readonly SystemPath[] {
       reply: "envelope",
       fields: {
         name: { type: "string", description: "The role's name." },
-        key: { type: "string", description: "The key that signs the tokens." },
+        key: {
+          type: "string",
+          // The name of a key.
+          secret: false,
+          description: "The key that signs the tokens.",
+        },
         template: {
           type: "string",
           size: "medium",

@@ -1,0 +1,80 @@
+/** What a held write would change, as text. The requester chose its words, so control characters are escaped. */
+import { table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+import { type ChangedHolder, changesText } from "../policy/holders.ts";
+import { changedLines, printable } from "../policy/version-diff.ts";
+
+/** The member `change` of a request. */
+export interface Change {
+  readonly id: string;
+  readonly outdated: boolean;
+  readonly exists: boolean | null;
+  readonly entries: readonly Entry[] | null;
+  readonly has_values: boolean;
+  readonly policy?: PolicyChange;
+}
+
+interface Entry {
+  readonly name: string;
+  readonly kind: string;
+  readonly before?: unknown;
+  readonly after?: unknown;
+}
+
+interface PolicyChange {
+  readonly before: string;
+  readonly after: string;
+  readonly holders: readonly ChangedHolder[] | null;
+  readonly holder_count: number | null;
+  readonly warnings: readonly string[];
+}
+
+/** Returns paragraphs, each after an empty line. */
+export function changeText(change: Change, operation: string): string {
+  const { id, outdated, entries, has_values: hasValues, policy } = change;
+  const showsValues = entries?.some((entry) => "before" in entry || "after" in entry) === true;
+  const paragraphs = [
+    outdated ? "The object has changed since the approval. The request needs new approvals.\n" : "",
+    summaryOf(change, operation),
+    entries?.length ? entriesTable(entries, showsValues) : "",
+    entries?.some(({ kind }) => kind === "written")
+      ? "written: gets a value, which is not compared with the old one.\n"
+      : "",
+    hasValues && !showsValues && entries?.length
+      ? "approvals show -values prints the values, and is audited as a read.\n"
+      : "",
+    ...(policy ? policyParagraphs(policy) : []),
+    entries === null ? "" : `Change ID: ${id}\n`,
+  ];
+  return paragraphs.map((text) => text && `\n${text}`).join("");
+}
+
+function summaryOf({ exists, entries, policy }: Change, operation: string): string {
+  if (entries === null) return "The request is not compared with a stored object.\n";
+  if (operation === "delete") return exists ? "It deletes the object.\n" : "The object does not exist.\n";
+  if (!exists) return "The object does not exist yet.\n";
+  return entries.length === 0 && policy === undefined ? "No key or field changes.\n" : "";
+}
+
+function entriesTable(entries: readonly Entry[], showsValues: boolean): string {
+  const cells = ({ name, kind, before, after }: Entry): string[] => [
+    name,
+    kind,
+    ...(showsValues ? [before, after].map((value) => JSON.stringify(value) ?? "") : []),
+  ];
+  const header = ["Name", "Change", ...(showsValues ? ["Before", "After"] : [])];
+  return table(
+    header,
+    entries.map((entry) => cells(entry).map(withoutControls)),
+  );
+}
+
+function policyParagraphs({ before, after, holders, holder_count: count, warnings }: PolicyChange): string[] {
+  const more = (count ?? 0) - (holders?.length ?? 0);
+  return [
+    `${printable(changedLines(before, after)) || "The policy keeps its text."}\n`,
+    holders === null ? "" : changesText(holders),
+    more > 0 ? `${more} more holders gain or lose access.\n` : "",
+    warnings.map((warning) => `Warning: ${withoutControls(warning)}\n`).join(""),
+  ];
+}

@@ -1,0 +1,114 @@
+/** What a held write would change, as the server has compared it with the stored object. */
+import { Eye } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Change, ChangeEntry, HeldRequest } from "../../api/approvals.ts";
+import { type Json, textOf } from "../../api/json.ts";
+import { useAction, useLoad } from "../../api/queries.ts";
+import { write } from "../../api/request.ts";
+import { Button } from "../../components/button.tsx";
+import { Value } from "../../components/copy.tsx";
+import { Visible } from "../../components/invisible.tsx";
+import { Badge, Card } from "../../components/layout.tsx";
+import { Failure, Loaded, Notice } from "../../components/states.tsx";
+import { Table } from "../../components/table.tsx";
+import { type ChangedHolder, HolderChanges, TextChanges } from "../access/policy-effects.tsx";
+
+const SHOW = "sys/control-group/request";
+const TONES = { added: "good", changed: "warn", written: "warn", removed: "bad" } as const;
+
+interface ChangeProps {
+  readonly request: HeldRequest;
+  readonly change: Change;
+}
+
+interface Holders {
+  readonly holders: readonly ChangedHolder[] | null;
+  readonly holder_count: number | null;
+  readonly warnings: readonly string[];
+}
+
+/** Give it the change's ID as its key, so that values do not outlast the state that they belong to. */
+export function ChangeCard({ request, change }: ChangeProps): ReactNode {
+  const { outdated, has_values: hasValues, policy } = change;
+  const values = useAction(() => write<HeldRequest>(SHOW, { accessor: request.id, values: true }));
+  const entries = values.data?.change?.entries ?? change.entries ?? [];
+  const summary = summaryOf({ request, change });
+  const button = hasValues && entries.length > 0 && !values.isSuccess && (
+    <Button icon={Eye} busy={values.isPending} onClick={() => values.mutate()}>
+      Read the values
+    </Button>
+  );
+  return (
+    <Card title="What changes" actions={button}>
+      <div className="stack padded">
+        {outdated && (
+          <Notice tone="warn">The object has changed since the approval. The request needs new approvals.</Notice>
+        )}
+        {summary && <p>{summary}</p>}
+        {entries.length > 0 && <Entries entries={entries} masked={hasValues} />}
+        {entries.some(({ kind }) => kind === "written") && (
+          <p className="muted small">written: gets a value, which is not compared with the old one.</p>
+        )}
+        {button && <p className="muted small">Reading the values is audited as a read of the secret.</p>}
+        <Failure error={values.error} />
+        {policy && <TextChanges before={policy.before} after={policy.after} />}
+        {policy && <PolicyHolders request={request} change={change} />}
+      </div>
+    </Card>
+  );
+}
+
+function summaryOf({ request, change: { exists, entries, policy } }: ChangeProps): string {
+  if (entries === null) return "The request is not compared with a stored object.";
+  if (request.request_operation === "delete") return exists ? "It deletes the object." : "The object does not exist.";
+  if (!exists) return "The object does not exist yet.";
+  return entries.length === 0 && policy === undefined ? "No key or field changes." : "";
+}
+
+function Entries({
+  entries,
+  masked,
+}: {
+  readonly entries: readonly ChangeEntry[];
+  readonly masked: boolean;
+}): ReactNode {
+  const side = (name: string, value: Json | undefined): ReactNode =>
+    value !== undefined && <Value name={name} text={textOf(value)} masked={masked} />;
+  return (
+    <Table
+      label="Changes"
+      rows={entries}
+      keyOf={({ name }) => name}
+      columns={{
+        Name: ({ name }) => <Visible text={name} />,
+        Change: ({ kind }) => <Badge tone={TONES[kind]}>{kind}</Badge>,
+        ...(entries.some((entry) => "before" in entry || "after" in entry) && {
+          Before: ({ name, before }: ChangeEntry) => side(`the old ${name}`, before),
+          After: ({ name, after }: ChangeEntry) => side(`the new ${name}`, after),
+        }),
+      }}
+    />
+  );
+}
+
+/** The list is costly, so the page asks for it once for each state of the policy. Only approvers get it. */
+function PolicyHolders({ request: { id }, change }: ChangeProps): ReactNode {
+  const query = useLoad(["held-holders", id, change.id], (signal) =>
+    write<{ change: { policy?: Holders } | null }>(SHOW, { accessor: id }, { signal }),
+  );
+  return (
+    <Loaded query={query}>
+      {(answer) => {
+        const { holders, holder_count: count, warnings = [] } = answer.change?.policy ?? {};
+        const more = (count ?? 0) - (holders?.length ?? 0);
+        return (
+          <>
+            {holders && <HolderChanges holders={holders} />}
+            {more > 0 && <p>{more} more holders gain or lose access.</p>}
+            {warnings.length > 0 && <Notice tone="warn">{warnings.join(" ")}</Notice>}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}

@@ -1,0 +1,135 @@
+/**
+ * The object that a write would change, as its route's own read returns it. The read is no request: no policy decides about
+ * it, and it is not audited. All functions need a transaction in the namespace of the target, which has not written yet.
+ */
+import {
+  callOf,
+  encodeJson,
+  type JsonNode,
+  LogicalError,
+  type LogicalStorage,
+  parseJson,
+  type RequestContext,
+  refused,
+  STORED_JSON_LIMITS,
+} from "@strongroom/logical";
+import { CompiledAcl } from "@strongroom/policy";
+import { enclosingOwner, namespaceOf } from "../common/namespace.ts";
+import { effectPathsOf } from "../endpoint/effect-paths.ts";
+import type { Requester } from "../endpoint/gatekeeper.ts";
+import type { CoreServices } from "../endpoint/services.ts";
+import { SystemContext } from "../endpoint/system-context.ts";
+import type { SystemBackend } from "../endpoint/system-path.ts";
+import { aclPathOf, type EngineTarget, type Target } from "../endpoint/target.ts";
+import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import { PermissionDeniedError } from "../request/errors.ts";
+import type { CoreRequest } from "../request/request.ts";
+import { mandateOf } from "../standing/mandate.ts";
+import { callerOf } from "../token/authenticator.ts";
+import { otherPaths } from "./other-paths.ts";
+
+export type InspectorServices = Parameters<typeof mandateOf>[0] &
+  Pick<CoreServices, "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies" | "tokens">;
+
+/** A write, and the client that looks at it. */
+export interface InspectedWrite extends Requester<InspectorServices> {
+  readonly target: Target;
+  readonly request: Omit<CoreRequest, "header">;
+}
+
+/** `unknown`: the route has no read that only looks, or the read fails. */
+export type StoredObject = JsonNode | "absent" | "unknown";
+
+/** A read adds its own members to what is stored. */
+const LIMITS = { ...STORED_JSON_LIMITS, maxBytes: 2 * STORED_JSON_LIMITS.maxBytes };
+const NO_ACCESS = new CompiledAcl([]);
+
+export async function storedObject(write: InspectedWrite): Promise<StoredObject> {
+  const { target, request, bearer } = write;
+  if (!hasPlainRead(target)) return "unknown";
+  const { id, remoteAddress } = request;
+  const read = { id, remoteAddress, path: target.below, query: new Map(), caller: callerOf(bearer) };
+  try {
+    const call = callOf(target.match, { ...read, operation: "read", body: undefined, contentType: undefined });
+    const context = target.kind === "engine" ? engineContext(write, target) : systemContextOf(write);
+    const response = await call.definition.handler(context, call.request, call.fields);
+    if (response.kind === "not-found" || response.kind === "empty") return "absent";
+    if (response.kind !== "data" || response.lease !== undefined) return "unknown";
+    return response.status === 404 ? "absent" : parseJson(encodeJson(response.data), LIMITS).root;
+  } catch (error) {
+    if (error instanceof LogicalError || error instanceof PermissionDeniedError) return "unknown";
+    throw error;
+  } finally {
+    // The read may list, as for the members of a group. The write's own handler guards what it depends on.
+    write.services.dependencies.barrier.answeredList(write.tx);
+  }
+}
+
+/** True if the client's policies allow a plain read of the target, without an approval. */
+export function mayRead(
+  { services, tx, bearer, target, request }: InspectedWrite,
+  systems: readonly SystemBackend[],
+): boolean {
+  const path = aclPathOf(target, request.path, (mount) => services.mounts.storage(tx, mount));
+  const acl = services.policies.aclWith(tx, bearer.entry, bearer.identity, "read");
+  const namespace = namespaceOf(tx);
+  const home = enclosingOwner(namespace, bearer.entry);
+  if (home === undefined || acl.checkParameters({ ...path, operation: "read" }, undefined).outcome !== "allowed")
+    return false;
+  return (
+    acl.gateOn(effectPathsOf({ services, systems, tx, home }, { namespace, target, operation: "read" })) === undefined
+  );
+}
+
+export function systemContextOf({ services, tx, nowMs, bearer, target, request }: InspectedWrite): SystemContext {
+  const { entropy } = services.dependencies;
+  const namespace = namespaceOf(tx);
+  return new SystemContext({
+    namespace,
+    nowMs,
+    mount: target.mount,
+    entropy,
+    request,
+    transaction: tx,
+    pacer: tx.pacer,
+    bearer,
+  });
+}
+
+/** A cubbyhole belongs to one token, so no other client can look at it. */
+function hasPlainRead(target: Target): boolean {
+  const read = target.match?.route.operations.read;
+  if (read === undefined || read.writes || read.prepare !== undefined) return false;
+  return target.kind === "engine"
+    ? target.engine.entry.type !== CUBBYHOLE_MOUNT.type
+    : target.declared?.run === "transaction";
+}
+
+/** It has nothing of the client, so that approvers and the requester get the same object. */
+function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTarget): RequestContext {
+  const { mounts, dependencies, clusterVersion } = services;
+  return {
+    storage: readOnly(mounts.storage(tx, target.engine)),
+    nowMs,
+    mount: target.mount,
+    entropy: dependencies.entropy,
+    others: otherPaths(mounts, tx, "read", () => NO_ACCESS, { trail: { read: notAllowed } }),
+    mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
+    clusterVersion: () => clusterVersion.of(tx),
+  };
+}
+
+function readOnly(storage: LogicalStorage): LogicalStorage {
+  return {
+    get: (path) => storage.get(path),
+    decoded: (path, decode) => storage.decoded(path, decode),
+    list: (prefix, options) => storage.list(prefix, options),
+    pacer: storage.pacer,
+    put: notAllowed,
+    delete: notAllowed,
+  };
+}
+
+function notAllowed(): never {
+  throw refused("this read does more than look at its object");
+}

@@ -1,0 +1,242 @@
+import { ROOT_NAMESPACE } from "@strongroom/core/common";
+import { requestCommands } from "@strongroom/core/pipeline";
+import type { Operation } from "@strongroom/logical";
+import { present } from "@strongroom/runtime";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { wrapOf } from "../testing/test-node.ts";
+import { PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
+
+type User = "ann" | "bob" | "cat";
+type Body = Readonly<Record<string, unknown>>;
+
+const [AUTHORIZE, REQUEST, RUN] = ["control-group/authorize", "control-group/request", "approvals/run"];
+const DB = "secret/data/db";
+const STORED = { host: "old-host", user: "app", password: "hunter2", tls: { ca: "a", mode: "full" } };
+const gated = (approvals = 1): string =>
+  `path "*" { capabilities = ["create", "update", "patch", "delete"]
+     control_group = { factor "sec" { identity { group_names = ["security"] approvals = ${approvals} } } } }`;
+const reads = (path: string): string => `path "${path}" { capabilities = ["read"] }\n`;
+
+let world: ApprovalWorld;
+/** Ann asks. Bob may read everything, and cat nothing. */
+beforeEach(async () => {
+  world = await ApprovalWorld.open();
+  await world.policy("gate", gated());
+  await world.policy("reader", reads("*"));
+  await world.write(`identity/entity/id/${world.id("ann")}`, { policies: ["gate"] });
+  await world.write(`identity/entity/id/${world.id("bob")}`, { policies: ["reader"] });
+  await world.write(DB, { data: STORED });
+});
+afterEach(() => world.close());
+
+async function hold(operation: Operation, path: string, body?: Body): Promise<string> {
+  const contentType = operation === "patch" ? "application/merge-patch+json" : "application/json";
+  return wrapOf(await world.call("ann", operation, path, { ...(body && { body }), contentType })).accessor;
+}
+
+async function changeOf(user: User, id: string, more: Body = {}): Promise<Body> {
+  return (await world.send(user, REQUEST, id, more))["change"] as Body;
+}
+
+async function kindsOf(user: User, id: string): Promise<Body> {
+  const entries = (await changeOf(user, id))["entries"] as readonly { name: string; kind: string }[];
+  return Object.fromEntries(entries.map(({ name, kind }) => [name, kind]));
+}
+
+describe("the change of a held write", () => {
+  const put = { host: "new-host", user: "app", password: "hunter2", port: 5432 };
+  const all = { host: "removed", user: "removed", password: "removed", tls: "removed" };
+  it.each<[Operation, string, Body | undefined, Body]>([
+    ["update", DB, { data: put }, { host: "changed", port: "added", tls: "removed" }],
+    ["update", "plain/db", put, { host: "changed", port: "added", tls: "removed" }],
+    ["update", DB, { data: { ...STORED, tls: { mode: "full", ca: "a" } } }, {}],
+    ["update", "secret/data/new", { data: { a: "b" } }, { a: "added" }],
+    ["patch", DB, { data: { password: null, gone: null, tls: { ca: null } } }, { password: "removed", tls: "changed" }],
+    ["delete", DB, undefined, all],
+    ["delete", "plain/db", undefined, all],
+    ["update", "secret/metadata/db", { max_versions: "3", cas_required: false }, { max_versions: "changed" }],
+  ])("lists the keys of %s %s, and no value", async (operation, path, body, kinds) => {
+    await world.write("sys/mounts/plain", { type: "kv" });
+    await world.write("plain/db", STORED);
+    const id = await hold(operation, path, body);
+    expect(await kindsOf("bob", id)).toEqual(kinds);
+    expect(JSON.stringify(await world.send("bob", REQUEST, id))).not.toMatch(/-host|hunter2/);
+  });
+
+  it("confirms no guess to a client that may not read", async () => {
+    const guess = (password: string) => hold("update", DB, { data: { password, port: 1 } });
+    const [right, wrong] = [await guess("hunter2"), await guess("hunter3")];
+    expect(await kindsOf("cat", right)).toEqual({ ...all, password: "written", port: "added" });
+    expect(await changeOf("cat", right)).toEqual({ ...(await changeOf("cat", wrong)), id: expect.any(String) });
+    expect(await changeOf("ann", right)).toBeNull();
+    for (const user of ["ann", "cat"] as const)
+      await expect(changeOf(user, right, { values: true })).rejects.toThrow("may read the object");
+  });
+
+  it("has the values for an approver who may read them, as an audited read", async () => {
+    const id = await hold("patch", DB, { data: { host: "new-host", user: "app" } });
+    const audited = () =>
+      world.nodes
+        .flatMap((node) => node.auditRecords())
+        .filter((record) =>
+          /"operation":"read".*secret\/data\/db|secret\/data\/db.*"operation":"read"/.test(JSON.stringify(record)),
+        );
+    expect(await changeOf("bob", id)).toMatchObject({ has_values: true });
+    expect(audited()).toEqual([]);
+    const { entries } = await changeOf("bob", id, { values: true });
+    expect(entries).toEqual([{ name: "host", kind: "changed", before: "old-host", after: "new-host" }]);
+    expect(audited()).not.toEqual([]);
+    expect(JSON.stringify(world.nodes.map((node) => node.auditRecords()))).not.toContain("-host");
+  });
+
+  it("compares the fields of any object by their meaning, and never a secret", async () => {
+    const path = "auth/userpass/users/app";
+    await world.write(path, { password: "hunter2", token_policies: ["a", "b"], token_ttl: 60, token_max_ttl: 120 });
+    const id = await hold("update", path, {
+      password: "hunter2",
+      token_policies: "B,a",
+      token_ttl: "1m",
+      token_max_ttl: "1h",
+    });
+    const written = { name: "password", kind: "written", after: "(hidden)" };
+    const changed = { name: "token_max_ttl", kind: "changed", after: "1h" };
+    expect((await changeOf("bob", id))["entries"]).toEqual([written, { ...changed, before: 120 }]);
+    expect((await changeOf("cat", id))["entries"]).toEqual([written, changed]);
+  });
+
+  it.each<[Operation, string, Body | undefined, string]>([
+    ["update", "sys/policies/acl/more", { policy: btoa(reads("other")) }, reads("other")],
+    ["update", "sys/policy/More", { rules: reads("other") }, reads("other")],
+    ["delete", "sys/policies/acl/more", undefined, ""],
+  ])("has the texts of a policy and who gains, for %s %s", async (operation, path, body, after) => {
+    const before = 'path "secret/data/db" { capabilities = ["deny"] }';
+    await world.policy("more", before);
+    const id = await hold(operation, path, body);
+    const change = await changeOf("cat", id);
+    expect(change).toMatchObject({ entries: [], policy: { name: "more", before, after } });
+    const changes = expect.arrayContaining([expect.objectContaining({ path: DB, gained: ["read"] })]);
+    expect((change["policy"] as Body)["holders"]).toContainEqual(
+      expect.objectContaining({
+        kind: "token",
+        logins: [expect.stringContaining("bob")],
+        changes,
+      }),
+    );
+    expect(await changeOf("ann", id)).toBeNull();
+  });
+
+  it("is hidden from a requester whose read of the object meets a gate on another path", async () => {
+    const path = "sys/policies/acl/reader";
+    const rules = gated()
+      .replace('"*"', `"${path}"`)
+      .replace('"create"', '"read"')
+      .replace("{ identity", '{ controlled_capabilities = ["update"] identity');
+    await world.policy("gate", rules);
+    const id = await hold("update", path, { policy: reads("a") });
+    expect(await changeOf("ann", id)).not.toBeNull();
+    await world.policy("more", gated().replace('"*"', '"sys/policy/reader"').replace('"create"', '"read"'));
+    expect(await changeOf("ann", id)).toBeNull();
+  });
+
+  it("is that of the namespace in which the write runs", async () => {
+    await world.write("sys/namespaces/shop", {});
+    await world.write("shop/sys/mounts/secret", { type: "kv-v2" });
+    await world.write(`shop/${DB}`, { data: { own: "a" } });
+    const id = await hold("update", `shop/${DB}`, { data: { own: "b" } });
+    expect(await kindsOf("bob", id)).toEqual({ own: "changed" });
+    await world.send("bob", AUTHORIZE, id);
+    await world.write(DB, { data: {} });
+    await world.send("ann", RUN, id);
+    expect(await world.read(`shop/${DB}`)).toMatchObject({ data: { own: "b" } });
+  });
+});
+
+describe("an approved write", () => {
+  const USER = "auth/userpass/users/eve";
+  const POLICY = "sys/policies/acl/reader";
+  const data = (more: Body): Body => ({ data: { ...STORED, ...more } });
+  type Case = [Operation, string, Body | undefined, string, Body];
+
+  it.each<Case>([
+    ["update", DB, data({ host: "mine" }), DB, data({ password: "rotated" })],
+    ["update", DB, data({ host: "mine" }), DB, data({ more: 1 })],
+    ["patch", DB, { data: { tls: { ca: "mine" } } }, DB, data({ tls: { ca: "theirs" } })],
+    ["delete", DB, undefined, DB, data({ host: "theirs" })],
+    ["delete", "secret/metadata/db", undefined, DB, data({})],
+    ["update", USER, { token_policies: "mine" }, USER, { token_policies: "theirs" }],
+    ["update", POLICY, { policy: reads("mine") }, POLICY, { policy: reads("theirs") }],
+  ])("does not run once it would do something else: %s %s %j", async (operation, path, body, other, theirs) => {
+    const id = await hold(operation, path, body);
+    await world.send("cat", AUTHORIZE, id);
+    await world.write(other, theirs);
+    const object = await world.read(other);
+    await expect(world.send("ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
+    expect(await world.read(other)).toEqual(object);
+    expect(await changeOf("cat", id)).toMatchObject({ outdated: true });
+    await world.send("cat", AUTHORIZE, id);
+    await world.send("ann", RUN, id);
+    expect(await world.send("ann", REQUEST, id)).toMatchObject({ state: "done", change: null });
+  });
+
+  it.each<Case>([
+    ["update", DB, data({ host: "mine" }), DB, data({})],
+    ["update", DB, data({ host: "mine" }), "secret/metadata/db", { max_versions: 5 }],
+    ["patch", DB, { data: { tls: { ca: "mine" } } }, DB, data({ host: "theirs", tls: { ca: "a" } })],
+    ["update", USER, { token_policies: "mine" }, USER, { token_ttl: 5 }],
+  ])("runs after an unrelated change: %s %s %j", async (operation, path, body, other, theirs) => {
+    const id = await hold(operation, path, body);
+    await world.send("cat", AUTHORIZE, id);
+    await world.write(other, theirs);
+    await world.send("ann", RUN, id);
+    expect(JSON.stringify(await world.read(path))).toContain("mine");
+  });
+
+  it("runs on an object whose read lists rows", async () => {
+    const path = "identity/group/name/Security";
+    const id = await hold("update", path, { member_entity_ids: [world.id("cat")] });
+    expect(await world.send("bob", AUTHORIZE, id)).toMatchObject({ change: { entries: [{ kind: "changed" }] } });
+    await world.send("ann", RUN, id);
+    expect(await world.read(path)).toMatchObject({ member_entity_ids: [world.id("cat")] });
+  });
+
+  it("takes no approval while its mount is gone", async () => {
+    const id = await hold("update", DB, data({}));
+    await world.nodes[0].call("delete", "sys/mounts/secret");
+    await expect(world.send("cat", AUTHORIZE, id)).rejects.toThrow("no mount serves");
+  });
+
+  it("needs all of its approvals for one state of the object", async () => {
+    await world.policy("gate", gated(2));
+    const id = await hold("update", DB, data({ host: "mine" }));
+    const seen = (await changeOf("cat", id))["id"];
+    await world.send("bob", AUTHORIZE, id, { change_id: seen });
+    await world.write(DB, data({ password: "rotated" }));
+    await expect(world.send("cat", AUTHORIZE, id, { change_id: seen })).rejects.toThrow("since you saw");
+    expect(await world.send("cat", AUTHORIZE, id)).toMatchObject({
+      approved: false,
+      authorizations: [{ entity_name: "cat" }],
+    });
+    expect(await world.send("bob", AUTHORIZE, id)).toMatchObject({ approved: true });
+    await world.send("ann", RUN, id);
+  });
+
+  it("runs as before if 0.4.0 held it, and approvers do not see the secrets that it stored for them", async () => {
+    const id = await hold("update", USER, { password: "hunter2", token_policies: "mine" });
+    const { store, services } = world.nodes[0];
+    await requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY }).write((tx) => {
+      const view = services.identities.rows.view(tx);
+      const { basis: _, ...payload } = present(PAYLOAD_ROW.read(view, PAYLOADS + id), "the call is held");
+      PAYLOAD_ROW.write(view, PAYLOADS + id, { ...payload, shown: { password: "hunter2" } });
+    });
+    const request_data = { password: "(hidden)", token_policies: "mine" };
+    expect(await world.call("cat", "read", "sys/approvals")).toMatchObject({ data: { requests: [{ request_data }] } });
+    const client = await world.stream("cat", "sys/approvals/watch");
+    expect(await client.take(1)).toMatchObject([{ request: { request_data } }]);
+    await client.close();
+    expect(await world.send("cat", AUTHORIZE, id)).toMatchObject({ request_data });
+    await world.write(USER, { token_policies: "theirs" });
+    await world.send("ann", RUN, id);
+    expect(await world.read(USER)).toMatchObject({ token_policies: ["mine"] });
+  });
+});

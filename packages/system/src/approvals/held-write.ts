@@ -1,0 +1,89 @@
+/** A held write beside its stored object: what it would change now, and what an approval of it stands for. */
+import { createHash } from "node:crypto";
+import { inNamespaceAsync } from "@strongroom/core/common";
+import type { SystemBackend, SystemContext } from "@strongroom/core/endpoint";
+import {
+  type InspectedWrite,
+  type InspectorServices,
+  type StoredObject,
+  storedObject,
+} from "@strongroom/core/pipeline";
+import { toHex, utf8 } from "@strongroom/runtime";
+import { type Comparison, compareWrite, type Write } from "./compared-write.ts";
+import type { FoundRequest } from "./held-requests.ts";
+import type { HeldCall, HeldRequest, Payload } from "./request-rows.ts";
+import { bodyOf, fieldsOf, heldTarget } from "./shown-parameters.ts";
+
+export interface HeldWrite extends InspectedWrite, Write {
+  readonly payload: Payload;
+  readonly stored: StoredObject;
+  /** Undefined if the write cannot be compared with an object. */
+  readonly comparison: Comparison | undefined;
+  /** Changes with the stored values that the write replaces. It is keyed, so it tells nothing about them. */
+  readonly basis: string;
+}
+
+/** Who looks at a held write. */
+export interface Inspector {
+  readonly services: InspectorServices;
+  readonly systems: readonly SystemBackend[];
+  readonly context: SystemContext;
+}
+
+const ID_BYTES = 16;
+
+/**
+ * Runs `body` in the namespace of a held write. Returns undefined for any other request, for one that has ended, and if no
+ * route serves its path.
+ */
+export async function withHeldWrite<T>(
+  { services, systems, context }: Inspector,
+  found: FoundRequest,
+  body: (write: HeldWrite) => T | Promise<T>,
+): Promise<T | undefined> {
+  const payload = found.requests.payloadOf(found.request);
+  const held = payload && heldTarget(found, payload, systems);
+  if (payload === undefined || held === undefined) return undefined;
+  const { transaction: tx, nowMs, bearer } = context;
+  const request = { ...context.request, namespace: payload.namespace, path: payload.path };
+  return await inNamespaceAsync(tx, held.place, async () => {
+    const write = await heldWrite({ services, tx, nowMs, bearer, request, target: held.target }, found, payload);
+    return write && body(write);
+  });
+}
+
+/** The transaction must be in the namespace of the write. Returns undefined for a read or a list. */
+export async function heldWrite(
+  inspected: InspectedWrite,
+  { request: held }: FoundRequest,
+  payload: Payload,
+): Promise<HeldWrite | undefined> {
+  const { services, tx, nowMs, bearer, request, target } = inspected;
+  const route = target.match?.route;
+  if (route === undefined || !isWrite(held)) return undefined;
+  const write = { route, fields: fieldsOf(target), operation: held.subject.operation, body: bodyOf(payload) };
+  const stored = await storedObject(inspected);
+  const size = (payload.body?.length ?? 0) + (typeof stored === "string" ? 0 : stored.bytes().length);
+  await tx.pacer.step(size);
+  // A recovery replaces all of a secret with what a snapshot has.
+  const recovers = payload.query.some(([name]) => name === "recover_snapshot_id");
+  const compared =
+    stored === "unknown"
+      ? undefined
+      : compareWrite(recovers ? { ...write, body: undefined } : write, stored === "absent" ? undefined : stored);
+  const digest = createHash("sha256")
+    .update(JSON.stringify([held.id, target.mount.uuid, compared?.basis]))
+    .digest("hex");
+  const basis = toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
+  const comparison = recovers ? undefined : compared;
+  return { services, tx, nowMs, bearer, request, target, ...write, payload, stored, comparison, basis };
+}
+
+export function isWrite(request: HeldRequest): request is HeldRequest & { readonly subject: HeldCall } {
+  return request.subject.kind === "call" && !["read", "list"].includes(request.subject.operation);
+}
+
+/** True if the object has changed since the last approval, in a way that matters to the write. */
+export function isOutdated({ payload, basis }: HeldWrite): boolean {
+  return payload.basis !== undefined && payload.basis !== "" && payload.basis !== basis;
+}

@@ -1,0 +1,88 @@
+/**
+ * A request with what it would change, for one client. A client that may read the object learns which values differ. An approver
+ * who may not read it learns names, and never whether a secret equals the stored one. Any other client learns nothing.
+ */
+import { namespaceOf } from "@strongroom/core/common";
+import { mayRead, systemContextOf } from "@strongroom/core/pipeline";
+import type { JsonMembers } from "@strongroom/core/request";
+import { type JsonNode, type JsonValue, publicValue, RawJson } from "@strongroom/logical";
+import { denied } from "./checks.ts";
+import type { Entry } from "./compared-write.ts";
+import { mayApprove, requireInvolved } from "./decisions.ts";
+import type { FoundRequest } from "./held-requests.ts";
+import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
+import { requestBody } from "./request-body.ts";
+import { fieldLookup, shownParameters } from "./shown-parameters.ts";
+
+interface Question {
+  /** Adds the values of a secret's keys, which is audited as a read of the secret. */
+  readonly values?: boolean;
+  /** Lists the holders of a policy. Only a `prepare` may ask for them. */
+  readonly holders?: boolean;
+}
+
+/** Throws `LogicalError` unless the client is the requester or an approver, and if it asks for values that it may not read. */
+export async function shownRequest(
+  inspector: Inspector,
+  found: FoundRequest,
+  { values = false, holders = false }: Question = {},
+): Promise<JsonMembers> {
+  const { context, systems } = inspector;
+  const { requests, request } = found;
+  requireInvolved(found, context.identity);
+  const isApprover = mayApprove(request, context.identity) && !requests.isOwn(request, context.identity);
+  const body = { ...requestBody(requests, request, systems), change: null };
+  const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
+    const { target, comparison, stored, payload } = write;
+    const isReader = mayRead(write, systems);
+    if (values && !isReader) throw denied("only a client that may read the object without an approval sees its values");
+    if (!isReader && !isApprover) return body;
+    const explain = target.kind === "system" ? target.declared?.explain : undefined;
+    const hasKeys = write.route.comparison?.contents !== undefined;
+    const hasValues = hasKeys && isReader && comparison !== undefined;
+    if (values && hasValues) context.recordRead(target.path, namespaceOf(write.tx));
+    const entry = (each: Entry) => (hasKeys ? keyBody(each, isReader, values) : fieldBody(write, each, isReader));
+    const explained = {
+      ...write,
+      captures: target.match?.captures ?? new Map(),
+      listsHolders: isApprover && holders,
+    };
+    const change = {
+      id: write.basis,
+      outdated: isOutdated(write),
+      exists: stored === "unknown" ? null : stored !== "absent",
+      entries: comparison?.entries.flatMap(entry) ?? null,
+      has_values: hasValues,
+      ...(await explain?.(systemContextOf(write), explained)),
+    };
+    return {
+      ...body,
+      request_data: shownParameters(target, { query: payload.query, body: write.body }, stored),
+      change,
+    };
+  });
+  return shown ?? body;
+}
+
+function keyBody({ name, kind, before, after }: Entry, isReader: boolean, values: boolean): JsonMembers[] {
+  if (!isReader && before !== undefined && after !== undefined) return [{ name, kind: "written" }];
+  if (kind === "unchanged") return [];
+  return [{ name, kind, ...(values && sides(before, after, (node) => new RawJson(node.bytes()))) }];
+}
+
+function fieldBody(write: HeldWrite, { name, kind, before, after }: Entry, isReader: boolean): JsonMembers[] {
+  if (kind === "unchanged") return [];
+  const field = fieldLookup(write.fields, write.body, write.stored);
+  const shown = (input: JsonNode): JsonValue => publicValue(write.fields, { name, input }, field);
+  // The result of a patch has stored values too.
+  const given = after && write.body?.get(name);
+  return [{ name, kind, ...(isReader ? sides(before, after, shown) : sides(undefined, given, shown)) }];
+}
+
+function sides(
+  before: JsonNode | undefined,
+  after: JsonNode | undefined,
+  shown: (node: JsonNode) => JsonValue,
+): JsonMembers {
+  return { ...(before && { before: shown(before) }), ...(after && { after: shown(after) }) };
+}
