@@ -60,7 +60,6 @@ export class JobKeeper implements BackgroundTask {
   async #countInterrupted(store: LeaderStore): Promise<number> {
     const { unfinished } = this.#parts.rows;
     const ids = (await store.localRows(UNFINISHED_JOBS, MOST_LATE)).map(({ key }) => idInJobKey(key));
-    if (ids.length === 0) return 0;
     return countOf(store, ids, (tx, id) => tx.peek(failingKey(id)) !== undefined && unfinished.hasPaused(tx, id));
   }
 
@@ -93,7 +92,8 @@ function countOf(
   store: LeaderStore,
   ids: readonly JobId[],
   test: (tx: Transaction, id: JobId) => boolean,
-): Promise<number> {
+): Promise<number> | number {
+  if (ids.length === 0) return 0;
   return store.readLocally(
     async (tx) => (await flatMapPaced(tx.pacer, ids, (id) => (test(tx, id) ? [id] : []))).length,
   );
