@@ -110,8 +110,8 @@ describe("a gate covers an effect", () => {
       ["update", "sys/mounts/auth/userpass/tune"],
     ],
     [
-      ["update", "sys/leases/revoke-prefix/db/creds"],
-      ["update", "sys/revoke-prefix/db/creds"],
+      ["update", "sys/leases/revoke-prefix/db/creds", { sync: false }],
+      ["update", "sys/revoke-prefix/db/creds", { sync: false }],
     ],
     [
       ["update", "sys/leases/revoke/db/creds/app/1"],
@@ -161,9 +161,9 @@ describe("a gate covers an effect", () => {
     ["identity/group/name/root", undefined, ["update", "identity/group/id/<devs>", { name: "Root" }]],
     ["identity/group/name/admins", undefined, ["update", "identity/membership/<Admins>/<leaver>"]],
     ["sys/auth/*", undefined, ["update", "sys/mounts/auth/userpass/tune"]],
-    ["sys/leases/*", undefined, ["update", "sys/revoke-force/db"]],
-    ["sys/leases/revoke/db/creds/app/*", undefined, ["update", "sys/revoke-prefix/db"]],
-    ["auth/token/revoke", undefined, ["update", "sys/leases/revoke-prefix/auth/userpass"]],
+    ["sys/leases/*", undefined, ["update", "sys/revoke-force/db", { sync: false }]],
+    ["sys/leases/revoke/db/creds/app/*", undefined, ["update", "sys/revoke-prefix/db", { sync: false }]],
+    ["auth/token/revoke", undefined, ["update", "sys/leases/revoke-prefix/auth/userpass", { sync: false }]],
     ["secret/data/prod/*", "delete", ["update", "secret/move/prod/db", { destination: "secret/x" }]],
     ["secret/data/prod/db", "read", ["update", "secret/copy", { destination: "secret/x", recursive: true }]],
     ["secret/data/prod/*", "create", ["update", "secret/copy/db", { destination: "secret/prod/x" }]],
