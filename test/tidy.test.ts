@@ -37,13 +37,13 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   secrets: ["runtime", "x509", "network", "storage", "logical", "cloud", "hcl", "ldap", "template"],
   auth: ["runtime", "x509", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
-  delivery: ["runtime", "network", "client", "cloud"],
-  transfer: ["runtime", "logical", "policy", "client", "x509"],
+  delivery: ["runtime", "network", "catalogue", "client", "cloud"],
+  transfer: ["runtime", "logical", "catalogue", "policy", "client", "x509"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit", "backup"],
   system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],
   agent: ["runtime", "x509", "network", "hcl", "template", "client", "delivery", "cloud"],
-  console: ["runtime"],
+  console: ["runtime", "catalogue"],
   manual: [],
   kubernetes: ["runtime", "x509", "network", "proto", "cloud", "template", "delivery"],
   cli: [
@@ -68,6 +68,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
     "runtime",
     "network",
     "backup",
+    "catalogue",
     "x509",
     "raft",
     "storage",
@@ -275,6 +276,20 @@ describe("the layers", () => {
         return target !== owner && !(MAY_IMPORT[owner] ?? []).includes(target);
       });
     expect(broken.map(({ file, specifier }) => `${file} -> ${specifier}`)).toEqual([]);
+  });
+
+  it("the console has no circle of imports, not even through a page that it loads later", () => {
+    const own = all.filter(({ file, specifier }) => file.startsWith("apps/console/") && specifier.startsWith("."));
+    const byFile = Map.groupBy(own, ({ file }) => file);
+    const done = new Set<string>();
+    const visit = (file: string, way: readonly string[]): void => {
+      expect(way).not.toContain(file);
+      if (done.has(file)) return;
+      for (const { specifier } of byFile.get(file) ?? []) visit(join(dirname(file), specifier), [...way, file]);
+      done.add(file);
+    };
+    visit("apps/console/src/main.tsx", []);
+    expect(done).toContain("apps/console/src/pages/approvals/ask.tsx");
   });
 
   it("folders import only the folders below them", () => {

@@ -145,7 +145,7 @@ func settles(e *Error) bool {
 
 var (
 	systemPath      = regexp.MustCompile(`(?i)(^|/)sys/`)
-	keyedSystemPath = regexp.MustCompile(`^sys/(policy|policies/acl|policies/password|mounts|auth|quotas)/`)
+	keyedSystemPath = regexp.MustCompile("^sys/(" + repeatable + ")")
 )
 
 // ignoresKey reports whether the server might execute a repeated write twice.

@@ -64,7 +64,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     [
       "import-ignores-unread-rules",
       "a login arrives although its restrictions could not be read",
-      "if (match !== undefined) this.closed",
+      "if (scope !== undefined) this.closed",
       "if (false) this.closed",
     ],
     [
@@ -75,8 +75,9 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     ],
     [
       "import-ignores-lost-limits",
-      "a policy arrives without its limit on parameters",
-      "if (limits(before).some((limit) => !limits(after).includes(limit))) return true;",
+      "a policy arrives with a condition that could not be compared",
+      '.answer !== "yes"',
+      '.answer === "no"',
     ],
     [
       "import-ignores-wider-policy",
@@ -87,7 +88,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     [
       "import-trusts-open-role",
       "a role that may name any policy is judged by its own only",
-      "(namesAny ? all() : policiesOf(login))",
+      "namesAny ? all() : policiesOf(login)",
       "policiesOf(login)",
     ],
     [
@@ -105,7 +106,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     [
       "import-ignores-lost-alias",
       "a login escapes the restrictions of its entity",
-      "!isLinked && (isDisabled || this.#isRestricted(principal))",
+      "!isLinked && (isDisabled || (await this.#isRestricted(principal)))",
       "false",
     ],
   ]),

@@ -1,6 +1,14 @@
 /** The catalogue for clients, from the declarations that also serve the requests. */
 import type { BackendEntry, Catalogue, RouteEntry } from "@strongroom/catalogue";
-import { type BackendFactory, type Operation, type PathDefinition, staticEffectOf } from "@strongroom/logical";
+import {
+  type Backend,
+  type BackendFactory,
+  type FieldSchema,
+  isMultiline,
+  type Operation,
+  type PathDefinition,
+  staticEffectOf,
+} from "@strongroom/logical";
 import { TestNode } from "@strongroom/system/testing";
 
 export async function catalogueOf(factories: readonly BackendFactory[]): Promise<Catalogue> {
@@ -8,10 +16,13 @@ export async function catalogueOf(factories: readonly BackendFactory[]): Promise
   const { systems } = node.core;
   await node.core.close();
   const own = systems.map(
-    ({ mount, backend }): BackendEntry => ({
+    (system): BackendEntry => ({
       category: "system",
-      type: mount.path,
-      routes: backend.paths.map(routeEntry),
+      type: system.mount.path,
+      routes: system.backend.paths.map((route) => ({
+        ...routeEntry(route),
+        ...(route.object && !system.declaration(route).namespaced && { rootOnly: true }),
+      })),
     }),
   );
   return [...own, ...factories.flatMap(backendEntries)];
@@ -35,22 +46,34 @@ function backendEntries(factory: BackendFactory): BackendEntry[] {
   const names = [[type, new Map<string, string>()] as const, ...(factory.aliases ?? [])].map(([name, options]) => ({
     name,
     options,
-    routes: factory.create({ type, options }).paths.map(routeEntry),
+    declared: declaredBy(factory.create({ type, options })),
   }));
-  return [...Map.groupBy(names, ({ routes }) => JSON.stringify(routes)).values()].flatMap((same) => {
+  return [...Map.groupBy(names, ({ declared }) => JSON.stringify(declared)).values()].flatMap((same) => {
     const aliases = same.map(({ name }) => name).filter((name) => name !== type);
-    return same.slice(0, 1).map(({ options, routes }) => ({
+    return same.slice(0, 1).map(({ options, declared }) => ({
       category,
       type,
       ...(aliases.length > 0 && { aliases }),
       ...(options.size > 0 && { options: Object.fromEntries(options) }),
-      routes,
+      ...declared,
     }));
   });
 }
 
+function declaredBy(backend: Backend): Omit<BackendEntry, "category" | "type"> {
+  const { title, users, aliasShownAs, watchable } = backend;
+  return {
+    ...(title && { title }),
+    ...(users && { users }),
+    ...(aliasShownAs && { aliasShownAs }),
+    ...("lockedNames" in backend && { locksOut: true }),
+    ...(watchable && { watchedPrefix: watchable.dataPrefix }),
+    routes: backend.paths.map(routeEntry),
+  };
+}
+
 function routeEntry(route: PathDefinition): RouteEntry {
-  const { pattern, object } = route;
+  const { pattern, object, task, rotatedAt, leased } = route;
   const operations = Object.keys(route.operations) as Operation[];
   const effects = operations
     .map((operation) => [operation, staticEffectOf(route, operation)] as const)
@@ -58,7 +81,33 @@ function routeEntry(route: PathDefinition): RouteEntry {
   return {
     pattern,
     operations,
-    ...(object && { object }),
+    ...(task && { task }),
+    ...(leased && { leased }),
+    ...(rotatedAt && { rotatedAt }),
+    ...(object && { object, ...objectDetails(route) }),
     ...(effects.length > 0 && { effects: Object.fromEntries(effects) }),
+  };
+}
+
+function objectDetails({ fields, form, rewrite }: PathDefinition): Partial<RouteEntry> {
+  const declared = Object.entries(fields)
+    .map(([name, field]) => [name, fieldEntry(field)] as const)
+    .filter(([, entry]) => Object.keys(entry).length > 0);
+  return {
+    ...(declared.length > 0 && { fields: Object.fromEntries(declared) }),
+    ...(form?.required && { required: form.required }),
+    ...(rewrite && { rewrite }),
+    ...("imported_from" in fields && { takesImports: true }),
+    ...("paused" in fields && { pauses: true }),
+  };
+}
+
+function fieldEntry(field: FieldSchema): NonNullable<RouteEntry["fields"]>[string] {
+  const { secret, shownBy, namesPolicies, restricts } = field;
+  return {
+    ...(secret === true && { secret, ...(isMultiline(field) && { isParsed: true }) }),
+    ...(shownBy !== undefined && { shownBy }),
+    ...(namesPolicies && { namesPolicies }),
+    ...(restricts !== undefined && { restricts }),
   };
 }

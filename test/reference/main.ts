@@ -1,5 +1,5 @@
 /**
- * `npm run generate:reference`: writes the generated pages of `docs/reference`, and the catalogue for clients. Fails if a name
+ * `npm run generate:reference`: writes the generated pages of `docs/reference`, and what clients know of the routes. Fails if a name
  * has no description.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
@@ -7,9 +7,11 @@ import { dirname, join } from "node:path";
 import { BACKENDS } from "@strongroom/server/testing";
 import { catalogueOf, catalogueSource } from "./catalogue.ts";
 import { reference } from "./reference.ts";
+import { repeatablePathSources } from "./repeatable-paths.ts";
 import { ROOT } from "./sources.ts";
 
 writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource(await catalogueOf(BACKENDS)));
+for (const [path, text] of await repeatablePathSources()) writeFileSync(join(ROOT, path), text);
 const { pages, missing } = await reference();
 const folder = join(ROOT, "docs/reference");
 // These folders have only generated pages, some of which may no longer exist.

@@ -123,7 +123,7 @@ export class RouteTable {
   }
 
   advanceTime(seconds: number): void {
-    this.#time.advance(seconds * 1000);
+    this.time.advance(seconds * 1000);
   }
 
   close(): Promise<void> {

@@ -1,9 +1,17 @@
 /** The entries of the catalogue. Each member is that of the same name in the backend's declaration. */
-import type { EffectClass, ObjectKind, Operation, StaticEffect } from "@strongroom/logical";
+import type {
+  Backend,
+  EffectClass,
+  FieldSchema,
+  ObjectKind,
+  Operation,
+  PathDefinition,
+  StaticEffect,
+} from "@strongroom/logical";
 
 export type Catalogue = readonly BackendEntry[];
 
-export interface BackendEntry {
+export interface BackendEntry extends Pick<Backend, "aliasShownAs" | "title" | "users"> {
   /** `system` is for the mounts that every namespace has. */
   readonly category: "auth" | "secret" | "system";
   /** For a system mount, its path, such as `sys/`. */
@@ -12,13 +20,34 @@ export interface BackendEntry {
   readonly aliases?: readonly string[];
   /** The options of the mounts that have these routes, for a type whose routes depend on them. */
   readonly options?: Readonly<Record<string, string>>;
+  /** The auth method counts failed logins. */
+  readonly locksOut?: true;
+  /** The engine announces the changes of the secrets below this path. */
+  readonly watchedPrefix?: string;
   readonly routes: readonly RouteEntry[];
 }
 
-export interface RouteEntry {
+export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | "rotatedAt" | "task"> {
   readonly pattern: string;
   readonly operations: readonly Operation[];
   readonly object?: ObjectKind;
   /** The effect of each operation. One that changes nothing and shares no gate has no entry. */
   readonly effects?: Readonly<Partial<Record<Operation, StaticEffect & { readonly class: EffectClass }>>>;
+  /** The rest is set only beside `object`. These are the fields that declare something of `FieldEntry`. */
+  readonly fields?: Readonly<Record<string, FieldEntry>>;
+  /** The fields that a new object needs. */
+  readonly required?: readonly string[];
+  /** Only the root namespace has the route. */
+  readonly rootOnly?: true;
+  /** It has the field `imported_from`. */
+  readonly takesImports?: true;
+  /** It has the field `paused`. */
+  readonly pauses?: true;
+}
+
+interface FieldEntry extends Pick<FieldSchema, "namesPolicies" | "restricts" | "shownBy"> {
+  /** The whole value is a secret. */
+  readonly secret?: true;
+  /** The secret is a document, such as a key in PEM, and not just any text. */
+  readonly isParsed?: true;
 }

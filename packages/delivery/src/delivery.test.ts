@@ -345,7 +345,7 @@ describe("the package", () => {
       encoding: "utf8",
     });
     const owners = urls.split("\n").flatMap((url) => /.*\/(?:packages|node_modules)\/([^/]+)/.exec(url)?.[1] ?? []);
-    expect([...new Set(owners)].sort()).toEqual(["client", "delivery", "network", "runtime", "x509"]);
+    expect([...new Set(owners)].sort()).toEqual(["catalogue", "client", "delivery", "network", "runtime", "x509"]);
   }, 60_000);
 });
 

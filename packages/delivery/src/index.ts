@@ -17,7 +17,8 @@ export {
   type SecretSource,
 } from "@strongroom/client/http";
 export { Delivery, POLL_MS } from "./delivery.ts";
-export { LOGIN_TYPES, loginOf } from "./logins.ts";
+export { LOGIN_TYPES, loginOf, MACHINE_LOGINS } from "./logins.ts";
+export { namesStaticCredential } from "./mounts.ts";
 export { Rollout } from "./rollout/rollout.ts";
 export { type RolloutSettings, rolloutSettingsOf } from "./rollout/settings.ts";
 export type {

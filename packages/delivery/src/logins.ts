@@ -22,6 +22,13 @@ interface Given extends Pick<LoginSettings, "environment"> {
 }
 
 export interface LoginType {
+  /** The arguments of `strongroom login`, for its help. */
+  readonly usage: string;
+  /**
+   * Set if a machine can log in this way by itself. These are the keys of the agent's `config` block that an annotation of a
+   * pod may set.
+   */
+  readonly agentKeys?: { readonly required: readonly string[]; readonly optional: readonly string[] };
   /** The keys whose values are plain text. */
   readonly names: readonly string[];
   /** The keys whose values may come from a file, which each login reads again. */
@@ -32,6 +39,7 @@ export interface LoginType {
 }
 
 const PASSWORD: LoginType = {
+  usage: "username=NAME [password=-]",
   names: ["username"],
   credentials: ["password"],
   create({ mount, text, required }) {
@@ -42,6 +50,11 @@ const PASSWORD: LoginType = {
 
 export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
   approle: {
+    usage: "role_id=ID [secret_id=-]",
+    agentKeys: {
+      required: ["role_id_file_path"],
+      optional: ["secret_id_file_path", "remove_secret_id_file_after_reading", "secret_id_response_wrapping_path"],
+    },
     names: ["wrapped_by"],
     credentials: ["role_id", "secret_id"],
     create: ({ mount, text, source, required }) =>
@@ -53,6 +66,8 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
       }),
   },
   aws: {
+    usage: "[role=NAME] [region=REGION] [header_value=ID]",
+    agentKeys: { required: [], optional: ["role", "type", "region", "header_value"] },
     names: ["role", "region", "header_value"],
     credentials: [],
     create({ mount, text, environment }) {
@@ -64,6 +79,19 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
     },
   },
   azure: {
+    usage: "role=NAME [resource=URL] [client_id=ID]",
+    agentKeys: {
+      required: ["role"],
+      optional: [
+        "resource",
+        "client_id",
+        "object_id",
+        "scope",
+        "authenticate_from_environment",
+        "subscription_id",
+        "resource_group_name",
+      ],
+    },
     names: ["role", "resource", "client_id", "object_id", "subscription_id", "resource_group_name"],
     credentials: ["jwt"],
     findsCredential: true,
@@ -83,11 +111,15 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
     },
   },
   cert: {
+    usage: "-client-cert=FILE -client-key=FILE [name=ROLE]",
+    agentKeys: { required: [], optional: ["name", "ca_cert", "client_cert", "client_key"] },
     names: ["name"],
     credentials: [],
     create: ({ mount, text }) => auth.cert({ mount, name: text("name") ?? "" }),
   },
   gcp: {
+    usage: "role=NAME [service_account=EMAIL]",
+    agentKeys: { required: ["role"], optional: ["type", "service_account", "jwt_exp", "iam_endpoint"] },
     names: ["role", "service_account", "jwt_exp", "iam_endpoint"],
     credentials: ["credentials", "jwt"],
     findsCredential: true,
@@ -107,16 +139,21 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
     },
   },
   github: {
+    usage: "[token=-]",
     names: [],
     credentials: ["token"],
     create: ({ mount, required }) => auth.github({ mount, token: required("token") }),
   },
   jwt: {
+    usage: "[role=NAME] [jwt=@FILE]",
+    agentKeys: { required: ["path"], optional: ["role", "remove_jwt_after_reading", "remove_jwt_follows_symlinks"] },
     names: ["role"],
     credentials: ["jwt"],
     create: ({ mount, text, required }) => auth.jwt({ mount, role: text("role") ?? "", jwt: required("jwt") }),
   },
   kubernetes: {
+    usage: "role=NAME [token_path=FILE | jwt=-]",
+    agentKeys: { required: ["role"], optional: ["token_path"] },
     names: ["role", "token_path"],
     credentials: ["jwt"],
     findsCredential: true,
@@ -128,11 +165,16 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
     },
   },
   ldap: PASSWORD,
-  okta: PASSWORD,
+  okta: { ...PASSWORD, usage: `${PASSWORD.usage} [totp=CODE]` },
   radius: PASSWORD,
-  token: { names: [], credentials: ["token"], create: ({ required }) => auth.token(required("token")) },
+  token: { usage: "", names: [], credentials: ["token"], create: ({ required }) => auth.token(required("token")) },
   userpass: PASSWORD,
 };
+
+/** The types with which a machine logs in by itself, besides `token`. */
+export const MACHINE_LOGINS: readonly string[] = Object.keys(LOGIN_TYPES).filter(
+  (type) => LOGIN_TYPES[type]?.agentKeys,
+);
 
 /** Returns the login of a type in `LOGIN_TYPES`. Throws the error of `missing`. */
 export function loginOf(type: string, settings: LoginSettings): LoginMethod {

@@ -1,4 +1,5 @@
 /** Finds the mount of a path, and from it the request that reads the path and the watch that covers it. */
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type ApiRequest, isInvalidToken, type JsonObject, replyOf } from "@strongroom/client/http";
 import { Slots } from "@strongroom/runtime";
 import type { Surroundings } from "./surroundings.ts";
@@ -28,11 +29,6 @@ interface Watched {
   readonly complete: boolean;
 }
 
-const STATIC_ROLES: Readonly<Record<string, string>> = {
-  database: "static-creds/",
-  ldap: "static-cred/",
-  openldap: "static-cred/",
-};
 const KV_SECTION = /^(?:data|metadata|subkeys)\//;
 const BUILT_IN = /^(?:sys|auth|identity|cubbyhole)\//;
 
@@ -115,6 +111,13 @@ export class Mounts {
   }
 }
 
+/** True if the path names a credential that stays the same from one read to the next, as that of a static role does. */
+export function namesStaticCredential(path: string): boolean {
+  return CATALOGUE.some(
+    ({ type, watchedPrefix }) => type !== "kv" && watchedPrefix && path.includes(`/${watchedPrefix}`),
+  );
+}
+
 /** A template that joins a folder and a name often doubles the slash. A trailing one stays. */
 export function withoutEmptySegments(path: string): string {
   const segments = path.split("/");
@@ -129,9 +132,9 @@ function splitPath(text: string, { isName }: SecretOptions): { path: string; que
 
 function mountFrom({ path, type, options }: JsonObject): Mount | undefined {
   if (typeof path !== "string" || typeof type !== "string") return undefined;
-  if (type !== "kv" && type !== "generic") return { path, kvVersion: undefined, watchedPrefix: STATIC_ROLES[type] };
-  const versioned = (options as JsonObject | null)?.["version"] === "2";
-  return { path, kvVersion: versioned ? 2 : 1, watchedPrefix: versioned ? "data/" : "" };
+  const engine = backendOf(CATALOGUE, { category: "secret", type, options: options as JsonObject | null });
+  const kvVersion = engine?.type === "kv" ? (engine.options?.["version"] === "2" ? 2 : 1) : undefined;
+  return { path, kvVersion, watchedPrefix: engine?.watchedPrefix };
 }
 
 function watchedAt({ path: mount, kvVersion, watchedPrefix }: Mount, below: string): Watched | undefined {

@@ -54,6 +54,7 @@ export const CONNECTION_FIELDS = {
   client_tls_key: {
     type: "string",
     secret: true,
+    shownBy: "client_tls_cert",
     size: "medium",
     pem: ["certificate", "private key"],
     default: "",

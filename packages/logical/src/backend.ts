@@ -77,6 +77,15 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   /** Captures are fields too, of type `string`. */
   readonly fields: S;
   readonly form?: FormHints;
+  /**
+   * The route's read, or else its update, is an everyday task that the console offers. `names` is the path that lists the
+   * values of its capture.
+   */
+  readonly task?: { readonly title: string; readonly names: string } | undefined;
+  /** The path, before the same name, whose update replaces the credential that a read returns. */
+  readonly rotatedAt?: string;
+  /** Its credentials have leases, so a revocation by its path ends them. */
+  readonly leased?: true;
   /** Set on the one route that reads and writes such objects as a whole. Its writes then need no `effect`. */
   readonly object?: ObjectKind;
   /** What the operations do. Its class is that of the writes; a read has the class `none` unless it `writes`. */
@@ -153,8 +162,20 @@ export interface PastLogin extends Pick<HeldLogin, "metadata" | "policies"> {
 
 export interface Backend {
   readonly type: string;
+  /** Its name in menus. Absent if they do not offer it. */
+  readonly title?: string;
   readonly paths: readonly PathDefinition[];
   readonly help: string;
+  /**
+   * Set by an auth method whose clients are users: their tokens record no role, and a user's settings are at `users/NAME`.
+   * `stored`: only such a user can log in. `external`: another system knows them.
+   */
+  readonly users?: "external" | "stored";
+  /**
+   * Set by an auth method whose aliases are credentials. Its clients are then shown by their roles: `folder`, followed by
+   * the alias's metadata under `key`.
+   */
+  readonly aliasShownAs?: { readonly folder: string; readonly key: string };
   /**
    * Most writes to this engine store nothing, such as a request to encrypt. They start on a fresh state: on one that may be
    * outdated, a handler that wrote nothing runs again whenever something else was written meanwhile.

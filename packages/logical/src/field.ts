@@ -54,6 +54,13 @@ export interface FieldSchema {
    * that looks secret to `test/routes/secrets.test.ts`.
    */
   readonly secret?: boolean | PublicPart;
+  /**
+   * For a secret of an object: the member of a read that has a value if the object has this secret, or false if the object
+   * needs none. By default every object has it, so an import asks for it again.
+   */
+  readonly shownBy?: string | false;
+  /** True if the value only takes access away, and false if it has no effect on access. By default it may do both. */
+  readonly restricts?: boolean;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
   /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */

@@ -103,7 +103,7 @@ export {
 } from "./field-secret.ts";
 export { checkChoice, defaultSettings, type SettingsOf, updatedSettings } from "./field-settings.ts";
 export { maxTextLength } from "./field-size.ts";
-export { type FormCondition, type FormHints, isChoice } from "./form.ts";
+export { type FormCondition, type FormHints, isChoice, isMultiline } from "./form.ts";
 export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";

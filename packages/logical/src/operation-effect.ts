@@ -45,6 +45,16 @@ export interface ObjectKind {
   readonly list?: string;
   /** The object admits logins, or gives them policies. */
   readonly grantsLogins?: true;
+  /** Its logins compute their policies, and so may get any. */
+  readonly computesPolicies?: true;
+  /** Other logins may have more access without it. That is assumed of an auth method's objects that grant no logins. */
+  readonly restricts?: true;
+  /** The members of a read that are no settings. */
+  readonly computed?: readonly string[];
+  /** A write that omits the object's secrets removes them. */
+  readonly dropsSecrets?: true;
+  /** The reason for which an import names such objects, and does not copy them. */
+  readonly stays?: string;
 }
 
 /** What is done to an object. A patch is an update. */

@@ -12,4 +12,3 @@ export { Selection } from "./selection.ts";
 export { ServerSource } from "./server-source.ts";
 export { ServerTarget } from "./server-target.ts";
 export { isComplete, planTransfer, transfer } from "./transfer.ts";
-export { AUTH_METHODS, ENGINES } from "./uncopied.ts";

@@ -1,19 +1,28 @@
 /** Finds what a server with Vault's API has: what a transfer copies, what it leaves out, and what cannot be read. */
 
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { scan } from "@strongroom/client/commands";
 import { DEFAULT_POLICY, isImmutablePolicy } from "@strongroom/policy";
 import { isEditedDefault } from "./default-policy.ts";
 import { Failures } from "./failures.ts";
 import { type Entry, type KvMount, kvPath, type LeftOut, type Outline } from "./items.ts";
 import { BUILT_IN, type MountInfo, mountTable } from "./mount-table.ts";
+import type { Kind } from "./move/kind.ts";
+import { kindsIn } from "./move/mount-kinds.ts";
+import { otherSettings } from "./move/settings.ts";
+import { IDENTITY_KINDS, NAMESPACES, SYSTEM_KINDS, TOKEN_KINDS } from "./move/system-kinds.ts";
 import type { PacedApi } from "./paced-api.ts";
 import { policySettings } from "./policy-settings.ts";
 import { POLICIES, type Selection } from "./selection.ts";
-import { AUTH_METHODS, BUILT_IN_MOUNTS, type Collection, ENGINES } from "./uncopied.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
 const NOT_COPIED = "An export does not copy them";
+const BUILT_IN_MOUNTS = {
+  "sys/": [NAMESPACES, ...SYSTEM_KINDS],
+  "identity/": IDENTITY_KINDS,
+  "auth/token/": TOKEN_KINDS,
+};
 
 /**
  * Lists the selected contents of a server. Throws `RemoteError` if the server is unavailable, is not a server of this
@@ -131,31 +140,42 @@ class OutlineReader {
   }
 
   async #otherMount(path: string, { type }: MountInfo, kind: "auth method" | "engine"): Promise<void> {
-    const collections = (kind === "engine" ? ENGINES : AUTH_METHODS).get(type);
+    const backend = backendOf(CATALOGUE, { category: kind === "engine" ? "secret" : "auth", type });
     const reason =
-      collections === undefined
+      backend === undefined
         ? `Strongroom has no ${kind} of this type`
         : `Strongroom has this ${kind}, but an export does not copy it. An import from this server does`;
     this.#leftOut.push({ what: `${path} (${type})`, names: [], reason });
-    await this.#collections(path, collections ?? [], ` of ${path}`);
+    const listed = (backend ? kindsIn(backend) : []).filter((each) => each.path.endsWith("/"));
+    await this.#collections(path, listed, ` of ${path}`);
   }
 
   /** `owner` follows the name of each collection in the report. */
-  async #collections(mount: string, collections: readonly Collection[], owner: string): Promise<void> {
-    for (const { what, path, namesIn, builtIn, clusterWide, advice } of collections) {
-      if (clusterWide && this.#api.inNamespace) continue;
-      const request = { method: namesIn === undefined ? "LIST" : "GET", path: mount + path } as const;
-      // A server without the feature responds with 404 or 405.
-      const response = await this.#unread.attempt(request.path, () => this.#api.call(request, [404, 405]));
+  async #collections(mount: string, kinds: readonly Kind[], owner: string): Promise<void> {
+    for (const kind of kinds) {
+      if (kind.clusterWide && this.#api.inNamespace) continue;
+      const isListed = kind.path.endsWith("/") && kind.table === undefined;
+      const request = { method: isListed ? "LIST" : "GET", path: mount + kind.path.replace(/\/$/, "") } as const;
+      // A server without the feature responds with 400, 404 or 405.
+      const accepted = [404, 405, ...(isListed ? [] : [400]), ...(kind.isOptional ? [403] : [])];
+      const response = await this.#unread.attempt(request.path, () => this.#api.call(request, accepted));
       if (response?.status !== 200) continue;
-      const data = response.json?.data ?? {};
-      // A namespace also lists the MFA methods of the root, which are not its own.
-      const details = (data["key_info"] ?? {}) as Readonly<Record<string, Body | undefined>>;
-      const inherited = (name: string): boolean => this.#api.inNamespace && details[name]?.["namespace_id"] === "root";
-      const names = (namesIn?.(data) ?? keysIn(data)).filter((name) => name !== builtIn && !inherited(name));
-      const reason = advice === undefined ? NOT_COPIED : `${NOT_COPIED}. ${advice}`;
-      if (names.length > 0) this.#leftOut.push({ what: what + owner, names, reason });
+      const names = this.#namesIn(kind, response.json?.data ?? {}).filter((name) => !kind.builtIn?.includes(name));
+      const reason = [NOT_COPIED, adviceFor(kind) ?? []].flat().join(". ");
+      if (names.length > 0) this.#leftOut.push({ what: kind.what + owner, names, reason });
     }
+  }
+
+  /** The names of the objects, or for a single object those of its settings. */
+  #namesIn({ path, table, isDefault, byId, stage }: Kind, data: Body): readonly string[] {
+    if (table !== undefined) return Object.keys(table(data));
+    if (!path.endsWith("/")) return isDefault?.(data, "") ? [] : otherSettings(data, []);
+    const details = (data["key_info"] ?? {}) as Readonly<Record<string, Body | undefined>>;
+    // A namespace also lists the MFA methods of the root, which are not its own.
+    const own = keysIn(data).filter((key) => !this.#api.inNamespace || details[key]?.["namespace_id"] !== "root");
+    // The name of an alias may be a credential.
+    if (byId === undefined || stage === "alias") return own;
+    return own.map((key) => (details[key]?.["name"] as string | undefined) || key);
   }
 
   /** Returns false if the entry could not be read. */
@@ -174,6 +194,13 @@ class OutlineReader {
   async #data(path: string): Promise<Body> {
     return (await this.#api.call({ method: "GET", path })).json?.data ?? {};
   }
+}
+
+function adviceFor(kind: Kind): string | undefined {
+  if (kind === NAMESPACES) return "Create each one, and copy it with -remote-namespace and -namespace";
+  return kind.restricts || kind.stage === "identity" || kind.stage === "alias"
+    ? "Clients may have more access without them"
+    : undefined;
 }
 
 function keysIn({ keys }: Body): readonly string[] {

@@ -240,8 +240,8 @@ describe("what import leaves behind", () => {
     const { output } = await run(["export", "-plan", "-rate=0", join(home, "more.age")]);
     for (const line of [
       "namespaces: team/.",
-      "entities with their aliases: ada.",
-      "groups with their aliases: contractors.",
+      "entities: ada.",
+      "groups: contractors.",
       "MFA methods: ",
       "MFA login enforcements: all.",
       "OIDC scopes: profile.",

@@ -5,7 +5,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type RunOptions, run, startHarness } from "@strongroom/cli/testing";
 import { BACKENDS } from "@strongroom/server/testing";
-import { AUTH_METHODS, ENGINES } from "@strongroom/transfer";
 import { newAgeKeys } from "@strongroom/transfer/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { DevServer } from "../dev-process.ts";
@@ -174,15 +173,13 @@ describe("export and import", () => {
 
   it("name every type of mount that the server has as one that it has, and list it without a failure", async () => {
     const namespace = await newNamespace();
-    for (const type of ENGINES.keys()) await post(`${namespace}/sys/mounts/${type}`, { type });
-    for (const type of AUTH_METHODS.keys()) await post(`${namespace}/sys/auth/${type}`, { type });
+    const others = BACKENDS.filter(({ type }) => !["kv", "cubbyhole", "approle", "userpass"].includes(type));
+    for (const { category, type } of others)
+      await post(`${namespace}/sys/${category === "auth" ? "auth" : "mounts"}/${type}`, { type });
+    await post(`${namespace}/sys/mounts/openldap`, { type: "openldap" });
     const { data } = JSON.parse((await command(`export -plan -rate=0 -format=json -ns=${namespace} x.age`)).out);
     expect(data.will_fail).toEqual({});
-    expect(data.left_out).toEqual(
-      Array(ENGINES.size + AUTH_METHODS.size).fill(expect.stringContaining("Strongroom has this")),
-    );
-    const known = new Set(["kv", "cubbyhole", "approle", "userpass", ...ENGINES.keys(), ...AUTH_METHODS.keys()]);
-    expect(BACKENDS.map(({ type }) => type).filter((type) => !known.has(type))).toEqual([]);
+    expect(data.left_out).toEqual(Array(others.length + 1).fill(expect.stringContaining("Strongroom has this")));
   });
 
   it("list audit devices", async () => {

@@ -1,3 +1,4 @@
+import { LOGIN_TYPES, MACHINE_LOGINS } from "@strongroom/delivery";
 import { ConfigError } from "@strongroom/hcl/config";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -18,6 +19,14 @@ function parse(
 }
 
 describe("parseAgentConfig", () => {
+  it.each(MACHINE_LOGINS)("reads each key that the login %s declares", (type) => {
+    const { required = [], optional = [] } = LOGIN_TYPES[type]?.agentKeys ?? {};
+    const values: Record<string, unknown> = { type: "iam", jwt_exp: 5 };
+    const keys = [...required, ...optional].map((key) => [key, key.startsWith("remove_") || (values[key] ?? "x")]);
+    const source = JSON.stringify({ auto_auth: { method: [{ type, config: Object.fromEntries(keys) }] } });
+    expect(() => parse([source, TEMPLATE])).not.toThrow();
+  });
+
   it("reads every spelling of a block alike", () => {
     const method = { type: "kubernetes", mount_path: "auth/k8s/", config: { role: "app" } };
     const sink = { type: "file", config: { path: "sink", mode: 0o600 } };

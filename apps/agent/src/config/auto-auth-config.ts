@@ -1,5 +1,5 @@
 /** The `auto_auth` block: one login method, and the files that receive the token. */
-import type { SecretSource } from "@strongroom/delivery";
+import { MACHINE_LOGINS, type SecretSource } from "@strongroom/delivery";
 import type { Section } from "./section.ts";
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -133,7 +133,7 @@ function readCredentials(config: Section, type: string): Credentials {
       return { type: "token", values: { token: { file: config.required("token_file_path") } } };
     default:
       config.report(
-        `method ${JSON.stringify(type)} is not supported: use approle, kubernetes, jwt, cert, aws, gcp, azure or token_file`,
+        `method ${JSON.stringify(type)} is not supported: use ${MACHINE_LOGINS.join(", ")} or token_file`,
         config.position,
       );
       config.skipAll();

@@ -1,4 +1,5 @@
 /** Explains a key that its block does not have. */
+import { MACHINE_LOGINS } from "@strongroom/delivery";
 import { nearest } from "@strongroom/runtime";
 
 /** The keys of each block, by paths such as `auto_auth.method`. The top level has the empty path. */
@@ -8,7 +9,7 @@ export type KeysByBlock = ReadonlyMap<string, ReadonlySet<string>>;
 export const ALL_BLOCKS: string = `
 vault { retry {} }
 auto_auth {
-  ${["approle", "kubernetes", "jwt", "cert", "aws", "gcp", "azure", "token_file"].map((type) => `method "${type}" {}`).join("\n")}
+  ${[...MACHINE_LOGINS, "token_file"].map((type) => `method "${type}" {}`).join("\n")}
   sink "file" {}
 }
 template { exec {} http {} signal {} wait {} }

@@ -1,5 +1,5 @@
 /** Logs in with a method of `LOGIN_TYPES`, from `key=value` arguments and prompts. */
-import { LOGIN_TYPES, loginOf } from "@strongroom/delivery";
+import { LOGIN_TYPES, loginOf } from "@strongroom/delivery/logins";
 import { asError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";

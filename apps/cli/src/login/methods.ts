@@ -1,22 +1,15 @@
 /** The methods of `strongroom login -method=TYPE`, besides a token. */
+import { LOGIN_TYPES } from "@strongroom/delivery/logins";
 import type { LoginMethod } from "./login-method.ts";
 
-/** The arguments of each method, for the command's help. */
-export const LOGIN_USAGES: Readonly<Record<string, string>> = {
-  approle: "role_id=ID [secret_id=-]",
-  aws: "[role=NAME] [region=REGION] [header_value=ID]",
-  azure: "role=NAME [resource=URL] [client_id=ID]",
-  cert: "-client-cert=FILE -client-key=FILE [name=ROLE]",
-  gcp: "role=NAME [service_account=EMAIL]",
-  github: "[token=-]",
-  jwt: "[role=NAME] [jwt=@FILE]",
-  kubernetes: "role=NAME [token_path=FILE | jwt=-]",
-  ldap: "username=NAME [password=-]",
-  oidc: "[role=NAME] [port=8250] [skip_browser=true]",
-  okta: "username=NAME [password=-] [totp=CODE]",
-  radius: "username=NAME [password=-]",
-  userpass: "username=NAME [password=-]",
-};
+const { token: _, ...WITH_CREDENTIALS } = LOGIN_TYPES;
+
+/** The arguments of each method, for the command's help. Only this command can open a browser. */
+export const LOGIN_USAGES: Readonly<Record<string, string>> = Object.fromEntries(
+  Object.entries({ ...WITH_CREDENTIALS, oidc: { usage: "[role=NAME] [port=8250] [skip_browser=true]" } })
+    .map(([type, { usage }]) => [type, usage] as const)
+    .sort(([a], [b]) => (a < b ? -1 : 1)),
+);
 
 /** Returns undefined for an unknown type. */
 export async function loadLoginMethod(type: string): Promise<LoginMethod | undefined> {

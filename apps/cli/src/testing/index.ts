@@ -1,5 +1,6 @@
 /** The helpers and internals that the tests under `test/` use. */
 
+export { transferApi } from "../commands/common/transfer-api.ts";
 export { COMMANDS } from "../commands.ts";
 export { flagNames } from "../help.ts";
 export { CONNECTION_FLAGS } from "../http/connection.ts";

@@ -1,17 +1,17 @@
 /** What a page shows in place of its content, or above it: loading, empty, refused and failed. */
 import type { UseQueryResult } from "@tanstack/react-query";
 import { CircleAlert, CircleCheck, Inbox, Info, LoaderCircle, type LucideIcon, TriangleAlert } from "lucide-react";
-import type { ReactNode } from "react";
+import { type ComponentType, createContext, type ReactNode, use } from "react";
 import { useLoad } from "../api/queries.ts";
-import { ApiError, GatedError, hasStatus, write } from "../api/request.ts";
+import { ApiError, type Call, GatedError, hasStatus, write } from "../api/request.ts";
 import { useRules } from "../api/rules.ts";
 import { useSession } from "../session/store.ts";
 import { Button } from "./button.tsx";
 import { ErrorGuide } from "./guide-link.tsx";
 import type { Tone } from "./layout.tsx";
-import { lazy } from "./lazy.tsx";
 
-const AskForApproval = lazy(() => import("../pages/approvals/ask.tsx"));
+/** The offer to ask for the approval of a call. The shell provides it, because its dialog shows failures too. */
+export const ApprovalOffer = createContext<ComponentType<{ readonly call: Call }>>(() => null);
 
 export function Loading(): ReactNode {
   return (
@@ -58,6 +58,7 @@ export function Notice({ tone = "info", children }: { readonly tone?: Tone; read
 /** Shows an error, if there is one. A refusal by policy comes with its reason, and one by a gate with the way to ask. */
 export function Failure({ error }: { readonly error: Error | null | undefined }): ReactNode {
   const session = useSession();
+  const AskForApproval = use(ApprovalOffer);
   if (!error) return null;
   if (error instanceof GatedError) {
     return (

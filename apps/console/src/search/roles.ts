@@ -2,7 +2,7 @@
 import type { Mount } from "../api/node.ts";
 import { encodePath, queryString } from "../api/paths.ts";
 import type { Rules } from "../api/rules.ts";
-import { TASKS, type Task } from "../pages/engines/tasks.ts";
+import { backendAt, type Task, tasksOf } from "../pages/engines/tasks.ts";
 import type { Listings } from "./listings.ts";
 import type { Finder } from "./survey.ts";
 
@@ -16,37 +16,25 @@ export interface Role {
   readonly href: string | undefined;
 }
 
-/** The list of roles of each auth method that does not call it `role`. Null if it has none. */
-const LOGIN_ROLES: Readonly<Record<string, string | null>> = {
-  cert: "certs",
-  github: null,
-  kerberos: "groups",
-  ldap: "groups",
-  ns_token: "roles",
-  okta: "groups",
-  radius: "users",
-  token: "roles",
-  userpass: "users",
-};
-
 export const findEngineRoles: Finder<Role> = async ({ engines }, rules, listings) => {
   const lists = engines.flatMap((mount) =>
-    [...new Set(TASKS[mount.type]?.map(({ names }) => names))].map((list) => rolesIn(mount, list, rules, listings)),
+    [...new Set(tasksOf(mount).map(({ names }) => names))].map((list) => rolesIn(mount, list, rules, listings)),
   );
   return (await Promise.all(lists)).flat();
 };
 
 export const findRoles: Finder<Role> = async (mounts, rules, listings) => {
-  const lists = mounts.logins.flatMap((mount) => {
-    const { [mount.type]: list = "role" } = LOGIN_ROLES;
-    return list === null ? [] : [rolesIn(mount, list, rules, listings)];
-  });
+  const lists = mounts.logins.flatMap((mount) =>
+    (backendAt(mount)?.routes ?? []).flatMap(({ object }) =>
+      object?.grantsLogins && object.list ? [rolesIn(mount, object.list.replace(/\/\*\w+$/, ""), rules, listings)] : [],
+    ),
+  );
   return (await Promise.all([findEngineRoles(mounts, rules, listings), ...lists])).flat().filter(({ name }) => name);
 };
 
 async function rolesIn(mount: Mount, list: string, rules: Rules, listings: Listings): Promise<Role[]> {
   const { may, namesBelow } = rules;
-  const tasks = (TASKS[mount.type] ?? []).filter(({ names }) => names === list);
+  const tasks = tasksOf(mount).filter(({ names }) => names === list);
   const folder = `${mount.path}${list}/`;
   const mayList = may(folder, "list");
   const folders = [folder, ...tasks.map(({ pattern }) => mount.path + pattern.slice(0, pattern.indexOf("{")))];

@@ -7,15 +7,18 @@ import { type SealStatus, useSealStatus } from "../api/node.ts";
 import { decodePath, queryString } from "../api/paths.ts";
 import { queries } from "../api/queries.ts";
 import { refreshRules } from "../api/rules.ts";
-import { Empty, Loading } from "../components/states.tsx";
+import { lazy } from "../components/lazy.tsx";
+import { ApprovalOffer, Empty, Loading } from "../components/states.tsx";
 import { LoginPage } from "../pages/login/page.tsx";
 import { useSession } from "../session/store.ts";
 import { Banners } from "./banners.tsx";
 import { CrashGuard } from "./crash-guard.tsx";
 import { NotFound } from "./not-found.tsx";
-import { SECTIONS } from "./sections.ts";
 import { Brand, Sidebar } from "./sidebar.tsx";
+import { VIEWS } from "./views.ts";
 import "./shell.css";
+
+const AskForApproval = lazy(() => import("../pages/approvals/ask.tsx"));
 
 /** A change of page reads the rules again if they are older than this. */
 const RULES_AGE_MS = 30_000;
@@ -41,8 +44,8 @@ export function App(): ReactNode {
   }, [location]);
 
   const content = (): ReactNode => {
-    const section = SECTIONS.find((each) => each.name === name);
-    const view = section && <section.View path={decodePath(below.join("/"))} />;
+    const View = VIEWS.get(name);
+    const view = View && <View path={decodePath(below.join("/"))} />;
     if (status.data === undefined) return status.errorUpdateCount > 0 ? <Disconnected /> : <Loading />;
     if (name === "ceremony") return view;
     if (!isOpen) return name === "" ? <Redirect to="/ceremony" replace /> : <Closed status={status.data} />;
@@ -60,21 +63,23 @@ export function App(): ReactNode {
   const key =
     name === "ceremony" ? name : session === undefined ? "login" : JSON.stringify([name, session.token, namespace]);
   return (
-    <div className={hasSidebar ? "shell" : "plain"}>
-      {hasSidebar ? (
-        <Sidebar key={session.token} session={session} current={name} />
-      ) : (
-        <header>
-          <Brand />
-        </header>
-      )}
-      <main id="main" className="stack" tabIndex={-1} ref={main}>
-        <Banners isDisconnected={status.isError && status.data !== undefined} />
-        <CrashGuard key={key}>
-          <Suspense fallback={<Loading />}>{content()}</Suspense>
-        </CrashGuard>
-      </main>
-    </div>
+    <ApprovalOffer value={AskForApproval}>
+      <div className={hasSidebar ? "shell" : "plain"}>
+        {hasSidebar ? (
+          <Sidebar key={session.token} session={session} current={name} />
+        ) : (
+          <header>
+            <Brand />
+          </header>
+        )}
+        <main id="main" className="stack" tabIndex={-1} ref={main}>
+          <Banners isDisconnected={status.isError && status.data !== undefined} />
+          <CrashGuard key={key}>
+            <Suspense fallback={<Loading />}>{content()}</Suspense>
+          </CrashGuard>
+        </main>
+      </div>
+    </ApprovalOffer>
   );
 }
 

@@ -1,4 +1,4 @@
-/** The sections of the console, in the order of the menu. Each is loaded when it is first opened. */
+/** The sections in the menu, in its order. */
 import {
   Blocks,
   House,
@@ -8,20 +8,14 @@ import {
   Network,
   ScrollText,
   ShieldCheck,
-  Siren,
   Stamp,
-  Ticket,
   UserRound,
   Users,
   WandSparkles,
 } from "lucide-react";
-import { type ComponentType, createElement } from "react";
 import { useNamespace } from "../api/location.ts";
 import { type Mounts, useMounts } from "../api/node.ts";
 import { type Rules, useRules } from "../api/rules.ts";
-import { lazy as lazyWith } from "../components/lazy.tsx";
-import { Loading } from "../components/states.tsx";
-import type { SectionProps } from "../pages/section-props.ts";
 import { offersSetup } from "../pages/setup/catalog.ts";
 import { useSession } from "../session/store.ts";
 
@@ -34,39 +28,33 @@ interface Standing extends Pick<Rules, "may" | "maySome" | "mayBelow"> {
   readonly isPerson: boolean;
 }
 
-export interface Section {
+interface Section {
   /** The first segment of its addresses. */
   readonly name: string;
   readonly title: string;
   readonly icon: LucideIcon;
-  readonly View: ComponentType<SectionProps>;
-  /** True if the token can do something there. Without it, only links lead to the section. */
-  readonly isOffered?: (standing: Standing) => boolean;
+  /** True if the token can do something there. */
+  readonly isOffered: (standing: Standing) => boolean;
 }
 
-const lazy = (load: () => Promise<{ default: Section["View"] }>) => lazyWith(load, createElement(Loading));
-
-export const SECTIONS: readonly Section[] = [
-  { name: "", title: "Start", icon: House, View: lazy(() => import("../pages/home/page.tsx")), isOffered: () => true },
+const SECTIONS: readonly Section[] = [
+  { name: "", title: "Start", icon: House, isOffered: () => true },
   {
     name: "cluster",
     title: "Cluster",
     icon: Network,
-    View: lazy(() => import("../pages/cluster/page.tsx")),
     isOffered: ({ may, isRoot }) => isRoot && may("sys/overview", "read"),
   },
   {
     name: "secrets",
     title: "Secrets",
     icon: KeyRound,
-    View: lazy(() => import("../pages/secrets/page.tsx")),
     isOffered: () => true,
   },
   {
     name: "engines",
     title: "Engines",
     icon: Blocks,
-    View: lazy(() => import("../pages/engines/page.tsx")),
     isOffered: ({ may, mounts }) =>
       mounts.engines.length > 0 || may("sys/mounts/new", "update") || may("sys/leases/lookup/", "sudo"),
   },
@@ -74,14 +62,12 @@ export const SECTIONS: readonly Section[] = [
     name: "approvals",
     title: "Approvals",
     icon: Stamp,
-    View: lazy(() => import("../pages/approvals/page.tsx")),
     isOffered: ({ isPerson }) => isPerson,
   },
   {
     name: "logins",
     title: "Logins",
     icon: LogIn,
-    View: lazy(async () => ({ default: (await import("../pages/engines/page.tsx")).LoginsPage })),
     isOffered: ({ may, mayBelow, mounts }) =>
       mounts.logins.some(({ path }) => path !== "auth/token/" && mayBelow(path)) || may("sys/auth/new", "sudo"),
   },
@@ -89,41 +75,33 @@ export const SECTIONS: readonly Section[] = [
     name: "setup",
     title: "Set up",
     icon: WandSparkles,
-    View: lazy(() => import("../pages/setup/page.tsx")),
     isOffered: offersSetup,
   },
   {
     name: "access",
     title: "Access",
     icon: ShieldCheck,
-    View: lazy(() => import("../pages/access/page.tsx")),
     isOffered: ({ may }) => may("sys/policies/explain", "update") || may("sys/policies/acl/", "list"),
   },
   {
     name: "people",
     title: "People",
     icon: UserRound,
-    View: lazy(() => import("../pages/people/page.tsx")),
     isOffered: ({ may }) =>
       ["entity/id", "group/id", "mfa/method", "mfa/login-enforcement"].some((list) => may(`identity/${list}/`, "list")),
   },
-  { name: "incident", title: "Incident", icon: Siren, View: lazy(() => import("../pages/incident/page.tsx")) },
   {
     name: "audit",
     title: "Audit",
     icon: ScrollText,
-    View: lazy(() => import("../pages/audit/page.tsx")),
     isOffered: ({ may }) => may("sys/audit-tail", "sudo") || may("sys/audit", "sudo"),
   },
   {
     name: "ceremony",
     title: "Ceremonies",
     icon: Users,
-    View: lazy(() => import("../pages/ceremony/page.tsx")),
     isOffered: ({ isRoot }) => isRoot,
   },
-  { name: "token", title: "Your token", icon: Ticket, View: lazy(() => import("../pages/token/page.tsx")) },
-  { name: "vault", title: "Bookmark", icon: House, View: lazy(() => import("./bookmark.tsx")) },
 ];
 
 const NO_MOUNTS: Mounts = { stores: [], engines: [], logins: [] };
@@ -139,6 +117,6 @@ export function useUsableSections(): readonly Section[] | undefined {
   const may: Rules["may"] = rules.isBlind ? () => false : rules.may;
   const maySome: Rules["maySome"] = rules.isBlind ? () => false : rules.maySome;
   return SECTIONS.filter(({ isOffered }) =>
-    isOffered?.({ may, maySome, mayBelow: rules.mayBelow, mounts, isRoot, isPerson }),
+    isOffered({ may, maySome, mayBelow: rules.mayBelow, mounts, isRoot, isPerson }),
   );
 }

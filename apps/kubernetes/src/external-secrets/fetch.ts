@@ -1,5 +1,5 @@
 /** Reads what one entry of an ExternalSecret asks for. The delivery runs this again when something that it read changes. */
-import { type JsonObject, PermissionDeniedError, type Reader } from "@strongroom/delivery";
+import { type JsonObject, namesStaticCredential, PermissionDeniedError, type Reader } from "@strongroom/delivery";
 import { parseJson, toValue, type Value } from "@strongroom/template";
 import { Pattern } from "@strongroom/template/regexp";
 import { SetupError } from "../cluster/errors.ts";
@@ -28,7 +28,6 @@ export class RefusedError extends SetupError {}
 const MAX_FOUND_NAMES = 10_000;
 const EXACT_GET = { method: "GET", exact: true, isName: true } as const;
 const BUILT_IN_TAGS = ["created_time", "current_version", "delete_version_after"];
-const STATIC_ROLE = /\/static-creds?\//;
 
 export async function fetchEntry(reader: Reader, entry: Entry, { provider, generator }: Source): Promise<Fetched> {
   if (entry.kind === "generate") {
@@ -140,10 +139,10 @@ async function request(
   const secret =
     method !== "GET" && issuesCertificate(path, parameters)
       ? (await reader.certificate(path, parameters)).secret
-      : await reader.secret(path, sent, { method, exact: true, isName: true, once: !STATIC_ROLE.test(path) });
+      : await reader.secret(path, sent, { method, exact: true, isName: true, once: !namesStaticCredential(path) });
   return {
     response: secret && parseJson(secret.json),
-    isStored: secret?.kvVersion !== undefined || STATIC_ROLE.test(path),
+    isStored: secret?.kvVersion !== undefined || namesStaticCredential(path),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Builds the agent's configuration from annotations. It is sent as JSON, in which their text stays text. */
+import { LOGIN_TYPES, MACHINE_LOGINS } from "@strongroom/delivery/logins";
 import { LOG_LEVEL_NAMES } from "@strongroom/runtime";
 import { type Annotations, isUrl, refuse } from "./annotations.ts";
 import type { SecretFiles } from "./secret-files.ts";
@@ -39,22 +40,11 @@ export interface AgentConfig {
 const RETRIES = { min: 0, max: 1000 };
 const PORTS = { min: 1, max: 65_535 };
 const LOG_FORMATS = ["standard", "json"];
-/** The keys of each method's `config` block. Those before the bar are required. */
-const METHOD_KEYS: Readonly<Record<string, string>> = {
-  kubernetes: "role | token_path",
-  jwt: "path | role remove_jwt_after_reading remove_jwt_follows_symlinks",
-  approle:
-    "role_id_file_path | secret_id_file_path remove_secret_id_file_after_reading secret_id_response_wrapping_path",
-  cert: "| name ca_cert client_cert client_key",
-  aws: "| role type region header_value",
-  gcp: "role | type service_account jwt_exp iam_endpoint",
-  azure: "role | resource client_id object_id scope authenticate_from_environment subscription_id resource_group_name",
-};
 
 /** Throws `SetupError`. */
 export function readAgentConfig(annotations: Annotations, parts: ConfigParts): AgentConfig {
   const { server, files, isSidecar } = parts;
-  const authType = annotations.choice("auth-type", Object.keys(METHOD_KEYS)) ?? "kubernetes";
+  const authType = annotations.choice("auth-type", MACHINE_LOGINS) ?? "kubernetes";
   const retries = annotations.integer("client-max-retries", RETRIES);
   const vault = {
     ...readServer(annotations, server),
@@ -130,7 +120,7 @@ function readServer(annotations: Annotations, server: ServerDefaults) {
 }
 
 function readCredentials(annotations: Annotations, type: string, accountToken: string | undefined): object {
-  const [required = [], optional = []] = (METHOD_KEYS[type] ?? "").split("|").map((keys) => keys.match(/\w+/g) ?? []);
+  const { required = [], optional = [] } = LOGIN_TYPES[type]?.agentKeys ?? {};
   const annotationOf = (key: string): string => `auth-config-${key.replaceAll("_", "-")}`;
   const config = new Map<string, string | boolean | undefined>();
   for (const key of [...required, ...optional]) {

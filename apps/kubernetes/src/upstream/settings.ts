@@ -18,7 +18,8 @@ export interface ServerSettings {
 }
 
 export interface LoginSettings {
-  readonly method: "kubernetes" | "jwt" | "approle" | "cert" | "gcp" | "azure" | "token";
+  /** `token`, or one of `MACHINE_LOGINS`. */
+  readonly method: string;
   /** Default: the name of the method. */
   readonly mount?: string | undefined;
   readonly role?: string | undefined;

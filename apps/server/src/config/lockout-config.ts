@@ -1,5 +1,6 @@
 /** The `user_lockout` blocks of a configuration. */
 
+import { CATALOGUE } from "@strongroom/catalogue";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
 import type { UserLockout } from "@strongroom/logical";
 
@@ -7,7 +8,7 @@ import type { UserLockout } from "@strongroom/logical";
 export type LockoutDefaults = Readonly<Record<string, UserLockout>>;
 
 /** The auth methods that count failed logins. */
-const TYPES = ["approle", "ldap", "okta", "radius", "userpass"] as const;
+const TYPES = CATALOGUE.flatMap(({ type, locksOut }) => (locksOut ? type : [])).sort();
 
 /** `user_lockout "all"` applies to each type without a block of its own. Throws `ConfigError`. */
 export function readUserLockout(reader: ObjectReader, warnings: string[]): LockoutDefaults {

@@ -24,6 +24,8 @@ import { createHmacKey } from "./secret-id-row.ts";
 
 const approle: Backend = defineBackend({
   type: "approle",
+  title: "AppRole",
+  aliasShownAs: { folder: "role/", key: "role_name" },
   help: 'The "approle" method lets machines log in with a role ID and a secret ID.',
   paths: [
     pathLogin,

@@ -25,7 +25,7 @@ import { randomUuid } from "./uuid.ts";
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role_name",
-  object: { noun: "role", list: "role", grantsLogins: true },
+  object: { noun: "role", list: "role", grantsLogins: true, computed: ["local_secret_ids"] },
   form: { common: ["token_policies", "token_ttl", "token_max_ttl", "secret_id_ttl", "secret_id_num_uses"] },
   caseless: true,
   fields: { ...ROLE_FIELDS, imported_from: IMPORTED_FROM },
@@ -60,6 +60,7 @@ export const pathRoleList: PathDefinition = ROLES.listPath("role", { paged: true
 
 export const pathRoleId: PathDefinition = definePath({
   pattern: "role/:role_name/role-id",
+  task: { title: "Get a role ID", names: "role" },
   caseless: true,
   fields: { role_name: ROLE_NAME, role_id: { type: "string", secret: true, description: "The role ID." } },
   operations: {

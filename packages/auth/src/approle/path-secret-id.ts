@@ -50,6 +50,7 @@ const MAX_SECRET_ID = 4096;
 
 export const pathSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/secret-id",
+  task: { title: "Create a secret ID", names: "role" },
   effect: "credential",
   returnsSecrets: ["secret_id"],
   form: { common: ["ttl", "num_uses"] },

@@ -26,7 +26,7 @@ export type RoleFieldSchemas = TokenFieldSchemas & {
 
 export const ROLE_FIELDS: RoleFieldSchemas = {
   role_name: ROLE_NAME,
-  role_id: { type: "string", secret: true, description: "The role ID (default: random)." },
+  role_id: { type: "string", secret: true, shownBy: false, description: "The role ID (default: random)." },
   bind_secret_id: { type: "bool", description: "Require a secret ID to log in." },
   secret_id_bound_cidrs: {
     type: "comma-string-slice",

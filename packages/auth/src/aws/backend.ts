@@ -19,6 +19,7 @@ import { ROLES } from "./role-row.ts";
 
 const aws: Backend = defineBackend({
   type: "aws",
+  title: "AWS",
   help: 'The "aws" method lets IAM users and roles log in with their credentials of AWS.',
   paths: [
     pathConfigClient,

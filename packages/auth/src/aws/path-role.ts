@@ -71,7 +71,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathRole: PathDefinition = definePath({
   pattern: "role/:role",
-  object: { noun: "role", list: "role", grantsLogins: true },
+  object: { noun: "role", list: "role", grantsLogins: true, computed: ["bound_iam_principal_id"] },
   form: { required: ["bound_iam_principal_arn"], common: ["token_policies", "token_ttl", "token_max_ttl"] },
   caseless: true,
   fields: FIELDS,

@@ -25,6 +25,7 @@ function create(): Backend {
   const rotation = azureRootRotation(CONFIG);
   return defineBackend({
     type: "azure",
+    title: "Azure",
     help: 'The "azure" method lets managed identities and other principals of Entra ID log in.',
     jobs: [rotation.job],
     paths: [pathConfig, rotation.path, ROLES.listPath("role", { paged: true }), pathRole, login.path],

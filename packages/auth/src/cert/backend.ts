@@ -27,6 +27,7 @@ function create(): Backend {
   const ocsp = new OcspClient();
   return defineBackend({
     type: "cert",
+    title: "TLS certificates",
     help: 'The "cert" method lets clients log in with a TLS client certificate.',
     paths: [
       pathConfig,

@@ -19,7 +19,11 @@ export const ROLE_FIELDS = {
     size: "large",
     description: "CA certificates, or the certificate of one client, in PEM.",
   },
-  display_name: { type: "string", description: "Display name of the tokens (default: the role's name)." },
+  display_name: {
+    type: "string",
+    restricts: false,
+    description: "Display name of the tokens (default: the role's name).",
+  },
   allowed_names: {
     type: "comma-string-slice",
     description: "Globs for the common name, DNS names or email addresses.",

@@ -147,7 +147,7 @@ function pathMapping(kind: MappingKind): PathDefinition {
   };
   return definePath<Schemas>({
     pattern: `${noun}s/*name`,
-    object: { noun, list: `${noun}s`, grantsLogins: true },
+    object: { noun: `directory ${noun}`, list: `${noun}s`, grantsLogins: true, restricts: true },
     rewrite: "whole",
     caseless: true,
     keepsSpelling: true,

@@ -10,6 +10,7 @@ export const PASSWORD_FIELD = { type: "json", secret: true, description: "The pa
 export const PASSWORD_HASH_FIELD = {
   type: "string",
   secret: true,
+  shownBy: false,
   description: "The bcrypt hash of the password, from another system, in place of the password.",
 } as const;
 

@@ -23,6 +23,7 @@ function create(): Backend {
   });
   return defineBackend({
     type: "gcp",
+    title: "Google Cloud",
     help: 'The "gcp" method lets service accounts and instances of Google Cloud log in.',
     paths: [pathConfig, ...rolePaths, login.path],
     ...login.hooks,

@@ -5,9 +5,13 @@ import { CONFIG, configOf, GCE_FACTS, type GcpConfig, IAM_FACTS, IDENTITY_FIELDS
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
-  object: { noun: "settings" },
+  object: { noun: "settings", computed: ["client_email", "client_id", "private_key_id", "project_id"] },
   effect: "access",
-  fields: { ...GOOGLE_FIELDS, ...IDENTITY_FIELDS },
+  fields: {
+    ...GOOGLE_FIELDS,
+    credentials: { ...GOOGLE_FIELDS.credentials, shownBy: "client_email" },
+    ...IDENTITY_FIELDS,
+  },
   operations: {
     read: {
       summary: "Show the settings, without the private key.",

@@ -13,6 +13,8 @@ function create(): Backend {
   const github = new Github();
   return defineBackend({
     type: "github",
+    title: "GitHub",
+    users: "external",
     help: 'The "github" method lets the members of an organization log in with a token of GitHub.',
     paths: [pathConfig(github), ...mapPaths("team", TEAMS), ...mapPaths("user", USERS), pathLogin(github)],
     ...renewalHooks(github),

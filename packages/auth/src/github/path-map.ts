@@ -9,7 +9,7 @@ export function mapPaths(noun: "team" | "user", kind: MappingKind): readonly Pat
   const nameOf = (given: string | undefined): string => checkExternalName(given, "name").toLowerCase();
   const mapping = definePath({
     pattern: `${pattern}/:key`,
-    object: { noun, list: pattern, grantsLogins: true },
+    object: { noun, list: pattern, grantsLogins: true, restricts: true, computed: ["key"] },
     rewrite: "whole",
     caseless: true,
     fields: {

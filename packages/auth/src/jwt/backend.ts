@@ -58,6 +58,7 @@ function create({ type }: { readonly type: string }): Backend {
   const providers = new ProviderCache();
   return defineBackend({
     type,
+    title: type === "oidc" ? "OpenID Connect" : "JSON Web Tokens",
     help: `The "${type}" method lets clients log in with a JSON Web Token, and users at an OpenID Connect provider.`,
     paths: [
       pathConfig(providers),

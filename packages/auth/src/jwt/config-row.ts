@@ -21,7 +21,12 @@ export const CONFIG_FIELDS = {
     description: "CA certificates of the provider (default: the system's).",
   },
   oidc_client_id: { type: "string", description: "Client ID at the provider, for logins in a browser." },
-  oidc_client_secret: { type: "string", secret: true, description: "Client secret at the provider; never shown." },
+  oidc_client_secret: {
+    type: "string",
+    secret: true,
+    shownBy: "oidc_client_id",
+    description: "Client secret at the provider; never shown.",
+  },
   oidc_response_mode: {
     type: "string",
     choices: ["query", "form_post"],

@@ -35,7 +35,7 @@ const FIELDS = {
 export function pathConfig(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "config",
-    object: { noun: "settings" },
+    object: { noun: "settings", computed: ["status"], dropsSecrets: true },
     effect: "access",
     form: {
       common: [

@@ -9,6 +9,8 @@ import { GROUPS, LDAP_CONFIG } from "./rows.ts";
 
 const kerberos: Backend = defineBackend({
   type: "kerberos",
+  title: "Kerberos",
+  users: "external",
   help: 'The "kerberos" method lets users and services log in with a Kerberos ticket.',
   paths: [pathConfig, pathLdapConfig(LDAP_CONFIG), ...mappingPaths(GROUPS), pathLogin],
   ...mappedRoleHooks({ groups: GROUPS, configPath: "config/ldap", settingsOf: (storage) => LDAP_CONFIG.read(storage) }),

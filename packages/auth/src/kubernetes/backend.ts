@@ -8,6 +8,7 @@ import { ROLES } from "./role-row.ts";
 
 const kubernetes: Backend = defineBackend({
   type: "kubernetes",
+  title: "Kubernetes",
   help: 'The "kubernetes" method lets pods log in with the tokens of their service accounts.',
   paths: [pathConfig, pathRoleList, pathRole, pathLogin],
   prepareRenewal,

@@ -31,6 +31,7 @@ const FIELDS = {
   token_reviewer_jwt: {
     type: "string",
     secret: true,
+    shownBy: "token_reviewer_jwt_set",
     meaning: "trimmed",
     size: "medium",
     description:
@@ -53,7 +54,7 @@ const FIELDS = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: "config",
-  object: { noun: "settings" },
+  object: { noun: "settings", computed: ["token_reviewer_jwt_set"], dropsSecrets: true },
   effect: "access",
   form: { required: ["kubernetes_host"], common: ["kubernetes_ca_cert", "token_reviewer_jwt"] },
   fields: FIELDS,

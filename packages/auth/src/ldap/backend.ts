@@ -8,6 +8,8 @@ import { CONFIG, GROUPS, USERS } from "./rows.ts";
 
 const ldap: Backend = defineBackend({
   type: "ldap",
+  title: "LDAP",
+  users: "external",
   help: 'The "ldap" method lets users log in with their password in an LDAP directory.',
   paths: [pathLdapConfig(CONFIG), ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
   aliasCase: (storage) => (USERS.isCaseSensitive(storage) ? "significant" : "ignored"),

@@ -7,7 +7,7 @@ import type { TokenSettings } from "../common/token-settings.ts";
 
 const SEARCH_FIELDS = {
   binddn: { type: "string", default: "", description: "The account that searches for users and groups." },
-  bindpass: { type: "string", secret: true, default: "", description: "The password of binddn." },
+  bindpass: { type: "string", secret: true, shownBy: "binddn", default: "", description: "The password of binddn." },
   discoverdn: { type: "bool", default: false, description: "Search for users anonymously." },
   userdn: { type: "string", default: "", description: "The entry that contains the users." },
   userattr: {

@@ -13,6 +13,8 @@ function create(): Backend {
   const okta = new Okta();
   return defineBackend({
     type: "okta",
+    title: "Okta",
+    users: "external",
     help: 'The "okta" method lets users log in with a password and a second factor that Okta verifies.',
     paths: [pathConfig, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin(okta), pathVerify(okta)],
     ...renewalHooks(okta),

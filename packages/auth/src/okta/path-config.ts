@@ -36,7 +36,7 @@ const FIELDS = {
     secret: false,
     description: "Older name of org_name.",
   },
-  token: { type: "string", secret: true, description: "Older name of api_token." },
+  token: { type: "string", secret: true, shownBy: false, description: "Older name of api_token." },
   ...TOKEN_FIELDS,
 } as const;
 
@@ -64,7 +64,7 @@ const write: OperationDefinition<typeof FIELDS> = {
 
 export const pathConfig: PathDefinition = definePath({
   pattern: CONFIG.path,
-  object: { noun: "settings", grantsLogins: true },
+  object: { noun: "settings", grantsLogins: true, computed: ["organization"] },
   form: { required: ["org_name"], common: ["base_url", "api_token", "token_policies", "token_ttl", "token_max_ttl"] },
   emptyIsAbsent: "duration",
   fields: FIELDS,

@@ -8,6 +8,8 @@ import { CONFIG, USERS } from "./rows.ts";
 
 const radius: Backend = defineBackend({
   type: "radius",
+  title: "RADIUS",
+  users: "external",
   help: 'The "radius" method lets users log in with a password that a RADIUS server verifies.',
   paths: [pathConfig, ...mappingPaths(USERS), ...loginPaths],
   prepareRenewal,

@@ -20,6 +20,8 @@ import { USERS } from "./user-row.ts";
 
 const userpass: Backend = defineBackend({
   type: "userpass",
+  title: "Username and password",
+  users: "stored",
   help: 'The "userpass" method lets users log in with a name and a password.',
   paths: [pathUsersList, pathUsers, pathUserPassword, pathUserPolicies, pathLogin],
   ...roleHooks(

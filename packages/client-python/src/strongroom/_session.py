@@ -29,6 +29,7 @@ from ._errors import (
 )
 from ._keeper import Grant, Keeper, Tasks, backoff
 from ._node import Headers, Node
+from ._repeatable import REPEATABLE
 from ._settings import Settings, checked_token
 from ._types import Response, encode
 from .v1 import logical_pb2, token_pb2
@@ -38,7 +39,7 @@ M = TypeVar("M", bound=Message)
 #: These refusals also decide earlier attempts: one that had taken effect would have been answered from its key.
 _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_request", "invalid_field"}
 #: The server might execute a repeated write to these paths twice.
-_IGNORES_KEY = re.compile(r"(?!sys/(policy|policies/acl|policies/password|mounts|auth|quotas)/)(?is:(.*/)?sys/)")
+_IGNORES_KEY = re.compile(rf"(?!sys/({REPEATABLE}))(?is:(.*/)?sys/)")
 
 _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
 

@@ -7,10 +7,9 @@ import { ResponseError } from "../errors.ts";
 import { ReplyError } from "./http-failure.ts";
 import { refusalOf } from "./http-refusal.ts";
 import type { OpenReply, RawReply, RawRequest } from "./http-types.ts";
+import { REPEATABLE } from "./repeatable.ts";
 
 export const KEY_HEADER = "idempotency-key";
-/** Many paths below `sys/` act outside of a transaction, and ignore the key. The listed ones do not. */
-const IGNORES_KEY = /\/sys\/(?!(?:policy|policies\/acl|policies\/password|mounts|auth|quotas)\/)/i;
 /** A server accepts a key for ten minutes around its time. One that is this far off has never been accepted. */
 const NEVER_ACCEPTED_MS = 20 * 60_000;
 
@@ -21,8 +20,10 @@ export interface KeySource {
   correct(serverMs: number): number;
 }
 
+/** Many paths below `sys/` act outside of a transaction, and ignore the key. A namespace may precede a path. */
 export function honorsKey(target: string): boolean {
-  return !IGNORES_KEY.test(percentDecode(target.split("?", 1)[0] ?? ""));
+  const path = percentDecode(target.split("?", 1)[0] ?? "");
+  return [...path.matchAll(/\/sys(?=\/)/gi)].every(({ index }) => REPEATABLE.test(path.slice(index + "/sys/".length)));
 }
 
 export class KeyedWrite {

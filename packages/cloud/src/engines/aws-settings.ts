@@ -28,6 +28,7 @@ export const CONNECTION_FIELDS = {
   secret_key: {
     type: "string",
     secret: true,
+    shownBy: "access_key",
     meaning: "trimmed",
     description: "The secret of the access key. It is never shown.",
   },

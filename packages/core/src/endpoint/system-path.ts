@@ -48,6 +48,11 @@ interface SystemAccess {
    */
   readonly idempotent?: true;
   /**
+   * The client libraries repeat a write with its idempotency key if the answer is lost. Set it only if every release honors
+   * the key, on all paths that begin like this one.
+   */
+  readonly repeatable?: true;
+  /**
    * No field is taken from a write's body, however long it is. `ignored`: it is never read. `streamed`: the handler
    * reads it from `request.upload`.
    */

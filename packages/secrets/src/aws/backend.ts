@@ -11,6 +11,7 @@ export const awsFactory: BackendFactory = { type: "aws", category: "secret", cre
 
 const aws: Backend = defineBackend({
   type: "aws",
+  title: "AWS credentials",
   help: "This backend creates access keys of AWS for clients.",
   paths: [
     pathRoot,

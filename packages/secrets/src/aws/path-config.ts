@@ -6,7 +6,7 @@ import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
   pattern: "config/root",
-  object: { noun: "root settings" },
+  object: { noun: "root settings", dropsSecrets: true },
   form: { common: ["access_key", "secret_key", "region"] },
   fields: {
     ...CONNECTION_FIELDS,

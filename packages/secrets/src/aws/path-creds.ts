@@ -35,6 +35,8 @@ const MIN_STS_SECONDS = 900;
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  leased: true,
+  task: { title: "Get credentials", names: "roles" },
   effect: { class: "credential", sameAs: "creds/:name" },
   returnsSecrets: ["secret_key", "security_token", "session_token"],
   fields: FIELDS,

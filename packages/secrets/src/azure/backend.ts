@@ -26,6 +26,7 @@ function create(): Backend {
   const [rotation, persisted] = [azureRootRotation(CONFIG), persistedObjects(connect)];
   return defineBackend({
     type: "azure",
+    title: "Azure credentials",
     help: "This backend creates service principals of Azure, and passwords of existing ones, for clients.",
     paths: [pathConfig(), rotation.path, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
     renew: renewCredential,

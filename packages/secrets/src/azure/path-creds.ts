@@ -32,6 +32,8 @@ const TEN_YEARS_SECONDS = 3650 * 86_400;
 export function pathCreds(connect: Connect): PathDefinition {
   return definePath({
     pattern: "creds/:name",
+    leased: true,
+    task: { title: "Get credentials", names: "roles" },
     effect: "credential",
     returnsSecrets: ["client_secret"],
     caseless: true,

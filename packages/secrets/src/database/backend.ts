@@ -28,6 +28,7 @@ export const databaseFactory: BackendFactory = {
 function createBackend(connections: Connections): Backend {
   return defineBackend({
     type: "database",
+    title: "Database users",
     help: "This backend creates users of databases for clients, and rotates the passwords of existing users.",
     paths: [
       pathConfigList,

@@ -54,6 +54,7 @@ const COMMON = {
   private_key: {
     type: "string",
     secret: true,
+    shownBy: "tls_certificate",
     size: "large",
     pem: ["certificate", "private key"],
     description: "The key of tls_certificate in PEM.",
@@ -61,6 +62,7 @@ const COMMON = {
   tls_certificate_key: {
     type: "string",
     secret: true,
+    shownBy: false,
     size: "large",
     pem: ["certificate", "private key"],
     description: "For MySQL and MongoDB: the client certificate and its key, in one PEM text.",

@@ -60,6 +60,7 @@ const FIELDS = {
   password: {
     type: "string",
     secret: true,
+    shownBy: "username",
     size: "medium",
     description: "The password of username. It is never shown.",
   },

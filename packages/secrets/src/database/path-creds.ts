@@ -28,6 +28,8 @@ import { ROLES, type RoleRow } from "./role-row.ts";
 export function pathCreds(connections: Connections): PathDefinition {
   return definePath({
     pattern: "creds/:name",
+    leased: true,
+    task: { title: "Get a database user", names: "roles" },
     effect: "credential",
     returnsSecrets: ["password", "rsa_private_key", "private_key"],
     fields: { name: ROLE_NAME },

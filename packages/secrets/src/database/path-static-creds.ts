@@ -17,6 +17,8 @@ const ROTATING = "the password is being rotated: read it again if the database r
 
 export const pathStaticCreds: PathDefinition = definePath({
   pattern: "static-creds/:name",
+  task: { title: "Get a static password", names: "static-roles" },
+  rotatedAt: "rotate-role/",
   returnsSecrets: ["password", "rsa_private_key"],
   fields: { name: ROLE_NAME },
   operations: {

@@ -83,6 +83,7 @@ const FIELDS = {
   password: {
     type: "string",
     secret: true,
+    shownBy: false,
     description: "The user's password, if the first rotation is skipped or the role is paused.",
   },
   paused: PAUSED_FIELD,

@@ -25,6 +25,7 @@ function create(): Backend {
   const [rolesets, staticAccounts] = [accountObjects(ROLESETS, connect), accountObjects(STATIC_ACCOUNTS, connect)];
   return defineBackend({
     type: "gcp",
+    title: "Google Cloud credentials",
     help: "This backend creates access tokens and keys of Google Cloud's service accounts for clients.",
     paths: [
       pathConfig(),

@@ -58,7 +58,7 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
     IMPERSONATIONS.listPath("impersonated-accounts", { sameAs: "impersonated-account" }),
     definePath({
       pattern: "impersonated-account/:name",
-      object: { noun: "impersonated account", list: "impersonated-account" },
+      object: { noun: "impersonated account", list: "impersonated-account", computed: ["service_account_project"] },
       fields: FIELDS,
       emptyIsAbsent: "duration",
       existence: IMPERSONATIONS.existence(nameOf),
@@ -80,19 +80,24 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
       synopsis: "Manages service accounts that the engine impersonates.",
       description: "The engine's own account must be allowed to create tokens for them. Omitted settings are kept.",
     }),
-    tokenPath("impersonated-account/:name/token", connect, ({ storage, mount }, name) => {
-      const { account, token_scopes: scopes, ttl } = IMPERSONATIONS.require(storage, name);
-      refuseOwnAccount(storage, account.email);
-      const config = configOf(storage);
-      const ttlSeconds = Math.min(
-        ttl || Math.min(config.ttl || USUAL_SECONDS, USUAL_SECONDS),
-        config.max_ttl || Infinity,
-        mount.config.maxLeaseTtlSeconds || Infinity,
-      );
-      return async (accounts) => ({
-        token: await accounts.impersonate(account.email, { scopes, ttlSeconds }),
-        lifetimeSeconds: ttlSeconds,
-      });
-    }),
+    tokenPath(
+      "impersonated-account/:name/token",
+      connect,
+      ({ storage, mount }, name) => {
+        const { account, token_scopes: scopes, ttl } = IMPERSONATIONS.require(storage, name);
+        refuseOwnAccount(storage, account.email);
+        const config = configOf(storage);
+        const ttlSeconds = Math.min(
+          ttl || Math.min(config.ttl || USUAL_SECONDS, USUAL_SECONDS),
+          config.max_ttl || Infinity,
+          mount.config.maxLeaseTtlSeconds || Infinity,
+        );
+        return async (accounts) => ({
+          token: await accounts.impersonate(account.email, { scopes, ttlSeconds }),
+          lifetimeSeconds: ttlSeconds,
+        });
+      },
+      "Impersonate an account",
+    ),
   ];
 }

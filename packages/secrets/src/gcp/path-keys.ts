@@ -40,9 +40,9 @@ type LeasedKey = {
 
 export function keyPaths(connect: Connect): readonly PathDefinition[] {
   return [
-    keyPath("roleset/:name/key", ROLESETS, connect),
+    keyPath("roleset/:name/key", ROLESETS, connect, "Get a roleset's key"),
     keyPath("key/:name", ROLESETS, connect),
-    keyPath("static-account/:name/key", STATIC_ACCOUNTS, connect),
+    keyPath("static-account/:name/key", STATIC_ACCOUNTS, connect, "Get a static account's key"),
   ];
 }
 
@@ -64,7 +64,7 @@ export async function revokeKey(context: RevokeContext, lease: HeldLease, connec
   if (!deletions.includes(true) && !endsWithAccount) requireSettled(lease, context.nowMs);
 }
 
-function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect): PathDefinition {
+function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect, title?: string): PathDefinition {
   const operation: OperationDefinition<typeof FIELDS> = {
     summary: "Create a key of the service account.",
     handler: (context, _request, fields) => {
@@ -92,6 +92,8 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect)
   };
   return definePath({
     pattern,
+    leased: true,
+    task: title === undefined ? undefined : { title, names: pattern.slice(0, pattern.indexOf("/")) },
     effect: { class: "credential", ...(pattern === "key/:name" && { sameAs: "roleset/:name/key" }) },
     returnsSecrets: ["private_key_data"],
     fields: FIELDS,

@@ -21,13 +21,13 @@ type TokenSource = (
 
 export function tokenPaths(connect: Connect): readonly PathDefinition[] {
   return [
-    tokenPath("roleset/:name/token", connect, withKeyOf(ROLESETS)),
+    tokenPath("roleset/:name/token", connect, withKeyOf(ROLESETS), "Get a roleset's token"),
     tokenPath("token/:name", connect, withKeyOf(ROLESETS)),
-    tokenPath("static-account/:name/token", connect, withKeyOf(STATIC_ACCOUNTS)),
+    tokenPath("static-account/:name/token", connect, withKeyOf(STATIC_ACCOUNTS), "Get a static account's token"),
   ];
 }
 
-export function tokenPath(pattern: string, connect: Connect, source: TokenSource): PathDefinition {
+export function tokenPath(pattern: string, connect: Connect, source: TokenSource, title?: string): PathDefinition {
   const operation: OperationDefinition<typeof NAME_FIELD> = {
     summary: "Create an access token.",
     handler: (context, _request, fields) => {
@@ -45,6 +45,7 @@ export function tokenPath(pattern: string, connect: Connect, source: TokenSource
   };
   return definePath({
     pattern,
+    task: title === undefined ? undefined : { title, names: pattern.slice(0, pattern.indexOf("/")) },
     effect: { class: "credential", ...(pattern === "token/:name" && { sameAs: "roleset/:name/token" }) },
     returnsSecrets: ["token"],
     fields: NAME_FIELD,

@@ -14,6 +14,7 @@ export const kubernetesFactory: BackendFactory = {
 
 const kubernetes: Backend = defineBackend({
   type: "kubernetes",
+  title: "Kubernetes tokens",
   help: "This backend creates tokens of Kubernetes service accounts for clients.",
   paths: [pathConfig, pathCheck, pathRoleList, pathRoles, pathCreds],
   revoke: revokeObjects,

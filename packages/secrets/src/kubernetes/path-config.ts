@@ -21,6 +21,7 @@ export const pathConfig: PathDefinition = definePath({
     service_account_jwt: {
       type: "string",
       secret: true,
+      shownBy: "disable_local_ca_jwt",
       meaning: "trimmed",
       size: "medium",
       description: "The engine's token (default in the root namespace: the pod's). It is never shown.",

@@ -60,6 +60,8 @@ interface TokenOrder {
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  leased: true,
+  task: { title: "Get a token", names: "roles" },
   effect: "credential",
   returnsSecrets: ["service_account_token"],
   form: { common: ["kubernetes_namespace", "ttl"] },

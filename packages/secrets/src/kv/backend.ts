@@ -55,6 +55,7 @@ export const kvFactory: BackendFactory = {
 
 const versioned: Backend = defineBackend({
   type: "kv",
+  title: "Key-value secrets",
   help: "This backend keeps JSON objects under paths, each in numbered versions that can be deleted, undeleted and destroyed.",
   paths: [
     pathConfig,

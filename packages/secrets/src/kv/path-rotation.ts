@@ -75,7 +75,11 @@ const UNENCRYPTED = "The webhook does not use https, so new values cross the net
 
 export const pathRotation: PathDefinition = definePath({
   pattern: "rotation/*path",
-  object: { noun: "rotation", list: "rotation/*path" },
+  object: {
+    noun: "rotation",
+    list: "rotation/*path",
+    stays: "Both servers would rotate the secret. Set them at the cut-over",
+  },
   effect: { asksPolicies: true, touches: touchesOf },
   form: { required: ["period"], common: ["key", "password_policy", "webhook_url"] },
   fields,

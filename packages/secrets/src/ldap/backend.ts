@@ -27,6 +27,7 @@ export const ldapFactory: BackendFactory = {
 function createBackend(): Backend {
   return defineBackend({
     type: "ldap",
+    title: "LDAP accounts",
     help: "This backend creates users in an LDAP directory, rotates the passwords of existing ones, and lends accounts.",
     paths: [
       pathConfig,

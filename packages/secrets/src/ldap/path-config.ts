@@ -23,7 +23,7 @@ import { rotate } from "./rotation.ts";
 
 const FIELDS = {
   ...CONFIG_FIELDS,
-  bindpass: { type: "string", secret: true, description: "The password of binddn." },
+  bindpass: { type: "string", secret: true, shownBy: "binddn", description: "The password of binddn." },
 } as const;
 const LENGTH = { min: 8, max: 256 } as const;
 

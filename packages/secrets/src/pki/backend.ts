@@ -71,6 +71,7 @@ function createBackend(): Backend {
   const crls = new SignedCrls();
   return defineBackend({
     type: "pki",
+    title: "Certificates (PKI)",
     help: "This backend is a certificate authority: it issues and revokes X.509 certificates, and serves CRLs and OCSP.",
     paths: [...SHARED_PATHS, ...crlPaths(crls).map(withRefusals)],
     forget: revokeLeased,

@@ -13,6 +13,7 @@ export const rabbitmqFactory: BackendFactory = {
 
 const rabbitmq: Backend = defineBackend({
   type: "rabbitmq",
+  title: "RabbitMQ users",
   help: "This backend creates users of a RabbitMQ server for clients.",
   paths: [pathConnection, pathLease, pathRoleList, pathRoles, pathCreds],
   renew: renewGrant,

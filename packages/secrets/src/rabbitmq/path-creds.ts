@@ -27,6 +27,8 @@ const PASSWORD_LENGTH = 36;
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:name",
+  leased: true,
+  task: { title: "Get a user", names: "roles" },
   effect: "credential",
   returnsSecrets: ["password"],
   fields: { name: { type: "string", description: "The name of the role." } },

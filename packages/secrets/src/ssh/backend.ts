@@ -19,6 +19,7 @@ export const sshFactory: BackendFactory = { type: "ssh", category: "secret", cre
 
 const backend: Backend = defineBackend({
   type: "ssh",
+  title: "SSH certificates",
   help: "This backend signs SSH keys for users and hosts, and issues one-time passwords for hosts.",
   // Most requests sign.
   mostlyReads: true,

@@ -7,6 +7,7 @@ import { type OtpRole, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:role",
+  leased: true,
   effect: "credential",
   returnsSecrets: ["key"],
   fields: {

@@ -6,6 +6,7 @@ import { requireRole } from "./role-row.ts";
 
 export const pathSign: PathDefinition = definePath({
   pattern: "sign/:role",
+  task: { title: "Sign a key", names: "roles" },
   effect: "certificate",
   form: { required: ["public_key"], common: ["valid_principals", "ttl"] },
   emptyIsAbsent: true,

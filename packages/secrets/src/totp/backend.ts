@@ -11,6 +11,7 @@ export const totpFactory: BackendFactory = {
 
 const totp: Backend = defineBackend({
   type: "totp",
+  title: "One-time codes",
   help: "This backend makes and checks time-based one-time passwords.",
   paths: [pathKeyList, pathKeys, pathCode],
 });

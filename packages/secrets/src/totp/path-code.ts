@@ -14,6 +14,7 @@ import { codeSettings, KEYS, USED } from "./key-row.ts";
 
 export const pathCode: PathDefinition = definePath({
   pattern: "code/:name",
+  task: { title: "Get a code", names: "keys" },
   effect: "session",
   fields: {
     name: { type: "string", description: "The name of the key." },

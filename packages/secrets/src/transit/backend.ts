@@ -39,6 +39,7 @@ export const transitFactory: BackendFactory = {
 
 const transit: Backend = defineBackend({
   type: "transit",
+  title: "Encryption (transit)",
   help: "This backend encrypts, signs and hashes data for clients, with named keys that they do not see.",
   mostlyReads: true,
   ...bridged(TRANSIT_BRIDGE),

@@ -2,6 +2,7 @@ import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { requestCommands } from "@strongroom/core/pipeline";
 import type { Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
+import { UNPACED } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ApprovalWorld } from "../testing/approval-world.ts";
 import { wrapOf } from "../testing/test-node.ts";
@@ -224,11 +225,13 @@ describe("an approved write", () => {
   it("runs as before if 0.4.0 held it, and approvers do not see the secrets that it stored for them", async () => {
     const id = await hold("update", USER, { password: "hunter2", token_policies: "mine" });
     const { store, services } = world.nodes[0];
-    await requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY }).write((tx) => {
-      const view = services.identities.rows.view(tx);
-      const { basis: _, ...payload } = present(PAYLOAD_ROW.read(view, PAYLOADS + id), "the call is held");
-      PAYLOAD_ROW.write(view, PAYLOADS + id, { ...payload, shown: { password: "hunter2" } });
-    });
+    await requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY, pacer: UNPACED }).write(
+      (tx) => {
+        const view = services.identities.rows.view(tx);
+        const { basis: _, ...payload } = present(PAYLOAD_ROW.read(view, PAYLOADS + id), "the call is held");
+        PAYLOAD_ROW.write(view, PAYLOADS + id, { ...payload, shown: { password: "hunter2" } });
+      },
+    );
     const request_data = { password: "(hidden)", token_policies: "mine" };
     expect(await world.call("cat", "read", "sys/approvals")).toMatchObject({ data: { requests: [{ request_data }] } });
     const client = await world.stream("cat", "sys/approvals/watch");

@@ -55,7 +55,10 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
   const { rows } = services.identities;
   return defineSystemPath({
     pattern: "approvals/webhook",
-    object: { noun: "approvals webhook" },
+    object: {
+      noun: "approvals webhook",
+      stays: "Its receiver would get notices from both servers. Set it at the cut-over",
+    },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

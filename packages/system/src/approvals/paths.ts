@@ -26,7 +26,7 @@ import { runHeld } from "./run-held.ts";
 import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
-type Services = RequestServices & InspectorServices & Pick<CoreServices, "streams">;
+type Services = RequestServices & InspectorServices & Pick<CoreServices, "budgets" | "streams">;
 
 const OWN = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;

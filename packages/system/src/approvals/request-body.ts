@@ -1,10 +1,9 @@
 /** Held requests in responses and in notices. */
-import { inNamespace } from "@strongroom/core/common";
 import type { SystemBackend } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
-import { authMountOf } from "../identity/identity-body.ts";
+import { authMountsOf } from "../clients/login-names.ts";
 import { describeNamed } from "./checks.ts";
 import { type FoundRequest, type HeldRequests, isMember } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
@@ -67,12 +66,12 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
   };
 }
 
-/** The alias of an AppRole is its role ID, which is a credential, so the name of the role stands for it. */
-function aliasNamesOf({ services, tx, home }: HeldRequests, entity: Entity | undefined): string[] {
-  const table = inNamespace(tx, home, () => services.mounts.table(tx, "read"));
+/** The name of a role stands for an alias that is a credential. */
+function aliasNamesOf(requests: HeldRequests, entity: Entity | undefined): string[] {
+  const mounts = authMountsOf(requests, requests.home);
   return (entity?.aliases ?? []).flatMap(({ mountAccessor, name, metadata }) => {
-    const type = authMountOf(table, mountAccessor)?.type;
-    if (type === undefined) return [];
-    return type === "approle" ? (metadata["role_name"] ?? []) : name;
+    const backend = mounts.get(mountAccessor)?.backend;
+    if (backend === undefined) return [];
+    return backend.aliasShownAs === undefined ? name : (metadata[backend.aliasShownAs.key] ?? []);
   });
 }

@@ -62,7 +62,13 @@ export function auditDevicePath({
         description: '"file", "socket", "syslog" or "http".',
         default: "",
       },
-      description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
+      description: {
+        type: "string",
+        restricts: false,
+        size: "medium",
+        description: "A description for operators.",
+        default: "",
+      },
       options: {
         type: "json",
         secret: publicOption,

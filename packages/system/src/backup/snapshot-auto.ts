@@ -39,7 +39,11 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config/:name",
-    object: { noun: "backup schedule", list: "storage/raft/snapshot-auto/config" },
+    object: {
+      noun: "backup schedule",
+      list: "storage/raft/snapshot-auto/config",
+      stays: "Both servers would write to one place. Give this cluster a schedule of its own",
+    },
     form: SCHEDULE_FORM,
     fields: SCHEDULE_FIELDS,
     operations: {

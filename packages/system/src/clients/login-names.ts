@@ -26,13 +26,14 @@ export function displayPrefixOf({ entry }: Mount): string {
   return entry.path.slice("auth/".length, -1).replaceAll("/", "-");
 }
 
-/** An AppRole is named by its path, because the name of its alias is the role ID, which is a credential. */
+/** A login whose alias is a credential is named by the path of its role. */
 export function loginNamesOf(mounts: AuthMounts, { aliases }: Entity): string[] {
   return aliases.flatMap(({ mountAccessor, name, metadata }) => {
     const mount = mounts.get(mountAccessor);
     if (mount === undefined) return [];
-    if (mount.entry.type !== "approle") return [`${displayPrefixOf(mount)}-${name}`];
-    return metadata["role_name"] === undefined ? [] : [`${mount.entry.path}role/${metadata["role_name"]}`];
+    const role = mount.backend.aliasShownAs;
+    if (role === undefined) return [`${displayPrefixOf(mount)}-${name}`];
+    return metadata[role.key] === undefined ? [] : [mount.entry.path + role.folder + metadata[role.key]];
   });
 }
 

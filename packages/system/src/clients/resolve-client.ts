@@ -15,8 +15,6 @@ import { authMountsOf, displayPrefixOf, loginNamesOf } from "./login-names.ts";
 const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const TOKEN_ROLES = "auth/token/roles/";
 const USERS = "users/";
-/** The tokens of these auth methods record no role but the user, who is found by the alias. */
-const METHODS_OF_USERS: ReadonlySet<string> = new Set(["userpass", "ldap", "radius", "kerberos", "github", "okta"]);
 const CANDIDATES_NAMED = 10;
 
 /**
@@ -58,7 +56,7 @@ function deletedRole(review: Review, home: Namespace, path: string): ClientNames
   if (mount === undefined) return role;
   const [prefix, name] = [displayPrefixOf(mount), path.slice(path.lastIndexOf("/") + 1)];
   if (path.startsWith(mount.entry.path + USERS)) return { ...role, displayNames: [`${prefix}-${name}`] };
-  return METHODS_OF_USERS.has(mount.entry.type) ? role : { ...role, roleNames: [{ name, mount: prefix }] };
+  return mount.backend.users ? role : { ...role, roleNames: [{ name, mount: prefix }] };
 }
 
 async function entityWithId(review: Review, within: Namespace, id: string): Promise<Client[]> {
@@ -97,7 +95,7 @@ async function usersWithoutEntity(
   name: string,
 ): Promise<Client[]> {
   const found: Client[] = [];
-  for (const mount of mounts.filter(({ entry }) => entry.type === "userpass")) {
+  for (const mount of mounts.filter(({ backend }) => backend.users === "stored")) {
     await review.pacer.step();
     for (const start of ["", `${displayPrefixOf(mount)}-`].filter((each) => name.startsWith(each)))
       found.push(...(await roles(review, home, mount, mount.entry.path + USERS + name.slice(start.length))));
@@ -117,8 +115,8 @@ function logins(review: Review, home: Namespace, mount: Mount, name: string): Cl
 
 async function roles(review: Review, home: Namespace, mount: Mount, name: string): Promise<Client[]> {
   const { services, tx } = review;
-  const { path, type } = mount.entry;
-  const hasUsers = METHODS_OF_USERS.has(type);
+  const { path } = mount.entry;
+  const hasUsers = mount.backend.users !== undefined;
   if (!name.startsWith(path) && (hasUsers || name.includes("/"))) return [];
   if (hasUsers && logins(review, home, mount, name).length > 0) return [];
   const all = await mount.backend.loginRoles?.(inNamespace(tx, home, () => services.mounts.storage(tx, mount)));
@@ -134,7 +132,7 @@ function roleClient(review: Review, namespace: Namespace, mount: Mount, role: Lo
   const own = { ...NO_NAMES, roles: [namespace.path + path], namespaceId: namespace.id };
   if (role.path.startsWith(USERS)) return { ...client, names: { ...own, displayNames: [`${prefix}-${name}`] } };
   // A token does not record which groups of a directory gave it its policies.
-  if (METHODS_OF_USERS.has(mount.entry.type)) return { ...client, names: NO_NAMES };
+  if (mount.backend.users) return { ...client, names: NO_NAMES };
   const entityIds = entity?.aliases.length === 1 ? [entity.id] : [];
   return { ...client, names: { ...own, entityIds, roleNames: [{ name, mount: prefix }] } };
 }

@@ -42,7 +42,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "mfa/login-enforcement/:name",
-      object: { noun: "login enforcement", list: "mfa/login-enforcement" },
+      object: { noun: "MFA login enforcement", list: "mfa/login-enforcement", computed: ["settings_digest"] },
       effect: "access",
       form: {
         required: ["mfa_method_ids"],

@@ -92,7 +92,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
     defineSystemPath({
       ...ACCESS,
       pattern: `mfa/method/${type}/:method_id`,
-      object: { noun: `${title} method`, list: `mfa/method/${type}` },
+      object: { noun: `${title} method`, list: `mfa/method/${type}`, dropsSecrets: true },
       effect: "access",
       fields: { ...settings, method_id: METHOD_ID },
       form,

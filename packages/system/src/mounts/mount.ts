@@ -74,6 +74,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
   ];
   return defineSystemPath({
     pattern: auth ? "auth/*path" : "mounts/*path",
+    repeatable: true,
     object: auth ? { noun: "auth method", list: "auth" } : { noun: "secrets engine", list: "mounts" },
     effect: {
       class: auth ? "access" : "setting",

@@ -51,7 +51,7 @@ export async function targetOf(review: Review, within: Namespace, name: string):
     );
   }
   const subjects = [...base.subjects, ...roleSubjects(review, client, mount)];
-  if (login !== undefined && mount !== undefined && mount.entry.type !== "userpass") {
+  if (login !== undefined && mount !== undefined && mount.backend.users !== "stored") {
     return { ...base, subjects, openAt: mount.entry.path };
   }
   return { ...base, subjects, ...(client.kind === "role" && { role: client.path }) };

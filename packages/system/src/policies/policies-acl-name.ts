@@ -39,6 +39,7 @@ const COMPARISON = { ignores: [...TEXTS, "version"], dependsOn: { update: TEXTS,
 export function policiesAclNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policies/acl/*name",
+    repeatable: true,
     object: { noun: "policy", list: "policies/acl" },
     effect: "access",
     access: "policy",
@@ -95,6 +96,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
 export function policyNamePath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
     pattern: "policy/*name",
+    repeatable: true,
     effect: { class: "access", sameAs: "policies/acl/*name" },
     access: "policy",
     run: "transaction",

@@ -7,6 +7,7 @@ import { policyTextOf } from "./policy-body.ts";
 export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/password/:name",
+    repeatable: true,
     object: { noun: "password policy", list: "policies/password" },
     access: "policy",
     run: "transaction",

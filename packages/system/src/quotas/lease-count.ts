@@ -36,7 +36,8 @@ export function leaseQuotaPath(
   };
   return defineSystemPath({
     pattern: "quotas/lease-count/:name",
-    object: { noun: "lease-count quota", list: "quotas/lease-count" },
+    repeatable: true,
+    object: { noun: "lease-count quota", list: "quotas/lease-count", computed: ["counter"] },
     effect: "access",
     access: "policy",
     run: "transaction",

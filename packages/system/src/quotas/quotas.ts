@@ -8,6 +8,7 @@ import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
 export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
   return defineSystemPath({
     pattern: "quotas/config",
+    repeatable: true,
     object: { noun: "quota settings" },
     effect: { class: "access", sharesRows: "one row holds these settings and the rate limits" },
     access: "policy",
@@ -79,7 +80,8 @@ export function rateLimitPath(
   const { quotas } = services;
   return defineSystemPath({
     pattern: "quotas/rate-limit/:name",
-    object: { noun: "rate limit", list: "quotas/rate-limit" },
+    repeatable: true,
+    object: { noun: "rate limit quota", list: "quotas/rate-limit" },
     effect: "access",
     access: "policy",
     run: "transaction",

@@ -8,7 +8,11 @@ import { clusterVersionOf, READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSI
 export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/read-leases",
-    object: { noun: "read-lease settings" },
+    object: {
+      noun: "read-lease settings",
+      computed: ["holders"],
+      stays: "They depend on the clocks of this cluster's machines",
+    },
     access: "policy",
     run: "transaction",
     reply: "envelope",

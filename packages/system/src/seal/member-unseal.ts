@@ -21,7 +21,7 @@ const FIELDS = {
 export function memberUnsealPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
     pattern: "member-unseal",
-    object: { noun: "member-unseal settings" },
+    object: { noun: "member-unseal settings", stays: "This cluster's custodians decide about them" },
     access: "sudo",
     run: "transaction",
     reply: "envelope",

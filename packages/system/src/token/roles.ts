@@ -15,6 +15,7 @@ const FIELDS = {
   },
   disallowed_policies: {
     type: "comma-string-slice",
+    restricts: true,
     namesPolicies: true,
     description: "Policies that clients cannot request.",
   },
@@ -25,6 +26,7 @@ const FIELDS = {
   },
   disallowed_policies_glob: {
     type: "comma-string-slice",
+    restricts: true,
     namesPolicies: "patterns",
     description: "Patterns of the policies that tokens must not have, with * as a wildcard.",
   },

@@ -1,9 +1,11 @@
 /** The policies and identities of one server, and the access that Strongroom's evaluator gives them. */
+import type { Pacer } from "@strongroom/logical";
 import {
-  type CompiledAcl,
+  CompiledAcl,
   compileAcl,
   DEFAULT_POLICY,
   NO_IDENTITY,
+  type PathRule,
   type Policy,
   PolicyParseError,
   parsePolicy,
@@ -11,8 +13,12 @@ import {
   renderTemplate,
   type TemplateContext,
 } from "@strongroom/policy";
+import type { Ids } from "./ids.ts";
 import { type Body, type Item, type Kind, strings } from "./kind.ts";
 import { ENTITIES, ENTITY_ALIASES, GROUP_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
+
+/** The command has nothing else to do while it compares rules. */
+export const UNPACED: Pacer = { step: () => undefined };
 
 /** A policy is named by its path, which includes its namespace. */
 export function policyPath(namespace: string, name: string): string {
@@ -21,7 +27,7 @@ export function policyPath(namespace: string, name: string): string {
 
 /** The policies that a role, user, entity or group names. A login also gets `default`. */
 export function policiesOf({ kind, namespace, body }: Item): readonly string[] {
-  const names = ["token_policies", "policies", "allowed_policies", "unregistered_user_policies"].flatMap((field) =>
+  const names = (kind.policyFields ?? []).flatMap((field) =>
     strings(typeof body[field] === "string" ? body[field].split(",") : body[field]),
   );
   if (kind.stage === "login" && body["token_no_default_policy"] !== true) names.push(DEFAULT_POLICY);
@@ -84,15 +90,17 @@ export class AccessModel {
     return this.#parsed.get(path);
   }
 
-  /** Returns the capabilities on a path, and a path that each rule of the policies matches. */
-  access(policies: readonly string[], members: readonly Item[]): Access {
-    if (policies.includes(policyPath("", ROOT_POLICY))) return { paths: [], on: () => [ROOT_POLICY] };
+  /** Returns the access of a client with these policies. `rename` puts other IDs into the paths and gates of the rules. */
+  access(paths: readonly string[], members: readonly Item[], rename: Rename = KEEP_IDS): Access {
+    if (paths.includes(policyPath("", ROOT_POLICY))) return { ...NO_ACCESS, acl: new CompiledAcl("root") };
     const entity = members.find(({ kind }) => kind === ENTITIES);
     const identity = entity === undefined ? NO_IDENTITY : this.#identity(entity, members);
-    return accessOf(
-      [...new Set(policies)].flatMap((path) => this.policy(path) ?? []),
-      identity,
-    );
+    const held = [...new Set(paths)].filter((path) => this.#items.has(path));
+    const policies = held.flatMap((path) => this.policy(path) ?? []).map((policy) => renamed(policy, identity, rename));
+    return {
+      acl: compileAcl(policies, identity),
+      unparsed: held.filter((path) => this.policy(path) === undefined),
+    };
   }
 
   #identity(entity: Item, members: readonly Item[]): TemplateContext {
@@ -110,17 +118,27 @@ export class AccessModel {
 }
 
 export interface Access {
-  readonly paths: readonly string[];
-  on(path: string): readonly string[];
+  readonly acl: CompiledAcl;
+  /** The policies that the ACL lacks, because Strongroom cannot parse them. */
+  readonly unparsed: readonly string[];
 }
 
-export function accessOf(policies: readonly Policy[], identity: TemplateContext = NO_IDENTITY): Access {
-  const acl: CompiledAcl = compileAcl(policies, identity);
-  const patterns = policies.flatMap(({ rules }) =>
-    rules.flatMap(({ template }) => renderTemplate(template, identity) ?? []),
-  );
-  const paths = patterns.map((pattern) => pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*$/g, "~any"));
-  return { paths, on: (path) => acl.capabilities(path).filter((name) => name !== "deny") };
+export const NO_ACCESS: Access = { acl: new CompiledAcl([]), unparsed: [] };
+
+type Rename = Pick<Ids, "get" | "inPolicy">;
+const KEEP_IDS: Rename = { get: () => undefined, inPolicy: (text) => text };
+
+function renamed(policy: Policy, identity: TemplateContext, ids: Rename): Policy {
+  const rules = policy.rules.map(({ gate, ...rule }): PathRule => {
+    const pattern = renderTemplate(rule.template, identity);
+    const factors = gate?.factors.map((each) => ({ ...each, groupIds: each.groupIds.map((id) => ids.get(id) ?? id) }));
+    return {
+      ...rule,
+      ...(pattern !== undefined && { template: [ids.inPolicy(pattern)] }),
+      ...(gate && factors && { gate: { ...gate, factors } }),
+    };
+  });
+  return { ...policy, rules };
 }
 
 export function parsed({ name, namespace }: Pick<Item, "name" | "namespace">, text: string): Policy | undefined {

@@ -1,21 +1,26 @@
 /** Compares what each entity, role and user may do at both ends, on the paths that their policies name. */
+import { type AclChange, aclChanges } from "@strongroom/policy";
 import { EXPLAIN_PATH } from "../default-policy.ts";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
-import { type Access, AccessModel, policiesOf, policyPath } from "./access-model.ts";
+import { type Access, AccessModel, NO_ACCESS, policiesOf, policyPath, UNPACED } from "./access-model.ts";
 import type { Copies, Ends } from "./copier.ts";
+import type { Ids } from "./ids.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
 import { type Body, get, type Item, put, strings } from "./kind.ts";
 import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
 
 /** The number of tokens in each namespace that are looked up, to find those that can speak for a subject. */
 const TOKENS_MAX = 200;
-const NOTHING: Access = { paths: [], on: () => [] };
+/** Stands for a name that no rule spells out. */
+const ANY_NAME = "~any";
 
 export interface Difference {
   readonly subject: string;
   readonly path: string;
   readonly capabilities: readonly string[];
+  /** The client has the capabilities at both ends, but this condition of a rule is weaker here, or gone. */
+  readonly without?: string;
   readonly judged_by: "evaluator" | "source";
 }
 
@@ -26,6 +31,8 @@ export interface AccessReport {
   readonly by_evaluator: number;
   readonly gains: readonly Difference[];
   readonly losses: readonly Difference[];
+  /** The subjects that may have gained access, with the reasons. */
+  readonly doubts: Readonly<Record<string, string>>;
 }
 
 /** A login, an entity or external group, or an entity that logs in. */
@@ -40,10 +47,11 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
   const subjects = subjectsOf(source, ends);
   const tokens = await tokensOf(ends.source, new Set(subjects.map(namespaceOf)));
   const [gains, losses]: [Difference[], Difference[]] = [[], []];
+  const doubts = new Map<string, string>();
   let bySource = 0;
   for (const subject of subjects) {
     const { login, principal } = subject;
-    const there = accessAt(source, subject);
+    const there = accessAt(source, subject, copier.ids);
     const [loginHere, principalHere] = [login, principal].map((item) => item && copier.found(item));
     const isLinked = login === undefined || principal === undefined || isLinkedHere(subject, source, copier);
     const exists = login === undefined ? principalHere !== undefined : loginHere !== undefined;
@@ -51,27 +59,23 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
       ...(loginHere && { login: loginHere }),
       ...(principalHere && isLinked && { principal: principalHere }),
     };
-    const here = exists ? accessAt(target, counterpart) : NOTHING;
-    // The path at the source, by the path here.
-    const paths = new Map([
-      ...here.paths.map((path) => [path, copier.ids.backward(path)] as const),
-      ...there.paths.map((path) => [copier.ids.inPolicy(path), path] as const),
-    ]);
-    const namespace = namespaceOf(subject);
+    const here = exists ? accessAt(target, counterpart) : NO_ACCESS;
+    const [label, namespace] = [labelOf(subject), namespaceOf(subject)];
+    const changes = await changesOf(there, here);
+    const paths = samplePaths([there, here], changes);
     const accessor =
-      there === NOTHING ? undefined : tokens.get(tokenKey(principal?.id, login ? policiesOf(login) : []));
-    const answers = accessor
-      ? await answersOf(ends.source, { namespace, accessor, paths: [...paths.values()] })
-      : undefined;
+      there === NO_ACCESS ? undefined : tokens.get(tokenKey(principal?.id, login ? policiesOf(login) : []));
+    const originals = paths.map((path) => copier.ids.backward(path));
+    const answers = accessor ? await answersOf(ends.source, { namespace, accessor, paths: originals }) : undefined;
     if (answers) bySource++;
-    for (const [path, original] of paths) {
+    for (const [i, path] of paths.entries()) {
       // The source does not know the rule that its policy `default` gets on the way.
-      const answer = original === namespace + EXPLAIN_PATH ? undefined : answers?.get(original);
-      const [before, after] = [answer ?? there.on(original), here.on(path)];
+      const answer = path === namespace + EXPLAIN_PATH ? undefined : answers?.get(originals[i] ?? "");
+      const [before, after] = [answer ?? grantedOn(there, path), grantedOn(here, path)];
       if (before.includes("root")) continue;
       const about = {
-        subject: labelOf(subject),
-        path: path.replaceAll("~any", "*"),
+        subject: label,
+        path: path.replaceAll(ANY_NAME, "*"),
         judged_by: answers ? "source" : "evaluator",
       } as const;
       const [gained, lost] = [
@@ -79,14 +83,40 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
         before.filter((name) => !after.includes(name)),
       ];
       if (gained.length > 0) gains.push({ ...about, capabilities: gained });
-      if (lost.length > 0 && here !== NOTHING) losses.push({ ...about, capabilities: lost });
+      if (lost.length > 0 && here !== NO_ACCESS) losses.push({ ...about, capabilities: lost });
     }
     // The root policy names no path.
-    if (here.on("").includes("root") && !there.on("").includes("root")) {
-      gains.push({ subject: labelOf(subject), path: "*", capabilities: ["root"], judged_by: "evaluator" });
+    if (here.acl.root && !there.acl.root) {
+      gains.push({ subject: label, path: "*", capabilities: ["root"], judged_by: "evaluator" });
     }
+    // No server reports the conditions of a capability.
+    for (const { path, weakened } of changes) {
+      for (const { condition, capabilities, isCertain } of weakened) {
+        if (isCertain) gains.push({ subject: label, path, capabilities, without: condition, judged_by: "evaluator" });
+        else doubts.set(label, `Its ${condition} on ${path} is different here`);
+      }
+    }
+    const [unparsed] = here === NO_ACCESS ? [] : there.unparsed;
+    if (unparsed !== undefined) doubts.set(label, `Strongroom cannot parse its policy ${unparsed}`);
   }
-  return { by_source: bySource, by_evaluator: subjects.length - bySource, gains, losses };
+  const byEvaluator = subjects.length - bySource;
+  return { by_source: bySource, by_evaluator: byEvaluator, gains, losses, doubts: Object.fromEntries(doubts) };
+}
+
+async function changesOf(there: Access, here: Access): Promise<readonly AclChange[]> {
+  if (here === NO_ACCESS || there.acl.root || here.acl.root) return [];
+  return await aclChanges({ before: there.acl, after: here.acl }, (path) => ({ path }), UNPACED, { folders: true });
+}
+
+/** Returns a path that each rule matches, and one for each place where the evaluator sees a change. */
+function samplePaths(both: readonly Access[], changes: readonly AclChange[]): readonly string[] {
+  const patterns = both.flatMap(({ acl }) => acl.rules.map(({ pattern }) => pattern.key));
+  const all = [...patterns, ...changes.map(({ path }) => path)];
+  return [...new Set(all.map((pattern) => pattern.replace(/(?<=^|\/)\+(?=\/|$)|\*(?=\/|$)/g, ANY_NAME)))];
+}
+
+function grantedOn({ acl }: Access, path: string): readonly string[] {
+  return acl.capabilities(path).filter((name) => name !== "deny");
 }
 
 /** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */
@@ -139,10 +169,10 @@ function isLinkedHere({ login, principal }: Subject, source: AccessModel, copier
   return aliases.every((alias) => copier.found(alias)?.body["canonical_id"] === copier.ids.get(principal?.id));
 }
 
-function accessAt(model: AccessModel, { login, principal }: Subject): Access {
-  if (principal?.body["disabled"] === true) return NOTHING;
+function accessAt(model: AccessModel, { login, principal }: Subject, ids?: Ids): Access {
+  if (principal?.body["disabled"] === true) return NO_ACCESS;
   const members = principal === undefined ? [] : model.withGroups([principal]);
-  return model.access([...(login ? [login] : []), ...members].flatMap(policiesOf), members);
+  return model.access([...(login ? [login] : []), ...members].flatMap(policiesOf), members, ids);
 }
 
 function namespaceOf({ login, principal }: Subject): string {

@@ -1,10 +1,11 @@
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import type { Api } from "@strongroom/client/commands";
 import { describe, expect, it } from "vitest";
 import { PacedApi } from "../paced-api.ts";
 import { Copier } from "./copier.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Body } from "./kind.ts";
-import { AUTH_KINDS } from "./mount-kinds.ts";
+import { kindsIn } from "./mount-kinds.ts";
 import { ImportRecord } from "./record.ts";
 
 const nothing = (): Inventory => ({
@@ -13,6 +14,7 @@ const nothing = (): Inventory => ({
   unknown: new Map(),
   kvMounts: [],
   covered: new Set(),
+  restrictions: new Map(),
 });
 
 /** Copies a role to a destination that stores whatever it is sent, and returns those writes by path. */
@@ -27,9 +29,10 @@ async function writesOf(method: string, body: Body): Promise<Record<string, Body
   const target = new PacedApi({ call, send: call }, server);
   const record = new ImportRecord(target, "source");
   const ends = { source: target, target, from: nothing(), to: nothing(), record, clusterId: "source" };
-  const kind = AUTH_KINDS.get(method)?.find(({ path }) => path === "role/") ?? expect.unreachable();
+  const backend = backendOf(CATALOGUE, { category: "auth", type: method }) ?? expect.unreachable();
+  const kind = kindsIn(backend).find(({ path }) => path === "role/") ?? expect.unreachable();
   const place = { namespace: "", mount: "auth/m/", name: "web", path: "auth/m/role/web" };
-  const copier = new Copier({ ...ends, replace: false, keepIds: false }, { plans: false });
+  const copier = new Copier({ ...ends, catalogue: CATALOGUE, replace: false, keepIds: false }, { plans: false });
   await copier.copy({ ...place, kind, body, id: undefined, selected: true });
   return written;
 }

@@ -1,20 +1,18 @@
 /** Brings one object at a time to the destination, unless that would overwrite a change made there. */
 import { randomBytes } from "node:crypto";
+import type { Catalogue } from "@strongroom/catalogue";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
-import { type Body, type Item, type Kind, pick, put, sourceOf, without } from "./kind.ts";
+import { type Body, type Item, type Kind, pick, put, secretsOf, sourceOf, without } from "./kind.ts";
 import { LoginEntities } from "./login-entities.ts";
-import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
+import { backendOfMount } from "./mount-kinds.ts";
 import type { ImportRecord } from "./record.ts";
 import { command, differences, isSet, normal } from "./settings.ts";
 import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { mayRestrict, Writable } from "./writable.ts";
-
-/** The secrets for which a random text is no valid placeholder. */
-const PEM_FIELD = /^(?:private_key|tls_certificate_key|pem_bundle|pem_json)$/;
 
 /**
  * `default`: both ends have what every server has. `new` and `changed` occur only in a plan. `withheld`: it could move, but
@@ -34,6 +32,7 @@ export interface Result {
 export interface Ends {
   readonly source: PacedApi;
   readonly target: PacedApi;
+  readonly catalogue: Catalogue;
   readonly from: Inventory;
   /** Follows the writes. */
   readonly to: Inventory;
@@ -209,9 +208,8 @@ export class Copier {
       reason === undefined ? undefined : { state: "left out", reason };
     const { kind, body } = item;
     const type = String(body["type"]);
-    if (kind === MOUNTS && !ENGINE_KINDS.has(type)) return leftOut(`Strongroom has no engine of the type ${type}`);
-    if (kind === AUTH_MOUNTS && type !== "token" && !AUTH_KINDS.has(type)) {
-      return leftOut(`Strongroom has no auth method of the type ${type}`);
+    if (isMount(kind) && type !== "token" && backendOfMount(this.#ends.catalogue, item) === undefined) {
+      return leftOut(`Strongroom has no ${kind === MOUNTS ? "engine" : "auth method"} of the type ${type}`);
     }
     const mount = this.#mounts.get(item.mount);
     const mounted = mount && this.results.get(mount.path)?.state;
@@ -253,7 +251,7 @@ export class Copier {
       return `it was made here, and differs in ${fields}${remedy}`;
     }
     if (!this.isAsImported(found, item.path)) return `it was changed here, and ${found.path} differs in ${fields}`;
-    if (item.kind.replacesAll && item.kind.secrets?.(item.body).length) {
+    if (item.kind.replacesAll && secretsOf(item).length > 0) {
       return `the source has changed ${fields}, and writing it would remove its secret here`;
     }
     return replace || force || earlier.partial ? undefined : `it differs in ${fields}; -replace brings the change`;
@@ -268,9 +266,7 @@ export class Copier {
     const { kind } = item;
     const { source, target, to, record } = this.#ends;
     const isFirst = found === undefined || (item.name === "" && record.get(item.path) === undefined);
-    const secrets = (kind.secrets?.(item.body) ?? []).filter(
-      (name) => isFirst && kind.placeholders && !PEM_FIELD.test(name),
-    );
+    const secrets = secretsOf(item).filter((name) => isFirst && kind.placeholders?.includes(name));
     const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
     let id: unknown;
     if (found !== undefined && kind === ENTITY_ALIASES)
@@ -309,7 +305,7 @@ export class Copier {
       item.name !== "" &&
       kind.byId === undefined &&
       !isMount(kind) &&
-      changed.some(mayRestrict)
+      changed.some((name) => !kind.harmless?.includes(name))
     ) {
       await target.call({ method: "DELETE", path: stored.path });
       return { state: "withheld", reason: `Strongroom stores its settings ${changed.join(", ")} differently` };

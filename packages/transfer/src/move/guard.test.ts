@@ -1,5 +1,7 @@
 /** The import's decisions about access, on inventories in memory. */
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { type Api, RemoteError } from "@strongroom/client/commands";
+import { present } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
 import { PacedApi } from "../paced-api.ts";
 import { compareAccess } from "./compare-access.ts";
@@ -8,10 +10,11 @@ import { Guard } from "./guard.ts";
 import { Ids } from "./ids.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Body, Item, Kind } from "./kind.ts";
+import { kindsIn } from "./mount-kinds.ts";
 import { differences } from "./settings.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY, TOKEN_KINDS } from "./system-kinds.ts";
 
-const USERS: Kind = { what: "users", path: "users/", stage: "login" };
+const USERS: Kind = { what: "users", path: "users/", stage: "login", policyFields: ["token_policies"] };
 const REVOCATIONS: Kind = { what: "revocation lists", path: "crls/", restricts: true };
 
 function item(kind: Kind, mount: string, name: string, body: Body): Item {
@@ -22,6 +25,10 @@ const policy = (name: string, text: string): Item => item(POLICY, "sys/", name, 
 const user = (...policies: string[]): Item => item(USERS, "auth/userpass/", "app", { token_policies: policies });
 const entity = (body: Body = {}): Item => item(ENTITIES, "identity/", "app", { name: "app", ...body });
 
+const GATED = `path "a" { capabilities = ["read"]
+  control_group { factor "f" { identity { group_names = ["security"], approvals = 1 } } } }`;
+const filtered = (folder: string): string =>
+  `path "a/*" { capabilities = ["list"], list_scan_response_keys_filter_path = "${folder}/{{ .key }}" }`;
 const READ_ALL = policy("wide", rule("secret/*", "read"));
 const DENY = policy("deny", rule("secret/pay/*", "deny"));
 const MOUNT = item(AUTH_MOUNTS, "sys/", "userpass", { type: "userpass" });
@@ -39,6 +46,7 @@ function endsWith(same: readonly Item[], only: { there?: readonly Item[]; here?:
     unknown: new Map(),
     kvMounts: [],
     covered: new Set(),
+    restrictions: new Map([["auth/userpass/config", "auth/userpass/"]]),
   });
   const [from, to] = [inventory(only.there, only.unread), inventory(only.here)];
   const found = ({ path }: Item): Item | undefined => to.items.get(path);
@@ -57,13 +65,12 @@ function guardOf(...args: Parameters<typeof endsWith>): Guard {
 }
 
 describe("Guard", () => {
-  it("objects to nothing if both ends are equal", () => {
+  it("objects to nothing if both ends are equal", async () => {
     const guard = guardOf([READ_ALL, DENY, MOUNT, ALIAS, entity({ policies: ["deny"] })], {});
-    guard.closeLoopholes();
-    expect([guard.objection(user("wide", "deny")), guard.hazardOf(entity({ policies: ["deny"] }))]).toEqual([
-      undefined,
-      undefined,
-    ]);
+    await guard.closeLoopholes();
+    expect([await guard.objection(user("wide", "deny")), await guard.hazardOf(entity({ policies: ["deny"] }))]).toEqual(
+      [undefined, undefined],
+    );
   });
 
   it.each<[string, string, string | undefined]>([
@@ -75,38 +82,53 @@ describe("Guard", () => {
       'path "a" { capabilities = ["update"], denied_parameters = { x = [] } }',
       rule("a", "update"),
     ],
-  ])("withholds a login whose policy would grant more here", (_, there, here) => {
+    ["a lost gate", GATED, rule("a", "read")],
+    ["a gate with other approvers", GATED, GATED.replace("security", "anyone")],
+    ["a filter of a list that cannot be compared", filtered("a"), filtered("b")],
+  ])("withholds a login whose policy would grant more here", async (_, there, here) => {
     const guard = guardOf([READ_ALL], { there: [policy("own", there)], here: here ? [policy("own", here)] : [] });
-    expect(guard.objection(user("own"))).toBe("the policy sys/policies/acl/own is not the same here");
-    expect(guard.objection(user("wide"))).toBeUndefined();
+    expect(await guard.objection(user("own"))).toBe("the policy sys/policies/acl/own is not the same here");
+    expect(await guard.objection(user("wide"))).toBeUndefined();
   });
 
-  it("admits a login whose policy grants less here", () => {
+  it("admits a login whose policy grants less here", async () => {
     const guard = guardOf([], {
       there: [policy("own", rule("a/*", "read"))],
       here: [policy("own", rule("a/b", "read"))],
     });
-    expect(guard.objection(user("own"))).toBeUndefined();
+    expect(await guard.objection(user("own"))).toBeUndefined();
   });
 
-  it("withholds a role that may name any policy", () => {
-    const role = item(USERS, "auth/token/", "any", { allowed_policies_glob: ["*"] });
-    expect(guardOf([], { there: [DENY] }).objection(role)).toContain("sys/policies/acl/deny");
+  it.each([
+    ["github", "map/teams/", { value: "own" }],
+    ["radius", "config", { unregistered_user_policies: ["own"] }],
+    ["jwt", "cel/role/", {}],
+  ])("finds the policies of %s's %s by their declaration", async (type, path, body) => {
+    const kind = kindsIn(present(backendOf(CATALOGUE, { category: "auth", type }), type)).find(
+      (one) => one.path === path,
+    );
+    const guard = guardOf([], { there: [policy("own", GATED)], here: [policy("own", rule("a", "read"))] });
+    expect(await guard.objection(item(present(kind, path), `auth/${type}/`, "dev", body))).toContain("acl/own");
+  });
+
+  it("withholds a role that may name any policy", async () => {
+    const role = item(present(TOKEN_KINDS[0], "roles"), "auth/token/", "any", { allowed_policies_glob: ["*"] });
+    expect(await guardOf([], { there: [DENY] }).objection(role)).toContain("sys/policies/acl/deny");
   });
 
   it.each(["sys/policies/acl/deny", "identity/group/name/staff", "auth/userpass/config"])(
     "withholds logins if %s could not be read",
-    (unread) => {
-      expect(guardOf([], { unread }).objection(user())).toBe(`${unread} could not be read`);
+    async (unread) => {
+      expect(await guardOf([], { unread }).objection(user())).toBe(`${unread} could not be read`);
     },
   );
 
-  it("closes a mount whose second factor or revocation list is missing", () => {
+  it("closes a mount whose second factor or revocation list is missing", async () => {
     const enforcement = item(ENFORCEMENTS, "identity/", "mfa", { auth_method_types: ["userpass"] });
-    expect(guardOf([MOUNT], { there: [enforcement] }).objection(user())).toContain(enforcement.path);
+    expect(await guardOf([MOUNT], { there: [enforcement] }).objection(user())).toContain(enforcement.path);
     const guard = guardOf([], {});
     guard.note(item(REVOCATIONS, "auth/userpass/", "old", {}));
-    expect(guard.objection(user())).toContain("crls/old");
+    expect(await guard.objection(user())).toContain("crls/old");
   });
 
   it.each<[string, Item, Parameters<typeof endsWith>[1], string]>([
@@ -124,8 +146,8 @@ describe("Guard", () => {
       { there: [item(ENFORCEMENTS, "identity/", "mfa", { identity_entity_ids: ["app-id"] })] },
       "would not apply",
     ],
-  ])("sees the hazard of an entity that %s", (_, principal, only, hazard) => {
-    expect(guardOf([READ_ALL, DENY, principal], only).hazardOf(principal)).toContain(hazard);
+  ])("sees the hazard of an entity that %s", async (_, principal, only, hazard) => {
+    expect(await guardOf([READ_ALL, DENY, principal], only).hazardOf(principal)).toContain(hazard);
   });
 
   it.each<[Body, string | undefined]>([
@@ -134,19 +156,22 @@ describe("Guard", () => {
     [{ lockout_duration: 60 }, "lockout_duration"],
     [{ lockout_disable: true }, "lockout_disable"],
     [{ max_lease_ttl: 60, lockout_threshold: 1, lockout_duration: 9000 }, undefined],
-  ])("closes a mount that has %j here: %s", (settings, looser) => {
+  ])("closes a mount that has %j here: %s", async (settings, looser) => {
     const body = { max_lease_ttl: 3600, lockout_threshold: 2, lockout_duration: 900, lockout_disable: false };
     const guard = guardOf([], { there: [{ ...MOUNT, body }], here: [{ ...MOUNT, body: { ...body, ...settings } }] });
-    expect(guard.objection(user())).toBe(looser && `sys/auth/userpass has a looser ${looser} here`);
+    expect(await guard.objection(user())).toBe(looser && `sys/auth/userpass has a looser ${looser} here`);
   });
 
-  it("closes the mount of a restricted entity whose alias is missing", () => {
-    const objection = (policies: readonly string[]): string | undefined => {
+  it("closes the mount of a restricted entity whose alias is missing", async () => {
+    const objection = async (policies: readonly string[]) => {
       const guard = guardOf([READ_ALL, DENY, MOUNT, entity({ policies })], { there: [ALIAS] });
-      guard.closeLoopholes();
-      return guard.objection(user("wide"));
+      await guard.closeLoopholes();
+      return await guard.objection(user("wide"));
     };
-    expect([objection(["deny"]), objection([])]).toEqual(["the alias of the entity app did not arrive", undefined]);
+    expect([await objection(["deny"]), await objection([])]).toEqual([
+      "the alias of the entity app did not arrive",
+      undefined,
+    ]);
   });
 });
 
@@ -172,8 +197,37 @@ describe("compareAccess", () => {
     expect(await compare(same, { here: [DENY] })).toMatchObject({ gains: [], losses: [difference] });
   });
 
+  it("reports a lost gate as a gain, and doubts what it cannot compare", async () => {
+    const differing = (there: string, here: string) =>
+      compare([user("own")], { there: [policy("own", there)], here: [policy("own", here)] });
+    expect(await differing(GATED, rule("a", "read"))).toMatchObject({
+      gains: [{ path: "a", without: "control_group" }],
+    });
+    expect(await differing(filtered("a"), filtered("b"))).toMatchObject({
+      gains: [],
+      doubts: { [difference.subject]: "Its list_scan_response_keys_filter_path on a/* is different here" },
+    });
+    expect((await differing("not a policy", "")).doubts).toEqual({
+      [difference.subject]: "Strongroom cannot parse its policy sys/policies/acl/own",
+    });
+  });
+
   it("reports the root policy, which names no path", async () => {
     const { gains } = await compare([], { there: [user()], here: [user("root")] });
     expect(gains).toMatchObject([{ path: "*", capabilities: ["root"] }]);
+  });
+});
+
+describe("Ids", () => {
+  it("translates the groups of a gate", () => {
+    const [source, target] = ["0", "1"].map((digit) => `${digit.repeat(8)}-0000-0000-0000-000000000000`) as [
+      string,
+      string,
+    ];
+    const ids = new Ids([source]);
+    ids.pair({ source, target });
+    expect(ids.inPolicy(`path "${source}" { group_ids = ["${source}"] }`)).toBe(
+      `path "${source}" { group_ids = ["${target}"] }`,
+    );
   });
 });

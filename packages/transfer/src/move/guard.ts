@@ -1,6 +1,6 @@
 /** Decides what must not arrive usable, because something that restricted it at the source is not at the destination. */
-import type { Policy } from "@strongroom/policy";
-import { AccessModel, accessOf, parsed, policiesOf } from "./access-model.ts";
+import { type Policy, replacementGrantsNoMore } from "@strongroom/policy";
+import { AccessModel, parsed, policiesOf, UNPACED } from "./access-model.ts";
 import type { Copies, Ends } from "./copier.ts";
 import { looserSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
@@ -8,9 +8,8 @@ import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
 import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, GROUPS, POLICY } from "./system-kinds.ts";
 
-/** The paths that say who has which access. The group is the namespace, or the auth mount. */
-const ACCESS_RULES =
-  /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))|^((?:.*\/)?auth\/.*?\/)(?:config|crls|groups|users$)/;
+/** The paths that say who has which access in a namespace, which is the group. */
+const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))/;
 
 export class Guard {
   /** Why no login may arrive, by the path of a namespace or an auth mount. */
@@ -39,8 +38,9 @@ export class Guard {
           ?.rules.some(({ pattern, capabilities }) => pattern.includes("{{") && capabilities.has("deny")),
       );
     for (const path of [...ends.from.unread.keys(), ...ends.from.unknown.keys()]) {
-      const [match, namespace, mount] = ACCESS_RULES.exec(path) ?? [];
-      if (match !== undefined) this.closed.set(namespace ?? mount ?? "", `${path} could not be read`);
+      const inMount = [...ends.from.restrictions].find(([base]) => `${path}/`.startsWith(base));
+      const scope = inMount?.[1] ?? ACCESS_RULES.exec(path)?.[1];
+      if (scope !== undefined) this.closed.set(scope, `${path} could not be read`);
     }
     for (const item of ends.from.items.values())
       if (item.kind.stage === "identity" || item.kind === AUTH_MOUNTS) this.note(item);
@@ -63,7 +63,7 @@ export class Guard {
   }
 
   /** Why an entity, or a member of an external group, would have more access here. */
-  hazardOf(principal: Item): string | undefined {
+  async hazardOf(principal: Item): Promise<string | undefined> {
     const found = this.#copier.found(principal);
     // An entity's external groups are judged by themselves.
     const external = (group: Item): boolean => group !== principal && group.body["type"] === "external";
@@ -75,8 +75,11 @@ export class Guard {
       Set<string>,
     ];
     const policy =
-      [...held].find((path) => this.#isUnsafe(path) || !there.has(path)) ??
-      [...there].find((path) => !held.has(path) && this.#restricts(path));
+      (await first(held, async (path) => !there.has(path) || (await this.#isUnsafe(path)))) ??
+      (await first(
+        [...there].filter((path) => !held.has(path)),
+        (path) => this.#restricts(path),
+      ));
     if (policy !== undefined) return `it would gain access through a difference in the policy ${policy}`;
     if (principal.body["disabled"] === true && found?.body["disabled"] !== true) return "it is disabled at the source";
     const isWhole = all.every((member) => here.some((each) => each === this.#copier.found(member)));
@@ -88,15 +91,15 @@ export class Guard {
   }
 
   /** Closes the mounts on which a login would escape the restrictions of its entity or group. Call it after the aliases. */
-  closeLoopholes(): void {
+  async closeLoopholes(): Promise<void> {
     const mounts = new Map(this.#source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));
     for (const principal of this.#source.principals()) {
       const isDisabled = this.#copier.found(principal)?.body["disabled"] === true;
-      const hazard = isDisabled ? undefined : this.hazardOf(principal);
+      const hazard = isDisabled ? undefined : await this.hazardOf(principal);
       const label = `the ${principal.kind === GROUPS ? "group" : "entity"} ${String(principal.body["name"])}`;
       for (const alias of this.#source.aliasesOf(principal)) {
         const isLinked = this.#copier.found(alias)?.body["canonical_id"] === (this.#copier.found(principal)?.id ?? "");
-        const lost = !isLinked && (isDisabled || this.#isRestricted(principal));
+        const lost = !isLinked && (isDisabled || (await this.#isRestricted(principal)));
         const reason =
           hazard === undefined ? lost && `the alias of ${label} did not arrive` : `${label} can log in, and ${hazard}`;
         const mount = mounts.get(String(alias.body["mount_accessor"]));
@@ -106,15 +109,15 @@ export class Guard {
   }
 
   /** Why a role, a user or the settings of a directory must not be written. */
-  objection(login: Item): string | undefined {
+  async objection(login: Item): Promise<string | undefined> {
     const closed = [...this.closed].find(([path]) => login.mount.startsWith(path));
     if (closed !== undefined) return closed[1];
-    const namesAny = login.kind.path.startsWith("cel/") || isSet(login.body["allowed_policies_glob"]);
+    const namesAny = login.kind.computesPolicies ?? login.kind.policyPatterns?.some((name) => isSet(login.body[name]));
     const all = (): readonly string[] =>
       [...this.#source.all(POLICY), ...this.#target.all(POLICY)].flatMap(({ namespace, path }) =>
         namespace === login.namespace ? path : [],
       );
-    const policy = (namesAny ? all() : policiesOf(login)).find((path) => this.#isUnsafe(path));
+    const policy = await first(namesAny ? all() : policiesOf(login), (path) => this.#isUnsafe(path));
     return policy && `the policy ${policy} is not the same here`;
   }
 
@@ -123,13 +126,13 @@ export class Guard {
     return state === "equal" || state === "default";
   }
 
-  #isRestricted(principal: Item): boolean {
+  async #isRestricted(principal: Item): Promise<boolean> {
     const all = this.#source.withGroups([principal]);
     return (
       this.#deniesByTemplate ||
       (principal.kind === ENTITIES && principal.body["disabled"] === true) ||
       this.#enforcementsOf(all).length > 0 ||
-      all.flatMap(policiesOf).some((path) => this.#restricts(path))
+      (await first(all.flatMap(policiesOf), (path) => this.#restricts(path))) !== undefined
     );
   }
 
@@ -141,50 +144,32 @@ export class Guard {
   }
 
   /** True if a holder of the policy may have more access with the text or the expiry that it has here. */
-  #isUnsafe(path: string): boolean {
+  async #isUnsafe(path: string): Promise<boolean> {
     const policy = this.#ends.from.items.get(path) ?? this.#ends.to.items.get(path);
     if (policy !== undefined && !this.#unsafe.has(path)) {
       const [there, here] = [this.#ends.from, this.#ends.to].map(({ items }) => items.get(path)?.body["expiration"]);
       const endsOtherwise = there !== undefined && here !== undefined && there !== here;
-      this.#unsafe.set(path, endsOtherwise || this.#gains(policy, this.#target.textOf(path)));
+      this.#unsafe.set(path, endsOtherwise || (await this.#mayGain(policy, this.#target.textOf(path))));
     }
     return this.#unsafe.get(path) === true;
   }
 
   /** True if a holder of the policy may have more access without it. */
-  #restricts(path: string): boolean {
+  async #restricts(path: string): Promise<boolean> {
     const policy = this.#ends.from.items.get(path);
     if (policy !== undefined && !this.#restricting.has(path))
-      this.#restricting.set(path, this.#gains(policy, undefined));
+      this.#restricting.set(path, await this.#mayGain(policy, undefined));
     return this.#restricting.get(path) === true;
   }
 
-  /**
-   * True if `replacement` may grant more than the source's policy, alone or beside any other one. Not only `deny` restricts:
-   * a specific rule overrides the wider rule of another policy.
-   */
-  #gains(policy: Item, replacement: string | undefined): boolean {
-    const original = this.#source.textOf(policy.path);
-    const translated = this.#copier.ids.inPolicy(original ?? "");
+  /** True unless `replacement` is known to grant no more than the source's policy, alone or beside any other one. */
+  async #mayGain(policy: Item, replacement: string | undefined): Promise<boolean> {
+    const translated = this.#copier.ids.inPolicy(this.#source.textOf(policy.path) ?? "");
     if (translated.trim() === (replacement ?? "").trim()) return false;
     const [before, after] = [translated, replacement ?? ""].map((text) => withoutTemplates(policy, text));
     if (before === undefined || after === undefined) return true;
-    const limits = ({ rules }: Policy): readonly string[] =>
-      rules.flatMap((rule) => {
-        const parameters = [rule.allowedParameters, rule.deniedParameters].map((values) => [...(values ?? [])]);
-        const all = [...parameters, rule.requiredParameters, rule.minWrappingTtlSeconds, rule.maxWrappingTtlSeconds];
-        return all.some(isSet) || rule.capabilities.has("deny")
-          ? [JSON.stringify([rule.pattern, all, rule.capabilities.has("deny")])]
-          : [];
-      });
-    if (limits(before).some((limit) => !limits(after).includes(limit))) return true;
-    const others = this.#source.all(POLICY).filter(({ path }) => path !== policy.path);
-    return [[], ...others.map((other) => this.#plain(other))].some((beside) => {
-      const [there, here] = [accessOf([before, ...beside]), accessOf([after, ...beside])];
-      return [...there.paths, ...here.paths].some((path) =>
-        here.on(path).some((name) => !there.on(path).includes(name)),
-      );
-    });
+    const others = this.#source.all(POLICY).flatMap((other) => (other.path === policy.path ? [] : this.#plain(other)));
+    return (await replacementGrantsNoMore({ before, after }, others, UNPACED)).answer !== "yes";
   }
 
   #plain(policy: Item): readonly Policy[] {
@@ -192,6 +177,11 @@ export class Guard {
     if (!this.#plainPolicies.has(path)) this.#plainPolicies.set(path, withoutTemplates(policy, String(body["policy"])));
     return [this.#plainPolicies.get(path) ?? []].flat();
   }
+}
+
+async function first(paths: Iterable<string>, test: (path: string) => Promise<boolean>): Promise<string | undefined> {
+  for (const path of paths) if (await test(path)) return path;
+  return undefined;
 }
 
 /** Parses a policy with each template in the place of a name of its own. */

@@ -4,7 +4,7 @@ import type { Body } from "./kind.ts";
 /** An accessor, or a UUID with the suffix that it has in a namespace of some servers. */
 const ID = /auth_[\w-]{1,40}_[0-9a-f]{8}|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?:\.\w{5,6}\b)?/g;
 /** The places in a policy where an ID means an object. Elsewhere it is part of a secret's name, which stays. */
-const IN_POLICY = /\{\{[^{}]{1,500}\}\}|identity\/[^"\n{]{1,500}/g;
+const IN_POLICY = /\{\{[^{}]{1,500}\}\}|identity\/[^"\n{]{1,500}|group_ids[^[\]]{1,20}\[[^[\]]{1,5000}/g;
 /** Fields that only look like references: a login finds its alias by the name, and clients know the role ID. */
 const LITERAL = new Set(["name", "role_id", "client_id", "password", "metadata", "custom_metadata"]);
 

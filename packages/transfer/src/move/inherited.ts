@@ -1,4 +1,5 @@
 /** The lifetimes and lockouts that are in effect at a mount: its own, or else those of the server's configuration. */
+import { CATALOGUE } from "@strongroom/catalogue";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { type Body, get, type Place, pick } from "./kind.ts";
@@ -15,8 +16,7 @@ const STANDARD_LOCKOUT = {
   lockout_disable: false,
 };
 export const LOCKOUT: readonly string[] = Object.keys(STANDARD_LOCKOUT);
-/** The types of auth methods that lock clients out at every server. */
-const LOCKING = new Set(["approle", "ldap", "userpass"]);
+const LOCKING = new Set(CATALOGUE.flatMap(({ type, locksOut }) => (locksOut ? type : [])));
 const NANOSECONDS = 1e9;
 
 const configurations = new WeakMap<PacedApi, Promise<readonly Body[] | undefined>>();

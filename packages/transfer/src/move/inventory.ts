@@ -1,4 +1,5 @@
 /** Reads the objects of a server, in its namespace and in all below it. Both ends of an import are read in this way. */
+import { CATALOGUE, type Catalogue } from "@strongroom/catalogue";
 import { isImmutablePolicy } from "@strongroom/policy";
 import { Failures } from "../failures.ts";
 import type { KvMount } from "../items.ts";
@@ -7,8 +8,8 @@ import type { PacedApi } from "../paced-api.ts";
 import { POLICIES, type Selection } from "../selection.ts";
 import { withoutOlderNames } from "../server-target.ts";
 import { type Body, get, type Item, type Kind, type Place, strings } from "./kind.ts";
-import { AUTH_KINDS, ENGINE_KINDS } from "./mount-kinds.ts";
-import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, TOKEN_ROLES } from "./system-kinds.ts";
+import { backendOfMount, kindsIn } from "./mount-kinds.ts";
+import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, TOKEN_KINDS } from "./system-kinds.ts";
 
 /** Vault responds with 500 to many requests that concern only one object. */
 export const UNAVAILABLE = 502;
@@ -23,6 +24,8 @@ export interface Inventory {
   readonly kvMounts: readonly KvMount[];
   /** The folders and single objects that were selected and read. */
   readonly covered: ReadonlySet<string>;
+  /** The folders and single objects that restrict the logins of an auth method, each with its mount. */
+  readonly restrictions: ReadonlyMap<string, string>;
 }
 
 /** Throws `RemoteError` if the server is unavailable, is not a server of this API, or does not know the token. */
@@ -30,8 +33,9 @@ export async function inventoryOf(
   api: PacedApi,
   selection: Selection,
   reads: (kind: Kind) => boolean = () => true,
+  catalogue: Catalogue = CATALOGUE,
 ): Promise<Inventory> {
-  const reader = new InventoryReader(api, selection, reads);
+  const reader = new InventoryReader(api, selection, reads, catalogue);
   await reader.readNamespace("", false);
   return reader.inventory;
 }
@@ -69,17 +73,27 @@ class InventoryReader {
   readonly #api: PacedApi;
   readonly #selection: Selection;
   readonly #reads: (kind: Kind) => boolean;
+  readonly #catalogue: Catalogue;
+  readonly #restrictions = new Map<string, string>();
   readonly #unread = new Failures(undefined, UNAVAILABLE);
   readonly #unknown = new Failures(undefined, UNAVAILABLE);
   readonly #kvMounts: KvMount[] = [];
   readonly #covered = new Set<string>();
 
-  constructor(api: PacedApi, selection: Selection, reads: (kind: Kind) => boolean) {
+  constructor(api: PacedApi, selection: Selection, reads: (kind: Kind) => boolean, catalogue: Catalogue) {
     this.#reads = reads;
+    this.#catalogue = catalogue;
     this.#api = api;
     this.#selection = selection;
     const [unread, unknown] = [this.#unread.reasons, this.#unknown.reasons];
-    this.inventory = { items: new Map(), unread, unknown, kvMounts: this.#kvMounts, covered: this.#covered };
+    this.inventory = {
+      items: new Map(),
+      unread,
+      unknown,
+      kvMounts: this.#kvMounts,
+      covered: this.#covered,
+      restrictions: this.#restrictions,
+    };
   }
 
   /** `whole`: `-only` names the namespace, or one above it. */
@@ -139,9 +153,11 @@ class InventoryReader {
       const [type, mount] = [String(item.body["type"]), mountPathOf(item)];
       const versioned = item.body["version"] === "2";
       if (type === "kv") this.#kvMounts.push({ path: mount, versioned, namespace });
-      if (type === "kv" && !versioned) continue;
-      const kinds = isToken ? [TOKEN_ROLES] : (prefix === "" ? ENGINE_KINDS : AUTH_KINDS).get(type);
-      for (const each of kinds ?? []) await this.#kind(each, { namespace, mount }, true);
+      const backend = backendOfMount(this.#catalogue, item);
+      for (const each of isToken ? TOKEN_KINDS : backend ? kindsIn(backend) : []) {
+        if (each.restricts) this.#restrictions.set(mount + each.path, mount);
+        await this.#kind(each, { namespace, mount }, true);
+      }
     }
     if (denied === undefined && isWhole) this.#covered.add(`${namespace}sys/${kind.path}`);
   }
@@ -158,7 +174,7 @@ class InventoryReader {
 
   async #names(kind: Kind, folder: string, selected: boolean): Promise<readonly string[]> {
     const path = folder.slice(0, -1);
-    const failures = selected ? this.#unread : this.#unknown;
+    const failures = selected && !kind.isOptional ? this.#unread : this.#unknown;
     const data = (await failures.attempt(path, () => get(this.#api, path, kind.table ? "GET" : "LIST"))) ?? {};
     if (kind.table !== undefined) return Object.keys(kind.table(data)).map((name) => name.replace(/\/$/, ""));
     const names: string[] = [];
@@ -170,7 +186,7 @@ class InventoryReader {
   }
 
   async #item(kind: Kind, place: Place, selected: boolean): Promise<void> {
-    const failures = selected ? this.#unread : this.#unknown;
+    const failures = selected && !kind.isOptional ? this.#unread : this.#unknown;
     const item = await failures.attempt(place.path, () => readItem(this.#api, kind, place, selected));
     if (item !== undefined) this.inventory.items.set(item.path, item);
     // The MFA methods that a namespace lists may be those of the root.

@@ -1,4 +1,4 @@
-/** How a kind of object is found, read and written. The tables are in `system-kinds.ts` and `mount-kinds.ts`. */
+/** How a kind of object is found, read and written. `declared-kinds.ts` makes one from the declaration of a route. */
 import type { PacedApi } from "../paced-api.ts";
 
 export type Body = Readonly<Record<string, unknown>>;
@@ -46,8 +46,21 @@ export interface Kind {
   readonly isDefault?: (body: Body, name: string) => boolean;
   /** The fields that a server never hands out. */
   readonly secrets?: (body: Body) => readonly string[];
-  /** The object cannot be created without its secrets, and gets random ones that are discarded. */
-  readonly placeholders?: true;
+  /** Further secrets, which the source shows and a copy omits. */
+  readonly withheld?: (body: Body) => readonly string[];
+  /** These of the `secrets` get random values in a new object, so that it does not work until an operator enters them. */
+  readonly placeholders?: readonly string[];
+  /** The fields that name the policies which the object gives, and those that have patterns of such names. */
+  readonly policyFields?: readonly string[];
+  readonly policyPatterns?: readonly string[];
+  /** A login computes its policies, and so may get any. */
+  readonly computesPolicies?: true;
+  /** The fields that have no effect on access. */
+  readonly harmless?: readonly string[];
+  /** The names of the objects that every server creates by itself. */
+  readonly builtIn?: readonly string[];
+  /** A token that may not read it causes no failure. It is then listed as not compared. */
+  readonly isOptional?: true;
   /** A write replaces all fields, and so would remove secrets that an operator has entered. */
   readonly replacesAll?: true;
   /** Further fields of each write. */
@@ -105,6 +118,11 @@ export interface Write {
 /** Returns the value of `imported_from` for an object: the source's cluster, and the mount's whole path there. */
 export function sourceOf({ source, clusterId }: { source: PacedApi; clusterId: string }, { mount }: Place): string {
   return `${clusterId}/${source.inNamespace ? `${source.namespace}/` : ""}${mount}`;
+}
+
+/** Returns the names of the secrets that an operator must enter again. */
+export function secretsOf({ kind, body }: Item): readonly string[] {
+  return [...new Set([...(kind.secrets?.(body) ?? []), ...(kind.withheld?.(body) ?? [])])];
 }
 
 export function strings(value: unknown): readonly string[] {

@@ -1,46 +1,49 @@
-/** The kinds of objects in each type of secrets engine and auth method. */
-import { type Body, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
+/**
+ * The kinds of objects in secrets engines and auth methods. They come from the catalogue. This file adds what Vault's API
+ * needs: reads that are spelled unlike their writes, members that only Vault shows, and objects that cannot be copied.
+ */
+import { type BackendEntry, backendOf, type Catalogue } from "@strongroom/catalogue";
+import { kindsOf, type Particulars, unreadableOf } from "./declared-kinds.ts";
+import { type Body, type Item, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
 import { command, isSet, otherSettings, writeCommand } from "./settings.ts";
+import { AUTH_MOUNTS } from "./system-kinds.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
-const settings = (path: string, more?: Partial<Kind>): Kind => ({ what: "settings", path, ...more });
-const roles = (path: string, more?: Partial<Kind>): Kind => ({ what: "roles", path, ...more });
-const logins = (path: string, more?: Partial<Kind>): Kind => roles(path, { stage: "login", ...more });
-/** The settings of an auth method, which may bind an issuer or a host. */
-const loginSettings = (path: string, more?: Partial<Kind>): Kind => settings(path, { restricts: true, ...more });
-const manual = (what: string, path: string, obstacle: NonNullable<Kind["obstacle"]>): Kind => ({
+const kinds = new WeakMap<BackendEntry, readonly Kind[]>();
+
+/** Returns the entry for the type of a mount, or undefined if Strongroom lacks the type. */
+export function backendOfMount(catalogue: Catalogue, { kind, body }: Item): BackendEntry | undefined {
+  const category = kind === AUTH_MOUNTS ? "auth" : "secret";
+  return backendOf(catalogue, { category, type: String(body["type"]), options: { version: body["version"] } });
+}
+
+/** The secrets of `kv` are not among them, but transferred separately. */
+export function kindsIn(backend: BackendEntry): readonly Kind[] {
+  const particulars = (backend.category === "auth" ? AUTH_METHODS : ENGINES)[backend.type];
+  if (!kinds.has(backend)) kinds.set(backend, kindsOf(backend, particulars));
+  return kinds.get(backend) ?? [];
+}
+
+/** Returns the paths below a mount that an operator must write again, each with its fields. */
+export function unreadableIn(backend: BackendEntry): ReturnType<typeof unreadableOf> {
+  // Vault has one CA in an SSH mount, and no list of issuers.
+  return backend.type === "ssh" ? [["config/ca", ["private_key", "public_key"]]] : unreadableOf(backend);
+}
+
+const unexportable = (what: string, path: string, advice: (item: Place) => string): Kind => ({
   what,
   path,
-  obstacle,
-});
-const unexportable = (what: string, path: string, advice: (item: Place) => string): Kind => ({
-  ...manual(what, path, (_body, item) => `The source does not hand them out. ${advice(item)}`),
+  obstacle: (_body, item) => `The source does not hand them out. ${advice(item)}`,
   unexportable: true,
 });
 
-/** The secrets whose public companions are set. */
-const secretsWith =
-  (companions: Readonly<Record<string, string>>) =>
-  (body: Body): readonly string[] =>
-    Object.entries(companions).flatMap(([secret, companion]) => (isSet(body[companion]) ? [secret] : []));
-
 /** Vault's own schedule for the credential of a connection. Strongroom rotates it only on request. */
 const ROOT_ROTATION = ["last_bind_password_rotation", "disable_automated_rotation"];
-const DIRECTORY: Partial<Kind> = {
-  computed: ROOT_ROTATION,
-  secrets: secretsWith({ bindpass: "binddn" }),
-  placeholders: true,
-};
-const AWS_KEYS: Partial<Kind> = {
-  computed: ROOT_ROTATION,
-  secrets: secretsWith({ secret_key: "access_key" }),
-  placeholders: true,
-};
+const CONNECTION: Partial<Kind> = { computed: ROOT_ROTATION };
+/** A random text is no file of credentials. */
+const GOOGLE: Partial<Kind> = { ...CONNECTION, placeholders: [] };
 
-const staticRoles = (path: string, credentials: string): Kind => ({
-  what: "static roles",
-  path,
-  pauses: true,
+const staticRoles = (credentials: string): Partial<Kind> => ({
   computed: ["last_vault_rotation", "next_vault_rotation", "skip_import_rotation", "paused"],
   // The password belongs to the active one of two users.
   body: ({ active_username: active, ...data }) =>
@@ -78,10 +81,8 @@ function connectionDetails(details: Body): Body {
   };
 }
 
-const DATABASE: readonly Kind[] = [
-  {
-    what: "connections",
-    path: "config/",
+const DATABASE: Particulars = {
+  "config/": {
     computed: [...ROOT_ROTATION, "plugin_version", "running_plugin_version", "verify_connection", "keys_to_enter"],
     body: ({ connection_details: details, root_credentials_rotate_statements: statements, ...data }) => ({
       ...data,
@@ -89,40 +90,30 @@ const DATABASE: readonly Kind[] = [
       root_rotation_statements: statements,
     }),
     fixed: { verify_connection: false },
-    placeholders: true,
-    secrets: (body) => [
-      ...secretsWith({ password: "username", private_key: "tls_certificate" })(body),
-      ...strings(body["keys_to_enter"]),
-    ],
+    withheld: (body) => strings(body["keys_to_enter"]),
     credential: ({ connection_url: url }, { path }) =>
       /:(?:\*{5}|x{5})@/.test(String(url))
         ? `The source hides the password in the URL: ${writeCommand(path, {}, ["connection_url"])}`
         : undefined,
   },
-  roles("roles/"),
-  staticRoles("static-roles/", "static-creds/"),
-];
+  "static-roles/": staticRoles("static-creds/"),
+};
 
-const LDAP: readonly Kind[] = [
-  settings("config", DIRECTORY),
-  roles("role/"),
-  staticRoles("static-role/", "static-cred/"),
-  {
-    ...manual(
-      "libraries",
-      "library/",
-      (body, { path }) => `Creating it rotates its passwords. After the cut-over: ${writeCommand(path, body)}`,
-    ),
+const LDAP: Particulars = {
+  config: CONNECTION,
+  "static-role/": staticRoles("static-cred/"),
+  "library/": {
     body: (data) => data,
+    obstacle: (body, { path }) => `Creating it rotates its passwords. After the cut-over: ${writeCommand(path, body)}`,
   },
-];
+};
 
 /** Writing such an object creates others in the cloud, next to those that the source still uses. */
 const provisioned = (body: Body, { path }: Place): string =>
   `Creating it changes the cloud. When the mount has its credentials: ${writeCommand(path, body)}`;
 
-const googleAccounts = (what: string, path: string, computed: string): Kind => ({
-  ...manual(what, path, provisioned),
+const googleAccounts = (computed: string): Partial<Kind> => ({
+  obstacle: provisioned,
   body: ({ bindings, ...data }) => {
     const resources = Object.entries((bindings ?? {}) as Body).map(([name, roles]) => [name, { roles }]);
     const text = JSON.stringify({ resource: Object.fromEntries(resources) });
@@ -130,25 +121,16 @@ const googleAccounts = (what: string, path: string, computed: string): Kind => (
   },
 });
 
-const GCP: readonly Kind[] = [
-  settings("config", { computed: ROOT_ROTATION, secrets: () => ["credentials"], connects: true }),
-  roles("impersonated-account/", {
-    what: "impersonated accounts",
-    computed: ["service_account_project"],
-    isLookedUp: true,
-  }),
-  googleAccounts("static accounts", "static-account/", "service_account_project"),
-  googleAccounts("rolesets", "roleset/", "service_account_email"),
-];
+const GCP: Particulars = {
+  config: { ...GOOGLE, connects: true },
+  "impersonated-account/": { isLookedUp: true },
+  "static-account/": googleAccounts("service_account_project"),
+  "roleset/": googleAccounts("service_account_email"),
+};
 
-const AZURE: readonly Kind[] = [
-  settings("config", {
-    computed: [...ROOT_ROTATION, "root_password_expiration_date"],
-    secrets: secretsWith({ client_secret: "client_id" }),
-    placeholders: true,
-    connects: true,
-  }),
-  roles("roles/", {
+const AZURE: Particulars = {
+  config: { computed: [...ROOT_ROTATION, "root_password_expiration_date"], connects: true },
+  "roles/": {
     isLookedUp: true,
     // Vault shows the application of such a role as if an operator had named it.
     body: (data) => ({
@@ -156,8 +138,8 @@ const AZURE: readonly Kind[] = [
       ...without(data, data["persist_app"] ? ["application_object_id", "managed_application_object_id"] : []),
     }),
     obstacle: (body, item) => (body["persist_app"] ? provisioned(body, item) : undefined),
-  }),
-];
+  },
+};
 
 const ISSUER_SETTINGS = [
   "issuer_name",
@@ -203,225 +185,108 @@ export const ISSUERS: Kind = {
 };
 
 /** The certificates of a mount are copied by `certificates.ts`. */
-const PKI: readonly Kind[] = [
-  ISSUERS,
-  ...["issuers", "urls", "cluster", "crl", "auto-tidy"].map((name) => settings(`config/${name}`)),
-  roles("roles/", {
+const PKI: Particulars = {
+  "issuer/": ISSUERS,
+  "roles/": {
     body: (data) => ({ ...data, signature_bits: data["signature_bits"] || (data["key_type"] === "rsa" ? 256 : 0) }),
-  }),
-  roles("cel/roles/", { what: "CEL roles" }),
-  settings("config/acme"),
-  unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
-  unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),
-];
+  },
+  "key/": unexportable("private keys", "keys/", () => "Import your copy, or make a new issuer"),
+  // It names one of these keys.
+  "config/keys": null,
+  "eab/": unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),
+};
 
 const KV_SETTINGS = ["max_versions", "cas_required", "delete_version_after"];
 
-/** The kinds of each secrets engine, by type. The secrets of `kv` are transferred separately. */
-export const ENGINE_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
-  [
-    "aws",
-    [
-      settings("config/root", { ...AWS_KEYS, replacesAll: true }),
-      settings("config/lease"),
-      roles("roles/"),
-      manual("static roles", "static-roles/", () => "Strongroom's AWS engine has none"),
-    ],
-  ],
-  ["azure", AZURE],
-  ["database", DATABASE],
-  ["gcp", GCP],
-  [
-    "kubernetes",
-    [
-      settings("config", { secrets: secretsWith({ service_account_jwt: "disable_local_ca_jwt" }), placeholders: true }),
-      roles("roles/"),
-    ],
-  ],
-  [
-    "kv",
-    [settings("config", { body: (data) => pick(data, KV_SETTINGS), lost: (data) => otherSettings(data, KV_SETTINGS) })],
-  ],
-  ["ldap", LDAP],
-  ["openldap", LDAP],
-  ["pki", PKI],
-  ["rabbitmq", [settings("config/lease"), roles("roles/")]],
-  ["ssh", [roles("roles/"), settings("config/zeroaddress")]],
-  [
-    "totp",
-    [unexportable("keys", "keys/", ({ mount }) => `For each: ${writeCommand(`${mount}keys/NAME`, {}, ["url"])}`)],
-  ],
-  ["transit", [TRANSIT_KEYS, settings("cache-config"), settings("config/keys")]],
-]);
+const ENGINES: Readonly<Record<string, Particulars>> = {
+  aws: {
+    "config/root": CONNECTION,
+    "static-roles/": { what: "static roles", obstacle: () => "Strongroom's AWS engine has none" },
+  },
+  azure: AZURE,
+  database: DATABASE,
+  gcp: GCP,
+  kv: { config: { body: (data) => pick(data, KV_SETTINGS), lost: (data) => otherSettings(data, KV_SETTINGS) } },
+  ldap: LDAP,
+  pki: PKI,
+  // The report has the command that enters the CA again.
+  ssh: { "issuer/": null, "config/issuers": null },
+  totp: {
+    "keys/": unexportable(
+      "keys",
+      "keys/",
+      ({ mount }) => `For each: ${writeCommand(`${mount}keys/NAME`, {}, ["url"])}`,
+    ),
+  },
+  transit: { "keys/": TRANSIT_KEYS },
+};
 
-/** The secrets of a mount whose object cannot be read at all, by the type of the engine: the path and its fields. */
-export const UNREADABLE: ReadonlyMap<string, readonly [path: string, secrets: readonly string[]]> = new Map([
-  ["rabbitmq", ["config/connection", ["connection_uri", "username", "password"]]],
-  ["ssh", ["config/ca", ["private_key", "public_key"]]],
-]);
-
-const JWT: readonly Kind[] = [
-  loginSettings("config", {
-    computed: ["status"],
-    secrets: secretsWith({ oidc_client_secret: "oidc_client_id" }),
-    placeholders: true,
-    replacesAll: true,
+/** A read shows the groups as a list or a text, and a write takes a text. */
+const MAPPINGS: Partial<Kind> = {
+  body: ({ groups, ...data }) => ({
+    ...data,
+    ...(groups !== undefined && { groups: strings([groups].flat()).join() }),
   }),
-  logins("role/"),
-  logins("cel/role/", { what: "CEL roles" }),
-];
+};
 
-/** Every user of a directory can log in once it is configured, so the policies of its groups and users come first. */
-const mappings = (what: string): Kind =>
-  logins(`${what}/`, {
-    what: `directory ${what}`,
-    restricts: true,
-    body: ({ groups, ...data }) => ({
-      ...data,
-      ...(groups !== undefined && { groups: strings([groups].flat()).join() }),
-    }),
-  });
-
-/** The kinds of each auth method, by type. */
-export const AUTH_KINDS: ReadonlyMap<string, readonly Kind[]> = new Map([
-  [
-    "approle",
-    [
-      logins("role/", {
-        bridged: true,
-        computed: ["local_secret_ids"],
-        more: async (read, name) => (await read(`role/${name}/role-id`)) ?? {},
-        credential: (body, { path }) =>
-          body["bind_secret_id"] === false
-            ? undefined
-            : `Open a bridge, or issue secret IDs: ${command("write", "-f", `${path}/secret-id`)}`,
-      }),
-    ],
-  ],
-  [
-    "aws",
-    [
-      loginSettings("config/client", AWS_KEYS),
-      loginSettings("config/identity"),
-      settings("config/sts/"),
-      logins("role/", { computed: ["bound_iam_principal_id"], hasRoleIdPath: true }),
-    ],
-  ],
-  [
-    "azure",
-    [
-      loginSettings("config", {
-        computed: ROOT_ROTATION,
-        // A read shows the delays in nanoseconds, and a write takes seconds.
-        body: (data) =>
-          Object.fromEntries(
-            Object.entries(data).map(([name, value]) => [
-              name,
-              name.endsWith("retry_delay") ? Number(value) / 1e9 : value,
-            ]),
-          ),
-        secrets: secretsWith({ client_secret: "client_id" }),
-        placeholders: true,
-      }),
-      logins("role/"),
-    ],
-  ],
-  [
-    "cert",
-    [
-      loginSettings("config"),
-      {
-        ...manual(
-          "revocation lists",
-          "crls/",
-          (_body, { mount }) =>
-            `The source hands out only serial numbers. Write each, and import again: ${writeCommand(`${mount}crls/NAME`, {}, ["crl"])}`,
+const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
+  approle: {
+    "role/": {
+      more: async (read, name) => (await read(`role/${name}/role-id`)) ?? {},
+      credential: (body, { path }) =>
+        body["bind_secret_id"] === false
+          ? undefined
+          : `Open a bridge, or issue secret IDs: ${command("write", "-f", `${path}/secret-id`)}`,
+    },
+  },
+  aws: { "config/client": CONNECTION },
+  azure: {
+    config: {
+      ...CONNECTION,
+      // A read shows the delays in nanoseconds, and a write takes seconds.
+      body: (data) =>
+        Object.fromEntries(
+          Object.entries(data).map(([name, value]) => [
+            name,
+            name.endsWith("retry_delay") ? Number(value) / 1e9 : value,
+          ]),
         ),
-        restricts: true,
-      },
-      logins("certs/"),
-    ],
-  ],
-  [
-    "gcp",
-    [
-      loginSettings("config", {
-        computed: [...ROOT_ROTATION, "client_email", "client_id", "private_key_id", "project_id"],
-        secrets: secretsWith({ credentials: "client_email" }),
+    },
+  },
+  cert: {
+    "crls/": {
+      obstacle: (_body, { mount }) =>
+        `The source hands out only serial numbers. Write each, and import again: ${writeCommand(`${mount}crls/NAME`, {}, ["crl"])}`,
+    },
+  },
+  gcp: {
+    config: GOOGLE,
+    "role/": {
+      // A read shows the labels as a map, and a write takes a list.
+      body: ({ bound_labels: labels, ...data }) => ({
+        ...data,
+        bound_labels: Object.entries(labels ?? {})
+          .map((label) => label.join(":"))
+          .sort(),
       }),
-      logins("role/", {
-        hasRoleIdPath: true,
-        // A read shows the labels as a map, and a write takes a list.
-        body: ({ bound_labels: labels, ...data }) => ({
-          ...data,
-          bound_labels: Object.entries(labels ?? {})
-            .map((label) => label.join(":"))
-            .sort(),
-        }),
-      }),
-    ],
-  ],
-  [
-    "github",
-    [
-      ...["teams", "users"].map((what) => logins(`map/${what}/`, { what, restricts: true, computed: ["key"] })),
-      logins("config", { what: "settings" }),
-    ],
-  ],
-  ["jwt", JWT],
-  [
-    "kerberos",
-    [
-      mappings("groups"),
-      logins("config/ldap", { what: "settings", ...DIRECTORY, restricts: true }),
-      logins("config", {
-        what: "settings",
-        body: (data) => data,
-        obstacle: (body, { path }) =>
-          `It needs its keytab. When nothing of the mount is withheld: ${writeCommand(path, body, ["keytab"])}`,
-      }),
-    ],
-  ],
-  [
-    "kubernetes",
-    [
-      loginSettings("config", {
-        computed: ["token_reviewer_jwt_set"],
-        secrets: secretsWith({ token_reviewer_jwt: "token_reviewer_jwt_set" }),
-        replacesAll: true,
-      }),
-      logins("role/"),
-    ],
-  ],
-  ["ldap", [mappings("groups"), mappings("users"), logins("config", { what: "settings", ...DIRECTORY })]],
-  ["oidc", JWT],
-  [
-    "okta",
-    [
-      mappings("groups"),
-      mappings("users"),
-      logins("config", {
-        what: "settings",
-        computed: ["organization"],
-        secrets: () => ["api_token"],
-        placeholders: true,
-      }),
-    ],
-  ],
-  [
-    "radius",
-    [mappings("users"), logins("config", { what: "settings", secrets: () => ["secret"], placeholders: true })],
-  ],
-  [
-    "userpass",
-    [
-      logins("users/", {
-        what: "users",
-        bridged: true,
-        secrets: () => ["password"],
-        placeholders: true,
-        credential: (_body, { path }) => `Open a bridge, or set the password: ${writeCommand(path, {}, ["password"])}`,
-      }),
-    ],
-  ],
-]);
+    },
+  },
+  kerberos: {
+    "groups/": MAPPINGS,
+    "config/ldap": { ...CONNECTION, restricts: true },
+    config: {
+      body: (data) => data,
+      obstacle: (body, { path }) =>
+        `It needs its keytab. When nothing of the mount is withheld: ${writeCommand(path, body, ["keytab"])}`,
+    },
+  },
+  // Without a token of its own the method reviews a login with the client's.
+  kubernetes: { config: { placeholders: [] } },
+  ldap: { "groups/": MAPPINGS, "users/": MAPPINGS, config: CONNECTION },
+  okta: { "groups/": MAPPINGS, "users/": MAPPINGS },
+  userpass: {
+    "users/": {
+      credential: (_body, { path }) => `Open a bridge, or set the password: ${writeCommand(path, {}, ["password"])}`,
+    },
+  },
+};

@@ -7,11 +7,11 @@ import type { Copier, Ends, State } from "./copier.ts";
 import type { Deletion } from "./deletions.ts";
 import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
-import { type Item, without } from "./kind.ts";
-import { UNREADABLE } from "./mount-kinds.ts";
+import { type Item, secretsOf, without } from "./kind.ts";
+import { backendOfMount, unreadableIn } from "./mount-kinds.ts";
 import type { MoveOutcome, MovePlan } from "./move.ts";
 import { command, isSet, writeCommand } from "./settings.ts";
-import { AUTH_MOUNTS, MOUNTS } from "./system-kinds.ts";
+import { AUTH_MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 const STILL_HERE = "Deleted at the source, and still here. -delete removes those that are as imported";
@@ -85,7 +85,7 @@ export function moveReport(
     ...removed.filter(({ login }) => login).map(({ path }) => [path, "it was deleted at the source"] as const),
   ]);
   const equal = having(ends, copier, "equal");
-  const uncompared = notCompared(ends, copier);
+  const uncompared = new Map([...notCompared(ends, copier), ...Object.entries(access.doubts)]);
   const isWhole = (item: Item): boolean =>
     !disabled.has(item.path) && !uncompared.has(item.path) && lostOf(item, ends, copier).length === 0;
   const renamed = secretsPlan.mounts.flatMap(({ mount, names }) =>
@@ -116,7 +116,8 @@ export function moveReport(
   const hidesLifetimes = equal.some(
     (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
   );
-  const complete = isComplete(plan, outcome) && withheld.size + removed.length === 0 && !gained && !hidesLifetimes;
+  const open = withheld.size + removed.length + Object.keys(access.doubts).length;
+  const complete = isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes;
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
   const credentials = credentialsOf(ends, copier);
   const paused = [...ends.from.items.values()]
@@ -125,7 +126,7 @@ export function moveReport(
   const paths = (test: (item: Item) => boolean): string[] => equal.filter(test).map(({ path }) => path);
   const data = {
     ...base.body.data,
-    users_without_password: paths(({ kind }) => kind.what === "users"),
+    users_without_password: paths(({ kind }) => kind.what === "users" && kind.secrets !== undefined),
     roles_without_secret_ids: paths(({ body }) => body["bind_secret_id"] === true),
     reasons: Object.fromEntries(kept),
     withheld: Object.fromEntries(withheld),
@@ -137,8 +138,8 @@ export function moveReport(
     paused,
     access: { ...access, unrestricted: Object.fromEntries(usable) },
   };
-  const line = ({ subject, path, capabilities }: Difference): string =>
-    `${subject}: ${capabilities.join(", ")} on ${path}`;
+  const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
+    `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
   const subjects = access.by_source + access.by_evaluator;
   const isPartial = uncompared.size + ends.from.unread.size > 0;
   const verdict = gained ? "" : ` None gained access${isPartial ? " in what was compared" : ""}.`;
@@ -240,7 +241,7 @@ function credentialsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> 
   for (const item of having(ends, copier, "new", "changed", "equal", "different", "failed")) {
     const { kind, body } = item;
     const here = copier.found(item) ?? item;
-    const secrets = kind.secrets?.(body) ?? [];
+    const secrets = secretsOf(item);
     // An object that was refused may only lack its secrets, so its command has all settings.
     const isRefused = copier.results.get(item.path)?.state === "failed";
     if (isRefused && secrets.length === 0) continue;
@@ -254,8 +255,8 @@ function credentialsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> 
     const text =
       kind.credential?.(body, here) ?? (secrets.length > 0 ? writeCommand(here.path, others, secrets) : undefined);
     if (text !== undefined) credentials.set(here.path, text);
-    const [path, fields] = (kind === MOUNTS && UNREADABLE.get(String(body["type"]))) || [];
-    if (path !== undefined)
+    const backend = kind.stage === "mount" ? backendOfMount(ends.catalogue, item) : undefined;
+    for (const [path, fields] of backend ? unreadableIn(backend) : [])
       credentials.set(mountPathOf(item) + path, writeCommand(mountPathOf(item) + path, {}, fields));
   }
   return credentials;

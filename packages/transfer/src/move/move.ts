@@ -1,4 +1,5 @@
 /** Imports a whole server: its objects stage by stage, its secrets, and then the comparison of access. */
+import { CATALOGUE, type Catalogue } from "@strongroom/catalogue";
 import { LocalError } from "@strongroom/client/commands";
 import { Failures } from "../failures.ts";
 import type { Source } from "../items.ts";
@@ -28,6 +29,8 @@ import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
 export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" | "keepIds"> {
   /** Applies the source's deletions. */
   readonly deletes: boolean;
+  /** The backends of the destination. The default is those of this release. */
+  readonly catalogue?: Catalogue;
 }
 
 export interface MovePlan {
@@ -60,10 +63,10 @@ const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "se
 
 /** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
 export async function planMove({ deletes, ...options }: MoveOptions, selection: Selection): Promise<MovePlan> {
-  const { source, target } = options;
-  const from = await inventoryOf(source, selection);
+  const { source, target, catalogue = CATALOGUE } = options;
+  const from = await inventoryOf(source, selection, undefined, catalogue);
   selection.requireMatches();
-  const to = await inventoryOf(target, selection);
+  const to = await inventoryOf(target, selection, undefined, catalogue);
   const name = await nameOf(source);
   if (name === (await nameOf(target))) {
     throw new LocalError("The source is also the destination. Set the destination with -address or -namespace.");
@@ -71,7 +74,7 @@ export async function planMove({ deletes, ...options }: MoveOptions, selection: 
   const record = new ImportRecord(target, name);
   await record.read();
   if (options.keepIds) record.keepIds();
-  const ends = { ...options, from, to, record, clusterId: name.slice(0, name.indexOf(" ")) };
+  const ends = { ...options, catalogue, from, to, record, clusterId: name.slice(0, name.indexOf(" ")) };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 
@@ -109,7 +112,8 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   await run("namespace");
   if (ends.to.items.size > before) {
     // A new namespace has objects of its own, such as the policy `default`.
-    for (const [path, item] of (await inventoryOf(ends.target, selection)).items) ends.to.items.set(path, item);
+    for (const [path, item] of (await inventoryOf(ends.target, selection, undefined, ends.catalogue)).items)
+      ends.to.items.set(path, item);
   }
   const deleter = new Deleter(ends, deletions);
   await deleter.run(comesFirst, () => bar.add());
@@ -123,7 +127,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const guard = new Guard(ends, copier);
   const disabled = await disableEntities(ends, copier, guard);
   await run("alias");
-  guard.closeLoopholes();
+  await guard.closeLoopholes();
   await run("setting", async (item) => {
     await copier.copy(item, { override: isSilent(item, ends, copier) ? silenced(item) : undefined });
     guard.note(item);
@@ -132,7 +136,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   await keepCaseOfNames(ends, copier);
   const exposed = new Map<string, string>();
   await run("login", async (item) => {
-    const objection = guard.objection(item);
+    const objection = await guard.objection(item);
     await copier.copy(item, { withhold: objection && `It would grant more than at the source: ${objection}` });
     guard.note(item);
     const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
@@ -215,7 +219,7 @@ async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promis
   const inUse = new Set(aliases.map(({ body }) => body["canonical_id"]));
   for (const entity of ends.from.items.values()) {
     if (entity.kind !== ENTITIES || !entity.selected) continue;
-    const hazard = guard.hazardOf(entity);
+    const hazard = await guard.hazardOf(entity);
     if (hazard === undefined) {
       if (ends.record.get(entity.path)?.partial) await copier.copy(entity);
       continue;

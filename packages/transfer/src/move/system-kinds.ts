@@ -1,7 +1,13 @@
-/** The kinds of objects in the mounts that every server has: `sys/`, `identity/` and `auth/token/`. */
+/**
+ * The kinds of objects in the mounts that every server has: `sys/`, `identity/` and `auth/token/`. They come from the
+ * catalogue. This file adds their order, their IDs, and what Vault's API needs.
+ */
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { DEFAULT_POLICY } from "@strongroom/policy";
+import { present } from "@strongroom/runtime";
 import { isEditedDefault, withExplanations } from "../default-policy.ts";
 import { casFor, policySettings } from "../policy-settings.ts";
+import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
 import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
 import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
@@ -110,38 +116,46 @@ export const POLICY: Kind = {
   condition: casFor,
 };
 
-const lacking = (what: string, path: string, more?: Partial<Kind>): Kind => ({
+function kindsAt(mount: string, particulars: Particulars = {}): readonly Kind[] {
+  return kindsOf(
+    present(backendOf(CATALOGUE, { category: "system", type: mount }), `${mount} is declared`),
+    particulars,
+  );
+}
+
+const lacking = (what: string, more?: Partial<Kind>): Partial<Kind> => ({
   what,
-  path,
   obstacle: () => "Strongroom has none",
   ...more,
 });
-const last = (what: string, path: string, more?: Partial<Kind>): Kind => ({
-  what,
-  path,
-  stage: "last",
-  clusterWide: true,
-  ...more,
-});
 
-export const SYSTEM_KINDS: readonly Kind[] = [
-  { what: "password policies", path: "policies/password/", stage: "identity" },
-  lacking("Sentinel policies of endpoints", "policies/egp/", { stage: "identity", restricts: true }),
-  lacking("Sentinel policies of roles", "policies/rgp/", { stage: "identity", restricts: true }),
-  lacking("MFA methods of policies", "mfa/method/", { clusterWide: true }),
-  lacking("workflows", "workflows/manage/"),
-  last("audited request headers", "config/auditing/request-headers/", {
+export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
+  // These are read by themselves.
+  ...Object.fromEntries([MOUNTS, AUTH_MOUNTS, NAMESPACES, POLICY].map(({ path }) => [path, null])),
+  "policies/password/": { stage: "identity" },
+  "policies/egp/": lacking("Sentinel policies of endpoints", { stage: "identity", restricts: true }),
+  "policies/rgp/": lacking("Sentinel policies of roles", { stage: "identity", restricts: true }),
+  "mfa/method/": lacking("MFA methods of policies", { clusterWide: true }),
+  "workflows/manage/": lacking("workflows"),
+  "config/auditing/request-headers/": {
     table: ({ headers }) => (headers ?? {}) as Readonly<Record<string, Body>>,
-  }),
-  last("audit devices", "audit/", {
+    builtIn: ["correlation-id", "x-correlation-id", "user-agent"],
+  },
+  "audit/": {
     table: (data) => data as Readonly<Record<string, Body>>,
     body: (data) => without(data, ["path"]),
     obstacle: (body, { path }) =>
       body["type"] === "file"
         ? undefined
         : `It sends to another system. Enable it at the cut-over: ${command("audit", "enable", `-path=${path.split("/").slice(2).join("/")}`, String(body["type"]))} OPTIONS`,
-  }),
-  last("CORS settings", "config/cors", {
+  },
+  "member-unseal": { isDefault: ({ enabled }) => enabled !== true },
+  "rotate/config": {
+    isOptional: true,
+    // The default number of encryptions differs between servers.
+    isDefault: (body) => body["enabled"] === true && !isSet(body["interval"]) && Number(body["max_operations"]) > 3e9,
+  },
+  "config/cors": {
     // Each server adds the headers of its own API.
     body: (data) => ({
       ...data,
@@ -150,14 +164,12 @@ export const SYSTEM_KINDS: readonly Kind[] = [
       ),
     }),
     isDefault: ({ enabled }) => enabled !== true,
-  }),
-  last("headers of the user interface", "config/ui/headers/", {
-    body: ({ value, values }) => ({ values: values ?? [value] }),
-  }),
-  last("autopilot settings", "storage/raft/autopilot/configuration", {
+  },
+  "config/ui/headers/": { body: ({ value, values }) => ({ values: values ?? [value] }) },
+  "storage/raft/autopilot/configuration": {
     isDefault: (body) => body["cleanup_dead_servers"] !== true && Number(body["min_quorum"]) <= 3,
-  }),
-  last("settings of quotas", "quotas/config", {
+  },
+  "quotas/config": {
     // The paths that are exempt by default differ between servers. They lie below sys/, and include sys/unseal.
     isDefault: (body) => {
       const paths = strings(body["rate_limit_exempt_paths"]).map((path) => path.replace(/^\/?(?:v1\/)?/, ""));
@@ -165,14 +177,10 @@ export const SYSTEM_KINDS: readonly Kind[] = [
         paths.length === 0 || (paths.includes("sys/unseal") && paths.every((path) => path.startsWith("sys/")));
       return areOwn && !Object.values(body).includes(true);
     },
-  }),
-  last("lease count quotas", "quotas/lease-count/", { computed: ["counter"] }),
-  last("rate limit quotas", "quotas/rate-limit/"),
-];
+  },
+});
 
-const identity = (what: string, path: string, key: (body: Body) => unknown, more: Partial<Kind>): Kind => ({
-  what,
-  path: `${path}/id/`,
+const byId = (path: string, key: (body: Body) => unknown, more: Partial<Kind>): Partial<Kind> => ({
   stage: "identity",
   id: "id",
   byId: { path, key },
@@ -182,12 +190,6 @@ const byName = ({ name }: Body): string => String(name).toLowerCase();
 const byAlias = (body: Body): unknown => [body["mount_accessor"], body["name"]];
 const ALIAS = ["name", "mount_accessor", "canonical_id"];
 
-export const ENTITIES: Kind = identity("entities", "entity", byName, {
-  computed: ["made_by_login"],
-  withId: { path: "import/entity", fields: ["name", "disabled"] },
-  body: (data) => ({ ...pick(data, ["name", "metadata", "policies", "disabled"]), made_by_login: isMadeByLogin(data) }),
-});
-
 /** True if the entity is as a login has created it. */
 function isMadeByLogin(data: Body): boolean {
   const [alias, another] = (data["aliases"] ?? []) as readonly Body[];
@@ -196,73 +198,62 @@ function isMadeByLogin(data: Body): boolean {
   return isNew && alias !== undefined && another === undefined && !settings.some(isSet);
 }
 
-export const GROUPS: Kind = identity("groups", "group", byName, {
-  // Logins decide the members of an external group.
-  computed: ["login_members"],
-  withId: { path: "import/group", fields: ["name", "type"] },
-  body: (data) => ({
-    ...pick(data, ["name", "type", "metadata", "policies", "member_group_ids"]),
-    [data["type"] === "external" ? "login_members" : "member_entity_ids"]: data["member_entity_ids"],
+const mfa = (type: string, keyField: string, more?: Partial<Kind>): Particulars => ({
+  [`mfa/method/${type}/`]: byId(`mfa/method/${type}`, (body) => body["method_name"] || body[keyField], {
+    what: "MFA methods",
+    body: ({ name, pushinfo, ...data }) => ({
+      ...without(data, ["integration_key", "secret_key", "api_token", "mount_accessor"]),
+      method_name: name,
+      ...(pushinfo !== undefined && { push_info: pushinfo }),
+    }),
+    ...more,
   }),
 });
 
-export const ENTITY_ALIASES: Kind = identity("entity aliases", "entity-alias", byAlias, {
-  stage: "alias",
-  computed: ["metadata"],
-  body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata"]),
-});
-
-export const GROUP_ALIASES: Kind = identity("group aliases", "group-alias", byAlias, {
-  stage: "alias",
-  body: (data) => pick(data, ALIAS),
-});
-
-export const ENFORCEMENTS: Kind = {
-  what: "MFA login enforcements",
-  path: "mfa/login-enforcement/",
-  stage: "identity",
-  computed: ["settings_digest"],
-};
-
-const mfa = (type: string, keyField: string, more: Partial<Kind>): Kind => ({
-  what: "MFA methods",
-  path: `mfa/method/${type}/`,
-  stage: "identity",
-  id: "id",
-  byId: { path: `mfa/method/${type}`, key: (body) => body["method_name"] || body[keyField] },
-  body: ({ name, pushinfo, ...data }) => ({
-    ...without(data, ["integration_key", "secret_key", "api_token", "mount_accessor"]),
-    method_name: name,
-    ...(pushinfo !== undefined && { push_info: pushinfo }),
+/** An object may refer to those before it. */
+export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
+  "entity/id/": byId("entity", byName, {
+    computed: ["made_by_login"],
+    withId: { path: "import/entity", fields: ["name", "disabled"] },
+    body: (data) => ({
+      ...pick(data, ["name", "metadata", "policies", "disabled"]),
+      made_by_login: isMadeByLogin(data),
+    }),
   }),
-  ...more,
-});
-
-export const IDENTITY_KINDS: readonly Kind[] = [
-  ENTITIES,
-  GROUPS,
-  mfa("totp", "issuer", {
+  "group/id/": byId("group", byName, {
+    // Logins decide the members of an external group.
+    computed: ["login_members"],
+    withId: { path: "import/group", fields: ["name", "type"] },
+    body: (data) => ({
+      ...pick(data, ["name", "type", "metadata", "policies", "member_group_ids"]),
+      [data["type"] === "external" ? "login_members" : "member_entity_ids"]: data["member_entity_ids"],
+    }),
+  }),
+  ...mfa("totp", "issuer", {
     credential: (_body, { mount, name }) =>
       `Each user enrols again: ${command("write", `${mount}mfa/method/totp/admin-generate`, `method_id=${name}`, "entity_id=ID")}`,
   }),
-  mfa("duo", "api_hostname", {
-    secrets: () => ["integration_key", "secret_key"],
-    placeholders: true,
-    replacesAll: true,
-  }),
-  mfa("okta", "org_name", { secrets: () => ["api_token"], placeholders: true, replacesAll: true }),
-  mfa("pingid", "org_alias", {
+  ...mfa("duo", "api_hostname"),
+  ...mfa("okta", "org_name"),
+  ...mfa("pingid", "org_alias", {
     computed: ["use_signature", "idp_url", "org_alias", "admin_url", "authenticator_url"],
     obstacle: (body, { mount }) =>
       `Its settings file is secret. Create the method, and import again: ${writeCommand(`${mount}mfa/method/pingid`, pick(body, ["method_name", "username_format"]), ["settings_file_base64"])}`,
   }),
-  ENFORCEMENTS,
-  ENTITY_ALIASES,
-  GROUP_ALIASES,
-  { what: "OIDC settings", path: "oidc/config" },
-  {
-    what: "OIDC keys",
-    path: "oidc/key/",
+  "mfa/login-enforcement/": { stage: "identity" },
+  "entity-alias/id/": byId("entity-alias", byAlias, {
+    what: "entity aliases",
+    stage: "alias",
+    computed: ["metadata"],
+    body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata"]),
+  }),
+  "group-alias/id/": byId("group-alias", byAlias, {
+    what: "group aliases",
+    stage: "alias",
+    body: (data) => pick(data, ALIAS),
+  }),
+  "oidc/key/": {
+    builtIn: ["default"],
     isDefault: (body, name) =>
       name === "default" &&
       JSON.stringify([
@@ -272,12 +263,9 @@ export const IDENTITY_KINDS: readonly Kind[] = [
         body["verification_ttl"],
       ]) === '["RS256",["*"],86400,86400]',
   },
-  { what: "OIDC roles", path: "oidc/role/" },
-  { what: "OIDC scopes", path: "oidc/scope/" },
-  { what: "OIDC assignments", path: "oidc/assignment/", isDefault: (_body, name) => name === "allow_all" },
-  {
-    what: "OIDC clients",
-    path: "oidc/client/",
+  "oidc/scope/": {},
+  "oidc/assignment/": { builtIn: ["allow_all"], isDefault: (_body, name) => name === "allow_all" },
+  "oidc/client/": {
     id: "client_id",
     // OpenBao names the only flow that Vault and Strongroom have.
     body: (data) => without(data, ["client_id", "client_secret", "authorization_code"]),
@@ -285,9 +273,8 @@ export const IDENTITY_KINDS: readonly Kind[] = [
       body["client_credentials"] === true ? "Strongroom has no flow of client credentials" : undefined,
     credential: (_body, { path }) => `Give the application its new client ID and secret: ${command("read", path)}`,
   },
-  {
-    what: "OIDC providers",
-    path: "oidc/provider/",
+  "oidc/provider/": {
+    builtIn: ["default"],
     // A provider without an issuer shows the address of its server, as the provider `default` does.
     more: async (read, _name, { issuer }) => {
       const own = (await read("oidc/provider/default"))?.["issuer"];
@@ -297,6 +284,18 @@ export const IDENTITY_KINDS: readonly Kind[] = [
     isDefault: (body, name) =>
       name === "default" && strings(body["allowed_client_ids"]).join() === "*" && !isSet(body["scopes_supported"]),
   },
-];
+});
 
-export const TOKEN_ROLES: Kind = { what: "token roles", path: "roles/", stage: "login" };
+const identityKind = (path: string): Kind =>
+  present(
+    IDENTITY_KINDS.find((kind) => kind.path === path),
+    `identity/${path} is declared`,
+  );
+
+export const ENTITIES: Kind = identityKind("entity/id/");
+export const GROUPS: Kind = identityKind("group/id/");
+export const ENTITY_ALIASES: Kind = identityKind("entity-alias/id/");
+export const GROUP_ALIASES: Kind = identityKind("group-alias/id/");
+export const ENFORCEMENTS: Kind = identityKind("mfa/login-enforcement/");
+
+export const TOKEN_KINDS: readonly Kind[] = kindsAt("auth/token/");

@@ -3,9 +3,9 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { ACCESS_FLAGS, PROGRAM_FLAGS, programOptions } from "./common-flags.ts";
 import { SCOPE_FLAGS, scopeOptions } from "./scope-flags.ts";
-import { loginFlags, loginSettings, SERVER_FLAGS, serverSettings } from "./upstream-flags.ts";
+import { loginFlags, loginSettings, POD_LOGINS, SERVER_FLAGS, serverSettings } from "./upstream-flags.ts";
 
-const LOGIN_FLAGS = loginFlags(["kubernetes", "jwt", "approle", "cert", "gcp", "azure", "token"]);
+const LOGIN_FLAGS = loginFlags(POD_LOGINS);
 
 export const kubernetesController: Command = defineCommand({
   usage: "[options]",

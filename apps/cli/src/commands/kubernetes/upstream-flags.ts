@@ -1,4 +1,5 @@
 /** The flags with which a long-running command of this group reaches Strongroom and logs in. */
+import { MACHINE_LOGINS } from "@strongroom/delivery/logins";
 import type { LoginSettings, ServerSettings } from "@strongroom/kubernetes/upstream";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, isTrue } from "../../http/connection.ts";
@@ -17,7 +18,8 @@ type LoginFlags = Flags<
   "string"
 >;
 
-const METHODS = ["kubernetes", "jwt", "approle", "cert", "gcp", "azure", "token"] as const;
+/** The methods that a pod can use, the usual one first. */
+export const POD_LOGINS: readonly string[] = [...new Set(["kubernetes", ...MACHINE_LOGINS, "token"])];
 
 export const SERVER_FLAGS: ServerFlags = {
   address: {
@@ -35,10 +37,10 @@ export const SERVER_FLAGS: ServerFlags = {
 };
 
 /** The first of `methods` is the default. */
-export function loginFlags(methods: readonly [LoginSettings["method"], ...LoginSettings["method"][]]): LoginFlags {
+export function loginFlags(methods: readonly string[]): LoginFlags {
   const help = `How to log in: ${methods.join(", ")}.`;
   return {
-    method: { kind: "string", value: "METHOD", values: methods, help, default: methods[0] },
+    method: { kind: "string", value: "METHOD", values: methods, help, default: methods[0] ?? "" },
     "auth-mount": { kind: "string", value: "PATH", help: "Path of the auth method.", default: "the method's name" },
     role: { kind: "string", value: "NAME", help: "Role to log in to, for the methods that name one." },
     "jwt-file": { kind: "string", value: "FILE", help: "File with the JWT to log in with." },
@@ -66,7 +68,7 @@ export function serverSettings({ environment }: Context, flags: FlagValues<Serve
 /** Throws `LocalError`. */
 export function loginSettings(declared: LoginFlags, flags: FlagValues<LoginFlags>): LoginSettings {
   const { values = [], default: usual } = declared.method;
-  const method = METHODS.find((one) => one === (flags.method ?? usual));
+  const method = POD_LOGINS.find((one) => one === (flags.method ?? usual));
   if (method === undefined) throw new LocalError(`Invalid login method: use ${values.join(", ")}.`);
   return {
     method,

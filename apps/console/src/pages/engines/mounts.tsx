@@ -1,4 +1,5 @@
 /** The list of engines or of auth methods, and the actions that enable and disable one. */
+import { CATALOGUE } from "@strongroom/catalogue";
 import {
   Blocks,
   Cloud,
@@ -48,20 +49,7 @@ export const ENGINES: MountKind = {
   table: "sys/mounts/",
   capability: "update",
   command: "secrets",
-  types: {
-    "kv-v2": "Key-value secrets",
-    database: "Database users",
-    pki: "Certificates (PKI)",
-    transit: "Encryption (transit)",
-    ssh: "SSH certificates",
-    totp: "One-time codes",
-    aws: "AWS credentials",
-    azure: "Azure credentials",
-    gcp: "Google Cloud credentials",
-    kubernetes: "Kubernetes tokens",
-    ldap: "LDAP accounts",
-    rabbitmq: "RabbitMQ users",
-  },
+  types: titlesOf("secret"),
   loss: "All its data and keys are erased, and all its leases are revoked.",
 };
 
@@ -73,24 +61,17 @@ export const LOGINS: MountKind = {
   table: "sys/auth/",
   capability: "sudo",
   command: "auth",
-  types: {
-    userpass: "Username and password",
-    ldap: "LDAP",
-    oidc: "OpenID Connect",
-    jwt: "JSON Web Tokens",
-    approle: "AppRole",
-    kubernetes: "Kubernetes",
-    cert: "TLS certificates",
-    aws: "AWS",
-    gcp: "Google Cloud",
-    azure: "Azure",
-    github: "GitHub",
-    okta: "Okta",
-    kerberos: "Kerberos",
-    radius: "RADIUS",
-  },
+  types: titlesOf("auth"),
   loss: "All its settings, roles and users are erased, and all tokens that it issued are revoked.",
 };
+
+/** Returns the titles of the types that can be enabled. An alias stands for a type with options. */
+function titlesOf(category: "auth" | "secret"): MountKind["types"] {
+  const offered = CATALOGUE.filter((entry) => entry.category === category).flatMap(
+    ({ type, title, aliases, options }) => (title === undefined ? [] : [[(options && aliases?.[0]) ?? type, title]]),
+  );
+  return Object.fromEntries(offered);
+}
 
 const ICONS: Readonly<Record<string, LucideIcon>> = {
   aws: Cloud,

@@ -5,7 +5,7 @@ import type { Rules } from "../../api/rules.ts";
 import type { Place } from "../../components/layout.tsx";
 import { type Collection, type Endpoint, filled, type MountDescription, titleOf } from "../../forms/description.ts";
 import type { MountKind } from "./mounts.tsx";
-import { TASKS, type Task } from "./tasks.ts";
+import { type Task, tasksOf } from "./tasks.ts";
 
 export const RUNNABLE = ["read", "list", "update", "delete"] as const;
 export type Runnable = (typeof RUNNABLE)[number];
@@ -29,11 +29,12 @@ export class MountPlaces {
   readonly home: Place;
   readonly all: Place;
 
-  constructor(kind: MountKind, { path, type }: Mount, { endpoints }: MountDescription) {
+  constructor(kind: MountKind, mount: Mount, { endpoints }: MountDescription) {
+    const { path } = mount;
     this.#kind = kind;
     this.#path = path;
     this.#endpoints = endpoints;
-    this.tasks = (TASKS[type] ?? []).flatMap((task) => {
+    this.tasks = tasksOf(mount).flatMap((task) => {
       const endpoint = this.endpointAt(task.pattern);
       return endpoint ? [{ ...task, endpoint }] : [];
     });

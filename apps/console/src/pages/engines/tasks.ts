@@ -1,4 +1,6 @@
-/** The everyday uses of each kind of mount. Their forms are generated like all others; this only names them. */
+/** The everyday uses of a mount, as its routes declare them. Their forms are generated like all others. */
+import { type BackendEntry, backendOf, CATALOGUE } from "@strongroom/catalogue";
+import type { Mount } from "../../api/node.ts";
 
 export interface Task {
   readonly title: string;
@@ -9,40 +11,16 @@ export interface Task {
   readonly names: string;
 }
 
-function get(title: string, pattern: string, names: string): Task {
-  return { title, pattern, operation: "read", names };
+/** Undefined for a type that this release of the console does not know. */
+export function backendAt({ path, type, options }: Mount): BackendEntry | undefined {
+  if (path === "auth/token/") return backendOf(CATALOGUE, { category: "system", type: path });
+  return backendOf(CATALOGUE, { category: path.startsWith("auth/") ? "auth" : "secret", type, options });
 }
 
-function post(title: string, pattern: string, names: string): Task {
-  return { title, pattern, operation: "update", names };
+export function tasksOf(mount: Mount): readonly Task[] {
+  return (backendAt(mount)?.routes ?? []).flatMap(({ pattern, operations, task }): Task | [] => {
+    if (task === undefined) return [];
+    const operation = operations.includes("read") ? "read" : "update";
+    return { ...task, pattern: pattern.replace(/[:*](\w+)/g, "{$1}"), operation };
+  });
 }
-
-export const TASKS: Readonly<Record<string, readonly Task[]>> = {
-  approle: [
-    get("Get a role ID", "role/{role_name}/role-id", "role"),
-    post("Create a secret ID", "role/{role_name}/secret-id", "role"),
-  ],
-  aws: [get("Get credentials", "creds/{name}", "roles")],
-  azure: [get("Get credentials", "creds/{name}", "roles")],
-  database: [
-    get("Get a database user", "creds/{name}", "roles"),
-    get("Get a static password", "static-creds/{name}", "static-roles"),
-  ],
-  gcp: [
-    get("Impersonate an account", "impersonated-account/{name}/token", "impersonated-account"),
-    get("Get a roleset's token", "roleset/{name}/token", "roleset"),
-    get("Get a roleset's key", "roleset/{name}/key", "roleset"),
-    get("Get a static account's token", "static-account/{name}/token", "static-account"),
-    get("Get a static account's key", "static-account/{name}/key", "static-account"),
-  ],
-  kubernetes: [post("Get a token", "creds/{name}", "roles")],
-  ldap: [
-    get("Get an account", "creds/{name}", "role"),
-    get("Get a static password", "static-cred/{name}", "static-role"),
-  ],
-  pki: [post("Issue a certificate", "issue/{role}", "roles"), post("Sign a request", "sign/{role}", "roles")],
-  rabbitmq: [get("Get a user", "creds/{name}", "roles")],
-  ssh: [post("Sign a key", "sign/{role}", "roles")],
-  totp: [get("Get a code", "code/{name}", "keys")],
-  transit: [post("Encrypt", "encrypt/{name}", "keys"), post("Decrypt", "decrypt/{name}", "keys")],
-};

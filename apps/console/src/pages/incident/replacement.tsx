@@ -1,4 +1,5 @@
 /** The last step of an incident: the leaked value is replaced, in the way that its engine has. */
+import { routeOf } from "@strongroom/catalogue";
 import { RefreshCw } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
@@ -10,6 +11,7 @@ import { useRules } from "../../api/rules.ts";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
+import { backendAt } from "../engines/tasks.ts";
 
 /** A secret of a key-value engine. */
 export interface StoredSecret {
@@ -29,20 +31,23 @@ export function secretHref({ mount, name }: StoredSecret): string {
 }
 
 export function Replacement({ path, mount, secret }: ReplacementProps): ReactNode {
+  const inMount = path.slice(mount?.path.length);
   // A pattern names no role, so there is nothing to rotate or revoke.
-  const [, kind, role] = /^(static-creds?|creds)\/([^*+]+)$/.exec(path.slice(mount?.path.length)) ?? [];
+  const backend = mount && !secret && !/[*+]/.test(inMount) ? backendAt(mount) : undefined;
+  const route = backend && routeOf(backend, inMount);
+  const rotation = route?.rotatedAt && `${mount?.path}${route.rotatedAt}${inMount.slice(route.pattern.search(/[:*]/))}`;
   return (
     <Card title="Replace the value">
       <p className="muted">
         End the access of each client that you do not trust first, or the new value leaks the same way.
       </p>
       {secret && <NewVersion path={path} secret={secret} />}
-      {!secret && mount && kind?.startsWith("static") && (
-        <Step verb="Rotate" endpoint={`${mount.path}rotate-role/${role}`} done="The role has a new password.">
+      {rotation && (
+        <Step verb="Rotate" endpoint={rotation} done="The role has a new password.">
           The role gets a new password, and applications must read it again. A role with two users needs two rotations.
         </Step>
       )}
-      {!secret && mount && kind === "creds" && (
+      {route?.leased && (
         <Step
           verb="Revoke"
           endpoint={`sys/leases/revoke-prefix/${path}`}
@@ -51,7 +56,7 @@ export function Replacement({ path, mount, secret }: ReplacementProps): ReactNod
           All credentials of this role are revoked, also those that applications use.
         </Step>
       )}
-      {!secret && (!mount || !kind) && <p>Replace the value in the engine that serves this path.</p>}
+      {!secret && !rotation && !route?.leased && <p>Replace the value in the engine that serves this path.</p>}
     </Card>
   );
 }

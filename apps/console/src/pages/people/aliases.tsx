@@ -11,7 +11,7 @@ import { Badge, Card } from "../../components/layout.tsx";
 import { LoginMountLink, ReferencePicker } from "../../components/references.tsx";
 import { Table } from "../../components/table.tsx";
 import { type Closable, Opener } from "./dialogs.tsx";
-import { type Alias, loginName } from "./records.ts";
+import { type Alias, loginName, roleFor } from "./records.ts";
 
 interface AliasesProps {
   readonly kind: "entity" | "group";
@@ -97,10 +97,10 @@ export function Aliases(props: AliasesProps): ReactNode {
   );
 }
 
-/** The alias of an AppRole is its role ID, which is a credential. */
-function nameOf({ name, mount_type: type, metadata }: Alias): string {
-  if (type !== "approle") return name;
-  return metadata?.["role_name"] === undefined ? "a role ID" : `role ${metadata["role_name"]}`;
+function nameOf(alias: Alias): string {
+  const role = roleFor(alias);
+  if (role === undefined) return alias.name;
+  return role.name === undefined ? "a role ID" : `role ${role.name}`;
 }
 
 function AddDialog({ kind, id, name: owner, aliases, onClose }: AliasesProps & Closable): ReactNode {

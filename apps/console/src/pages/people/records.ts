@@ -1,4 +1,5 @@
 /** Entities and groups as the API returns them, and changes that keep what other clients have changed meanwhile. */
+import { backendOf, CATALOGUE } from "@strongroom/catalogue";
 import { fieldWords } from "../../api/command-line.ts";
 import type { JsonObject } from "../../api/json.ts";
 import { ApiError, GatedError, hasStatus, read, write } from "../../api/request.ts";
@@ -60,11 +61,22 @@ export function groupPath(id: string): string {
   return `identity/group/id/${id}`;
 }
 
-/** Names an alias as `sys/audit-search` does. The alias of an AppRole is its role ID, which is a credential. */
-export function loginName({ name, mount_path: path, mount_type: type, metadata }: Alias): string | undefined {
+/** Names an alias as `sys/audit-search` does. */
+export function loginName(alias: Alias): string | undefined {
+  const { name, mount_path: path } = alias;
   if (path === "") return undefined;
-  if (type !== "approle") return `${path.slice("auth/".length).replaceAll("/", "-")}${name}`;
-  return metadata?.["role_name"] && `${path}role/${metadata["role_name"]}`;
+  const role = roleFor(alias);
+  if (role === undefined) return `${path.slice("auth/".length).replaceAll("/", "-")}${name}`;
+  return role.name && path + role.folder + role.name;
+}
+
+/** Returns the role that is shown in place of an alias whose name is a credential, and undefined for any other alias. */
+export function roleFor({
+  mount_type: type,
+  metadata,
+}: Alias): { folder: string; name: string | undefined } | undefined {
+  const shown = backendOf(CATALOGUE, { category: "auth", type })?.aliasShownAs;
+  return shown && { folder: shown.folder, name: metadata?.[shown.key] };
 }
 
 /** Applies the user's additions and removals to a list that may have changed since it was `shown`. */

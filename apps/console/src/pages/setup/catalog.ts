@@ -18,6 +18,8 @@ interface Entry {
   readonly usual?: string;
   /** True if a mount can hold only one result, so that a new mount is preferred. */
   readonly fillsMount?: boolean;
+  /** The request below a mount whose answer shows that the set-up has run. */
+  readonly result?: readonly [operation: "list" | "read", path: string];
   /** Lists the patterns that the token needs, each with the capabilities of which one is enough. */
   readonly needs: (mount: string) => readonly Need[];
 }
@@ -41,13 +43,14 @@ const toCreate = (pattern: string): Need[] => [
   [pattern, "create", "update"],
 ];
 
-const ENTRIES: readonly Entry[] = [
+export const ENTRIES: readonly Entry[] = [
   {
     name: "ca",
     title: "Certificate authority",
     lead: "A root CA and its first certificate",
     icon: FileBadge,
     usual: "pki",
+    result: ["list", "issuers"],
     fillsMount: true,
     needs: (mount) => [
       [`sys/mounts/${mount}tune`, "read"],
@@ -62,6 +65,7 @@ const ENTRIES: readonly Entry[] = [
     lead: "A connection and its first user",
     icon: Database,
     usual: "database",
+    result: ["list", "config"],
     needs: (mount) => [
       ...toCreate(`${mount}config/{name}`),
       ...toCreate(`${mount}roles/{name}`),
@@ -74,6 +78,7 @@ const ENTRIES: readonly Entry[] = [
     lead: "Single sign-on with your provider",
     icon: Fingerprint,
     usual: "auth/oidc",
+    result: ["read", "config"],
     fillsMount: true,
     needs: (mount) => [...toCreate(`${mount}config`), ...toCreate(`${mount}role/default`)],
   },
@@ -92,6 +97,7 @@ const ENTRIES: readonly Entry[] = [
     lead: "A login for an application",
     icon: Bot,
     usual: "auth/approle",
+    result: ["list", "role"],
     needs: (mount) => [
       ...toCreate(`${mount}role/{name}`),
       [`${mount}role/{name}/role-id`, "read"],

@@ -1,18 +1,10 @@
 /** Tells whether a mount still needs its set-up. */
 import { orMissing, read, request } from "../../api/request.ts";
-import type { SetupName } from "./catalog.ts";
-
-/** The path below a mount that shows whether it is in use. */
-const SIGNS: Partial<Record<SetupName, readonly ["list" | "read", string]>> = {
-  ca: ["list", "issuers"],
-  database: ["list", "config"],
-  approle: ["list", "role"],
-  oidc: ["read", "config"],
-};
+import { ENTRIES, type SetupName } from "./catalog.ts";
 
 /** `mount` is an API path with its final slash. Throws `ApiError` if the token may not look. */
 export async function isEmpty(name: SetupName, mount: string): Promise<boolean> {
-  const sign = SIGNS[name];
+  const sign = ENTRIES.find((entry) => entry.name === name)?.result;
   if (sign !== undefined) return (await orMissing(request({ operation: sign[0], path: mount + sign[1] }))) === null;
   // The ldap method shows its defaults until it is configured.
   const config = await orMissing(read<{ url: string; userdn: string }>(`${mount}config`));

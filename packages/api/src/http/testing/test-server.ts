@@ -38,6 +38,7 @@ export async function startTestServer(
     backends?: readonly BackendFactory[];
     kdf?: PasswordHasher;
     store?: MemoryStore;
+    seed?: number;
   } = {},
 ): Promise<TestServer> {
   const {
@@ -48,9 +49,10 @@ export async function startTestServer(
     backends = [],
     kdf,
     store,
+    seed = 1,
     ...rest
   } = options;
-  const node = new TestNode([kv, ...backends], { ...(kdf && { kdf }), ...(store && { store }) });
+  const node = new TestNode([kv, ...backends], { seed, ...(kdf && { kdf }), ...(store && { store }) });
   if (initialize) {
     await node.initialize();
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });

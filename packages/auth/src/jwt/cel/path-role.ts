@@ -34,7 +34,7 @@ export const CEL_ROLES: NamedRows<CelRole> = new NamedRows({
 
 export const pathCelRole: PathDefinition = definePath({
   pattern: "cel/role/:name",
-  object: { noun: "CEL role", list: "cel/role", grantsLogins: true },
+  object: { noun: "CEL role", list: "cel/role", grantsLogins: true, computesPolicies: true },
   caseless: true,
   fields: FIELDS,
   operations: {

@@ -22,6 +22,7 @@ export const AZURE_FIELDS = {
   client_secret: {
     type: "string",
     secret: true,
+    shownBy: "client_id",
     description: "The application's secret (default in the root namespace: the node's credentials). It is never shown.",
   },
   environment: {

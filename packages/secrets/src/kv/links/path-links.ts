@@ -24,7 +24,11 @@ const NEW_STATE: LinkState = { dueMs: 0, isWoken: false, nextFullMs: 0, requeste
 
 const pathLink: PathDefinition = definePath({
   pattern: "links/:name",
-  object: { noun: "link", list: "links" },
+  object: {
+    noun: "link",
+    list: "links",
+    stays: "Both servers would write to the other store. Create them at the cut-over",
+  },
   effect: { asksPolicies: true },
   form: LINK_FORM,
   fields: LINK_FIELDS,

@@ -17,6 +17,8 @@ import { planUser } from "./user-plan.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/*name",
+  leased: true,
+  task: { title: "Get an account", names: "role" },
   effect: "credential",
   returnsSecrets: ["password"],
   caseless: true,

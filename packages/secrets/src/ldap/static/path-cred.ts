@@ -10,6 +10,8 @@ const ROTATING = "the password is being rotated: read it again if the directory 
 
 export const pathStaticCred: PathDefinition = definePath({
   pattern: "static-cred/*name",
+  task: { title: "Get a static password", names: "static-role" },
+  rotatedAt: "rotate-role/",
   returnsSecrets: ["password", "last_password"],
   caseless: true,
   fields: NAME_FIELD,

@@ -28,7 +28,12 @@ const FIELDS = {
   rotation_period: { type: "duration", description: "Time between rotations, at least 5s." },
   skip_import_rotation: { type: "bool", description: "Keep the existing password for the first period." },
   paused: PAUSED_FIELD,
-  password: { type: "string", secret: true, description: "The current password of a paused role's account." },
+  password: {
+    type: "string",
+    secret: true,
+    shownBy: false,
+    description: "The current password of a paused role's account.",
+  },
 } as const;
 
 type RoleFields = Fields<typeof FIELDS>;

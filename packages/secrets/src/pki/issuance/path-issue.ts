@@ -31,6 +31,7 @@ const FIELDS = {
 export const issuePaths: readonly PathDefinition[] = withIssuerPattern("issue/:role").map((pattern) =>
   definePath({
     pattern,
+    task: pattern === "issue/:role" ? { title: "Issue a certificate", names: "roles" } : undefined,
     effect: {
       class: "certificate",
       sameAs: "issue/:role",

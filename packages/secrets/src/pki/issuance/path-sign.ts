@@ -12,6 +12,7 @@ import { CSR_FIELD } from "./request.ts";
 export const signPaths: readonly PathDefinition[] = withIssuerPattern("sign/:role").map((pattern) =>
   definePath({
     pattern,
+    task: pattern === "sign/:role" ? { title: "Sign a request", names: "roles" } : undefined,
     effect: {
       class: "certificate",
       sameAs: "issue/:role",

@@ -26,6 +26,7 @@ const FIELDS = {
 
 export const pathDecrypt: PathDefinition = definePath({
   pattern: "decrypt/:name",
+  task: { title: "Decrypt", names: "keys" },
   effect: "none",
   returnsSecrets: ["plaintext"],
   form: { common: ["ciphertext"] },

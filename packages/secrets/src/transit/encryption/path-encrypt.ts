@@ -51,6 +51,7 @@ const FIELDS = {
 
 export const pathEncrypt: PathDefinition = definePath({
   pattern: "encrypt/:name",
+  task: { title: "Encrypt", names: "keys" },
   effect: "session",
   form: { common: ["plaintext"] },
   fields: FIELDS,

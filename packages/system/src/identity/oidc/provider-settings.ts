@@ -154,7 +154,7 @@ function scopePaths(services: Services): readonly SystemPath[] {
           size: "medium",
           description: "Claims that the scope adds: JSON with {{…}}, plain or in base64.",
         },
-        description: { type: "string", size: "medium", description: "A description for operators." },
+        description: { type: "string", restricts: false, size: "medium", description: "A description for operators." },
       },
       operations: {
         read: {
