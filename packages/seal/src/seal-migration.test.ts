@@ -111,12 +111,12 @@ describe("another key under the name of the seal", () => {
   const only = (current: StaticKey): Block => ({ current, previous: undefined });
   const old = { ...only(a), disabled: true };
 
-  function configureBlocks(cluster: TestCluster, blocks: readonly Block[]): KeyServices {
+  function configureBlocks(cluster: TestCluster, blocks: readonly Block[], nodes = [1, 2, 3]): KeyServices {
     const configured = blocks.map(({ name = "static", disabled = false, ...keys }) => {
       return { type: "static", name, disabled, connect: async () => new StaticKeyService(() => keys, cluster.entropy) };
     });
     const services = new KeyServices(configured, { keyWrap: createTestKeyWrap(cluster.entropy), timers: cluster.time });
-    for (const node of [1, 2, 3]) cluster.servicesOf.set(node, services);
+    for (const node of nodes) cluster.servicesOf.set(node, services);
     return services;
   }
 
@@ -143,6 +143,20 @@ describe("another key under the name of the seal", () => {
     expect(await approve(cluster)).toMatchObject({ migration: "" });
     expect(await isChanging()).toBe(false);
     await expect(configureBlocks(cluster, [only(a)]).open(record(cluster))).rejects.toThrow();
+  });
+
+  it.each<[string, Block[]]>([
+    ["under the same name", [old, only(b)]],
+    ["under another name", [old, { ...only(b), name: "next" }]],
+    ["for key shares", [old]],
+  ])("reports no success while only a follower is configured for the change, %s", async (_, blocks) => {
+    const cluster = await TestCluster.start(3);
+    configureBlocks(cluster, [only(a)]);
+    await approve(cluster);
+    const before = cluster.record;
+    configureBlocks(cluster, blocks, [2]);
+    expect((await approve(cluster))?.migration).toContain("these nodes cannot use the new seal: n2;");
+    expect(cluster.record).toEqual(before);
   });
 
   it("waits for the custodians while a second key service opens the cluster", async () => {

@@ -109,7 +109,7 @@ export class SealMigration {
     const unable = record.type === "auto" ? await this.#members.unableToOpen(ceremony, bytes) : [];
     if (unable.length > 0) {
       throw new CeremonyRefusedError(
-        `these nodes cannot use the new seal: ${unable.join(", ")}; configure it there and restart them`,
+        `these nodes cannot use the new seal: ${unable.join(", ")}; configure the same seals there and on the leader, and restart them`,
       );
     }
     stageRootKey(rootKey);

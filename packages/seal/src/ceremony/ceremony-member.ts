@@ -75,13 +75,15 @@ export class CeremonyAttendant {
     }
   }
 
-  /** Whether this node's key services open `record`, which is to replace the present one. */
+  /** Whether this node's key services open `record`, which is to replace the present one, and keep all of its keys. */
   async trySeal(record: Uint8Array): Promise<CeremonyReply> {
     const { keyServices, logger } = this.#parts;
     try {
-      const { unsealKey, rootKey } = await keyServices.open(decodeSealRecord(record));
+      const next = decodeSealRecord(record);
+      const { unsealKey, rootKey } = await keyServices.open(next);
       unsealKey.wipe();
       rootKey.wipe();
+      await keyServices.requireKept(next);
       return { type: "done" };
     } catch (cause) {
       logger.warn("this node cannot use the seal that is to replace the present one", { cause: String(cause) });

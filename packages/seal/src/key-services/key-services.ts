@@ -106,6 +106,20 @@ export class KeyServices {
   }
 
   /**
+   * Throws `KeyServiceError` if `record` has a key that this node is configured to give up. The leader has then made it from
+   * an older configuration, and an operator who took it for the new seal would delete that key.
+   */
+  async requireKept(record: SealRecord): Promise<void> {
+    for (const sealed of record.type === "auto" ? record.sealedKeys : []) {
+      const candidates = this.#candidates(sealed);
+      const isDisabled = candidates.length > 0 && candidates.every(({ disabled }) => disabled);
+      // A service that does not answer says nothing about its key.
+      if (isDisabled || (await this.replacesKeyOf(sealed).catch(() => false)))
+        throw new KeyServiceError("misconfigured", `the configuration gives up the key of ${describe(sealed)}`);
+    }
+  }
+
+  /**
    * Has every enabled service encrypt `unsealKey`, which the caller keeps, and decrypt it again: credentials that allow
    * only the first would lose the cluster at its next start. Throws `KeyServiceError` if one does not.
    */
