@@ -25,7 +25,7 @@ export default defineConfig({
       "--external-memory-accounted-in-global-limit",
     ],
     // By default vitest leaves a core idle, which is half of a small machine. Tests with services mostly wait.
-    maxWorkers: suite === "services" ? Math.max(4, cores) : Math.max(2, cores - 1),
+    maxWorkers: suite === "services" ? Math.max(3, cores) : Math.max(2, cores - 1),
     sequence: { sequencer: LongFilesFirst },
     ...filesOf(suite),
     setupFiles: ["./test/before-each-file.ts"],
