@@ -1,9 +1,10 @@
 /** Held requests in responses and in notices. */
+import { inNamespace } from "@strongroom/core/common";
 import type { SystemBackend } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
-import { authMountsOf } from "../clients/login-names.ts";
+import { authMountOf } from "../identity/identity-body.ts";
 import { describeNamed } from "./checks.ts";
 import { type FoundRequest, type HeldRequests, isMember } from "./held-requests.ts";
 import type { HeldRequest } from "./request-rows.ts";
@@ -67,11 +68,12 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
 }
 
 /** The name of a role stands for an alias that is a credential. */
-function aliasNamesOf(requests: HeldRequests, entity: Entity | undefined): string[] {
-  const mounts = authMountsOf(requests, requests.home);
+function aliasNamesOf({ services, tx, home }: HeldRequests, entity: Entity | undefined): string[] {
+  const table = inNamespace(tx, home, () => services.mounts.table(tx, "read"));
   return (entity?.aliases ?? []).flatMap(({ mountAccessor, name, metadata }) => {
-    const backend = mounts.get(mountAccessor)?.backend;
-    if (backend === undefined) return [];
-    return backend.aliasShownAs === undefined ? name : (metadata[backend.aliasShownAs.key] ?? []);
+    const mount = authMountOf(table, mountAccessor);
+    if (mount === undefined) return [];
+    const role = table.byUuid.get(mount.uuid)?.backend.aliasShownAs;
+    return role === undefined ? name : (metadata[role.key] ?? []);
   });
 }
