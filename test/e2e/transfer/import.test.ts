@@ -248,7 +248,7 @@ describe("what import leaves behind", () => {
       "token roles: ci.",
       "password policies: long.",
       "rate limit quotas: global.",
-      "CORS settings: enabled.",
+      "CORS settings: allowed_headers, allowed_origins, enabled.",
       "transit/ (transit): Strongroom has this engine",
       "roles of pki/: web.",
       "auth/cert/ (cert): Strongroom has this auth method",
