@@ -23,6 +23,7 @@ describe("lostWriteOf", () => {
     "sys/storage/raft/snapshot-auto/snapshot-load/hourly",
     "sys/websocket-ticket",
     "transit/encrypt/app",
+    "transit/encrypt/app create",
     "auth/oidc/login",
     "auth/ldap/login/ann",
   ])("leaves out %s, which no operator needs to repeat", (path) => {
@@ -37,7 +38,6 @@ describe("lostWriteOf", () => {
     ["kv/rotate/app", "password"],
     ["kv/destroy/app", "deletion"],
     ["kv/app", "write"],
-    ["transit/encrypt/app create", "write"],
     ["pki/issuer/first/issue/web", "credential"],
     ["sys/mounts/secret/tune", "write"],
     ["sys/policy/admin delete", "withdrawn"],

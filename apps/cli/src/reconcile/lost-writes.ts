@@ -79,7 +79,10 @@ function classesOf({ path, type, inMount }: Place, operation: Operation): readon
   const backends = system ? [system] : CATALOGUE.filter((each) => each.category === category && isOfType(each));
   return backends.flatMap((backend) => {
     const route = routeOf(backend, system ? path.slice(system.type.length) : inMount);
-    return route?.operations.includes(operation) ? (route.effects?.[operation]?.class ?? "none") : [];
+    if (!route?.operations.includes(operation)) return [];
+    const effect = route.effects?.[operation];
+    // A key that its first use has created gets a task of its own. To repeat that use would make another key.
+    return operation === "create" && effect?.class === "key" && effect.also ? "session" : (effect?.class ?? "none");
   });
 }
 
