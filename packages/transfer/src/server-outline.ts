@@ -169,7 +169,7 @@ class OutlineReader {
   /** The names of the objects, or for a single object those of its settings. */
   #namesIn({ path, table, isDefault, byId, stage }: Kind, data: Body): readonly string[] {
     if (table !== undefined) return Object.keys(table(data));
-    if (!path.endsWith("/")) return isDefault?.(data, "") ? [] : otherSettings(data, []);
+    if (!path.endsWith("/")) return isDefault?.(data, "") ? [] : otherSettings(data, []).toSorted();
     const details = (data["key_info"] ?? {}) as Readonly<Record<string, Body | undefined>>;
     // A namespace also lists the MFA methods of the root, which are not its own.
     const own = keysIn(data).filter((key) => !this.#api.inNamespace || details[key]?.["namespace_id"] !== "root");
