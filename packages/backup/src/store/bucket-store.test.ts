@@ -15,7 +15,7 @@ function open(changes: Partial<BucketLocation> = {}, silenceMs?: number): Bucket
 
 afterEach(() => void vi.unstubAllEnvs());
 
-describe("BucketStore", { timeout: 60_000 }, () => {
+describe("BucketStore", () => {
   storeSuite(() => open());
 
   it("lists more than one page, without the files of folders beside or below its own", async () => {
