@@ -14,7 +14,7 @@ export type Catalogue = readonly BackendEntry[];
 export interface BackendEntry extends Pick<Backend, "aliasShownAs" | "title" | "users"> {
   /** `system` is for the mounts that every namespace has. */
   readonly category: "auth" | "secret" | "system";
-  /** For a system mount, its path, such as `sys/`. */
+  /** The type of the mounts. A system mount has its path instead, such as `sys/`. */
   readonly type: string;
   /** Other names for the type. */
   readonly aliases?: readonly string[];

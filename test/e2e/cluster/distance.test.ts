@@ -11,7 +11,7 @@ import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const NODES = 5;
-/** In each direction. */
+/** The delay between two nodes, in each direction. */
 const DISTANCE_MS = 150;
 const FAR = { heartbeat_interval: "250ms", election_timeout: "1500ms" };
 
