@@ -37,11 +37,8 @@ describe("versions", () => {
     const minor = VERSION.replace(/\.\d+$/, "");
     expect(text("README.md")).toContain(`**Status: ${minor},`);
     expect(text("SECURITY.md")).toContain(`The current release is ${minor}.`);
-    expect(releases[0]).toEqual([
-      expect.stringContaining(`[${VERSION}]`),
-      expect.anything(),
-      String(SUPPORTED_VERSION),
-    ]);
+    expect(releases.find(([name]) => !name?.startsWith("[unreleased]"))?.[0]).toContain(`[${VERSION}]`);
+    expect(releases[0]?.[2]).toBe(String(SUPPORTED_VERSION));
     const page = text("docs/guides/operate/upgrade.md");
     expect(page).toContain(`upgrades directly to ${VERSION}.`);
     expect(page).toContain(`\`strongroom_cluster_version\` rises to ${SUPPORTED_VERSION}.`);

@@ -11,7 +11,7 @@ import { ReplicaFatalError } from "./errors.ts";
 export { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion } from "@strongroom/storage";
 
 /** The newest version that this software supports. */
-export const SUPPORTED_VERSION = 9;
+export const SUPPORTED_VERSION = 10;
 
 /** The cluster version that each feature needs. */
 export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8, lateCommitNotices: 9 } as const;
