@@ -1,5 +1,5 @@
 /** An engine's part of offboarding: which of the values that a client has read are still in use. */
-import type { RequestContext } from "./request.ts";
+import type { MountWith, RequestContext } from "./request.ts";
 
 /** A read that the audit trail has recorded. */
 export interface PastRead {
@@ -8,6 +8,14 @@ export interface PastRead {
   readonly version: number;
   /** True for the call of a webhook, which receives a value before it becomes a version. */
   readonly isWebhook: boolean;
+  /** Set if the client has read a secret that follows this one. `version` is then the follower's. */
+  readonly through?: {
+    readonly follower: { readonly mountUuid: string; readonly path: string };
+    /** The keys of this secret that the follower takes; undefined if any may be among them. */
+    readonly keys: readonly string[] | undefined;
+    /** The time at which it stopped following; infinite if it still does. */
+    readonly untilMs: number;
+  };
 }
 
 /** A secret of which a client knows a current value. */
@@ -24,7 +32,7 @@ export interface Exposure {
   readonly rotatePath: string | undefined;
 }
 
-type Context = Pick<RequestContext, "storage" | "mount" | "nowMs">;
+type Context = Pick<RequestContext, "storage" | "mount" | "nowMs"> & { readonly mountWith?: MountWith };
 
 /** `path` is that of the reads, below the mount. It need not name a secret. */
 export interface ExposureHooks {

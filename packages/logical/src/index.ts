@@ -170,6 +170,8 @@ export { isScan, scanNames } from "./scan.ts";
 export type {
   AuditedStep,
   DelegatedWork,
+  Flow,
+  FlowEnd,
   Follower,
   SecretSelection,
   StandingAccess,

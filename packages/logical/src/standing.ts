@@ -26,7 +26,12 @@ export interface AuditedStep {
   readonly isDenied?: boolean;
 }
 
-type DelegatedBody<T> = (storage: LogicalStorage, mandate: Mandate, mountWith: MountWith) => Promise<T> | T;
+type DelegatedBody<T> = (
+  storage: LogicalStorage,
+  mandate: Mandate,
+  mountWith: MountWith,
+  clusterVersion?: () => number,
+) => Promise<T> | T;
 
 /** The steps of work that has no token. Each throws while the namespace, or one above it, is locked. */
 export interface DelegatedWork {
@@ -80,6 +85,24 @@ export interface Follower {
   isCurrent(): Promise<boolean>;
 }
 
+/** A key of a secret in a mount of the namespace. */
+export interface FlowEnd {
+  readonly mountUuid: string;
+  /** The path that reads the secret, below the mount. */
+  readonly path: string;
+  /** Undefined if it may be any key. */
+  readonly key?: string | undefined;
+  /** The path that the mount once had, for the case that it is disabled. */
+  readonly mountPath?: string | undefined;
+}
+
+/** A key that takes values from another one, or has done so and may have kept them. */
+export interface Flow {
+  readonly source: FlowEnd;
+  readonly follower: FlowEnd;
+  readonly endedMs?: number;
+}
+
 /** Selects secrets of a mount: those among `name` and the secrets below it that `covers` accepts. */
 export interface SecretSelection {
   readonly name: string;
@@ -91,6 +114,8 @@ export interface StandingHooks {
   list(context: StandingScope): Promise<readonly StandingAccess[]>;
   /** The secrets that follow the selected ones, directly or through others. */
   followers(context: StandingScope, of: SecretSelection): Promise<readonly Follower[]>;
+  /** The flows that the mount has recorded. Those of all mounts of a namespace are complete together. */
+  flows(context: StandingScope): Promise<readonly Flow[]>;
   rebind(context: StandingContext, path: string, change: (before: Delegation | undefined) => Delegation): boolean;
   remove(context: StandingContext, path: string): boolean;
 }

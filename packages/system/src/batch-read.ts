@@ -1,7 +1,7 @@
 /** `sys/batch-read`: reads many KV secrets on one state. Each read is a request of its own, with the caller's token. */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import type { Batch, CoreRequest, CoreResult } from "@strongroom/core/request";
+import { type Batch, type CoreRequest, type CoreResult, innerRequest } from "@strongroom/core/request";
 import { invalid, type JsonValue, LogicalError } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { encodedLength } from "@strongroom/runtime/json";
@@ -104,9 +104,8 @@ class BatchRead implements Batch {
   #freeAuditBytes = MAX_AUDIT_MIB * 1024 * 1024;
 
   constructor(services: Services, request: CoreRequest, snapshot: SnapshotReader) {
-    const { body: _, answerHeaders: __, idempotencyKey: ___, ...shared } = request;
     this.#services = services;
-    this.#request = { ...shared, operation: "read", query: NO_QUERY, batch: this };
+    this.#request = { ...innerRequest(request), operation: "read", query: NO_QUERY, batch: this };
     this.snapshot = snapshot;
     this.path = request.path;
   }

@@ -1,5 +1,6 @@
 /** Work on large rows pauses, and stays right meanwhile. `test/routes/pauses.test.ts` walks all routes with many small rows. */
 import { metricsText } from "@strongroom/runtime";
+import { JsonNode } from "@strongroom/runtime/json";
 import { BYTES_A_STEP } from "@strongroom/storage";
 import { describe, expect, it, vi } from "vitest";
 import { setClusterVersion } from "./testing/cluster-version.ts";
@@ -101,6 +102,26 @@ describe("a request pauses between large rows", () => {
     const { items } = await world.call("read", "a/sys/expiring");
     expect(items).toContainEqual(expect.objectContaining({ kind: "due_secret", name: "kv/data/db" }));
     expect(onOverrun).not.toHaveBeenCalled();
+  });
+
+  it("and within a version of many values that a client has read", async () => {
+    const { world, token, put, budgets } = await tenant();
+    await put("db", Object.fromEntries(names(5000).map((name) => [name, name])));
+    await world.call("read", "a/kv/data/db", { token });
+    const chances = vi.spyOn(budgets.turns, "spend");
+    const decoded = vi.spyOn(JsonNode.prototype, "asString");
+    await world.write("a/sys/offboard/alice");
+    const orders = [chances, decoded].flatMap(({ mock }, isValue) =>
+      mock.invocationCallOrder.map((at) => ({ at, isValue })),
+    );
+    decoded.mockRestore();
+    const runs = orders
+      .sort((a, b) => a.at - b.at)
+      .map(({ isValue }) => isValue)
+      .join("")
+      .split("0");
+    expect(runs.join("").length).toBeGreaterThan(5000);
+    expect(runs.filter(({ length }) => length > 500)).toEqual([]);
   });
 
   it("to list policies, which it does not parse or keep beyond the client's share", async () => {

@@ -16,6 +16,7 @@ export type List = readonly Body[];
 interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "secrets", List> {
   readonly clean?: boolean;
   readonly problems: readonly string[];
+  readonly verdict: Body;
 }
 
 export let world: LinkWorld;

@@ -53,7 +53,12 @@ describe("offboarding a person", () => {
     expect(column(planned.secrets, "path")).toEqual(["secret/data/app/a"]);
 
     const report = await offboard("userpass-mia");
-    expect(report).toMatchObject({ clean: true, problems: [], logins: [{ kind: "entity", state: "disabled" }] });
+    expect(report).toMatchObject({
+      clean: true,
+      problems: [],
+      verdict: { answer: "yes" },
+      logins: [{ kind: "entity", state: "disabled" }],
+    });
     expect(column(report.tokens, "type", "origin")).toEqual(tokens);
     expect(column(report.standing, "state")).toEqual(["stopped", "stopped"]);
     await expect(login("mia")).rejects.toThrow("permission denied");
@@ -131,7 +136,11 @@ describe("offboarding a person", () => {
     const away = members.map((member) => ({ ...member, search: async () => page }));
     const core = world.node.openCore({ auditMembers: async () => [...members, ...away] });
     const problems = ["the audit search is incomplete: node-2: it does not answer"];
-    expect(await offboard("mia", {}, { core })).toMatchObject({ clean: false, problems });
+    expect(await offboard("mia", {}, { core })).toMatchObject({
+      clean: false,
+      problems,
+      verdict: { answer: "unknown", reasons: problems },
+    });
     expect(await works(mia)).toBe(false);
   });
 

@@ -1,8 +1,10 @@
 /** The report of `offboard` as text. */
+import type { Verdict } from "@strongroom/runtime";
 import { RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import { table } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
+import { verdictIn } from "../output/verdict.ts";
 
 type Items<T> = readonly Readonly<T & { state: string }>[];
 
@@ -14,17 +16,31 @@ interface Report {
   readonly tokens: Items<{ accessor: string; display_name: string; origin: string; path: string; type: string }>;
   readonly leases: Items<{ id: string; error: string }>;
   readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
-  readonly secrets: Items<{ path: string; keys: string[]; certain: boolean; can_rotate: boolean; detail: string }>;
+  readonly grants?: Items<{ kind: string; name: string; detail: string }>;
+  readonly secrets: Items<{
+    path: string;
+    keys: string[];
+    certain: boolean;
+    can_rotate: boolean;
+    detail: string;
+    via?: string[];
+  }>;
+  /** The reasons of the verdict, and the doubts beside a "no". */
   readonly problems: readonly string[];
+  readonly verdict: Verdict;
 }
 
 export function reportOf(body: ApiBody | undefined): Report {
   const report = body?.data as Partial<Report> | undefined;
-  if (Array.isArray(report?.problems)) return report as Report;
+  if (Array.isArray(report?.problems))
+    return { ...(report as Report), verdict: verdictIn(report, { against: report.problems }) };
   throw new RemoteError("The response is not the report of an offboarding. Is this the address of a node?", 200);
 }
 
-export function reportText({ client, clean, logins, tokens, leases, standing, secrets, problems }: Report): string {
+export function reportText(report: Report): string {
+  const { client, clean, logins, tokens, leases, standing, grants = [], secrets, problems, verdict } = report;
+  const against = verdict.answer === "no" ? verdict.reasons : [];
+  const doubts = problems.filter((problem) => !against.includes(problem));
   const rows = [
     ...logins.map(({ kind, name, state }) => [kind, name, state, ""]),
     ...tokens.map(({ type, accessor, state, display_name: name, origin, path }) => [
@@ -40,6 +56,7 @@ export function reportText({ client, clean, logins, tokens, leases, standing, se
       each.state,
       each.destination + (each.has_owner ? "" : ", no owner"),
     ]),
+    ...grants.map(({ kind, name, state, detail }) => [kind, name, state, detail]),
     ...secrets.map((each) => ["secret", each.path, each.state, secretDetail(each)]),
   ];
   const due = secrets.filter(({ state }) => state === "due").length;
@@ -52,19 +69,25 @@ export function reportText({ client, clean, logins, tokens, leases, standing, se
             rows.map((row) => row.map(withoutControls)),
           ),
         ]),
-    ...(problems.length === 0 ? [] : [clean === undefined ? "Problems:" : "Not clean:"]),
-    ...problems.map((problem) => `  - ${withoutControls(problem)}`),
+    ...listed(clean === undefined ? "Problems:" : "Not clean:", against),
+    ...listed(`Unknown whether ${against.length > 0 ? "more" : "anything"} is left:`, doubts),
   ];
   if (clean === undefined) lines.push(`This is the plan for ${withoutControls(client.name)}. Nothing was changed.`);
-  if (clean === true) lines.push(`Clean: ${withoutControls(client.name)} has no access left.`);
+  else if (verdict.answer === "yes") lines.push(`Clean: ${withoutControls(client.name)} has no access left.`);
   if (clean !== undefined && due > 0) {
     lines.push(`${due === 1 ? "1 secret needs" : `${due} secrets need`} new values: see \`strongroom expiring\`.`);
   }
   return `${lines.join("\n")}\n`;
 }
 
-function secretDetail({ state, keys, certain, can_rotate: canRotate, detail }: Report["secrets"][number]): string {
-  if (state === "rotated") return "";
+function listed(heading: string, reasons: readonly string[]): string[] {
+  return reasons.length === 0 ? [] : [heading, ...reasons.map((reason) => `  - ${withoutControls(reason)}`)];
+}
+
+function secretDetail(secret: Report["secrets"][number]): string {
+  const { state, keys, certain, can_rotate: canRotate, detail, via = [] } = secret;
+  const followers = via.length === 0 ? "" : `via ${via.join(", ")}`;
+  if (state === "rotated") return followers;
   const known = `${certain ? "knows" : "may know"} ${keys.join(", ")}`;
-  return [known, detail || (canRotate ? "can rotate" : "")].filter((part) => part !== "").join("; ");
+  return [known, followers, detail || (canRotate ? "can rotate" : "")].filter((part) => part !== "").join("; ");
 }

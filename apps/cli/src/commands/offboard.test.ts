@@ -48,6 +48,17 @@ describe("offboard", () => {
     expect([code, JSON.parse(out).data.problems]).toEqual([3, ["a node is away"]]);
   });
 
+  it.each([
+    [{ answer: "yes" }, [], 0, "Clean: mia has no access left.\n"],
+    [{ answer: "unknown", reasons: ["away"] }, ["away"], 3, "Unknown whether anything is left:\n  - away\n"],
+    [{ answer: "no", reasons: ["a"] }, ["a", "b"], 3, "Not clean:\n  - a\nUnknown whether more is left:\n  - b\n"],
+  ])("takes its text and its exit code from the verdict %j", async (verdict, problems, code, out) => {
+    await harness.close();
+    const data = { ...PLAN, tokens: [], clean: code === 0, problems, verdict };
+    harness = await startHarness({ "PUT /v1/sys/offboard/mia": [200, { data }] });
+    expect(await harness.run(["offboard", "mia"])).toMatchObject({ code, out });
+  });
+
   it("sends no token as a name", async () => {
     expect((await harness.run(["offboard", "hvs.secret"])).code).toBe(1);
     expect(sent()).toEqual([]);

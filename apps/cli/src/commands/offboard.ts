@@ -1,20 +1,20 @@
 import { type Command, defineCommand } from "../command.ts";
-import { EXIT, LocalError } from "../errors.ts";
+import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
-import { EXIT_INCOMPLETE } from "./audit/records.ts";
+import { exitCodeOf } from "../output/verdict.ts";
 import { reportOf, reportText } from "./offboard-report.ts";
 
 export const offboard: Command = defineCommand({
   usage: "[options] CLIENT",
-  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans and leases, and stops links and webhooks. The secrets whose current values the client has read become due in \`strongroom expiring\`. The command can be repeated.
+  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans and leases, and stops links and webhooks. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
-Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1 and 2 for errors.
+Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could not be seen ("Unknown"), 1 and 2 for errors.
 
   strongroom offboard -plan userpass-mia
   strongroom offboard -rotate userpass-mia
@@ -51,6 +51,6 @@ Exit codes: 0 if nothing is left, 3 if something is left or could not be seen, 1
       : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self }) }));
     const report = reportOf(json);
     await print(context, format, { body: json ?? {}, table: () => reportText(report) });
-    return report.problems.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
+    return exitCodeOf(report.verdict);
   },
 });

@@ -100,7 +100,8 @@ export class Collector {
     const gaps = [...this.#hidden].flatMap(([reason, time]): SearchGap[] =>
       time > this.#until ? [] : [{ node: "", kind: "counted", message: `${reason}, and some of them may match` }],
     );
-    return { requests: this.#found, more: this.#end !== undefined, gaps, namesTokens: true };
+    const page = { requests: this.#found, more: this.#end !== undefined, gaps, namesTokens: true } as const;
+    return this.#query.alsoRead === undefined ? page : { ...page, hasAlsoRead: true };
   }
 
   #line(bytes: Buffer): void {

@@ -1,5 +1,5 @@
 /** Orders found requests and cuts them into pages. */
-import type { FoundRequest, SearchPage } from "./types.ts";
+import type { FoundRequest, SearchGap, SearchPage } from "./types.ts";
 
 /** The length of a time in a record, with which a position begins. */
 export const TIME_LENGTH = 24;
@@ -39,4 +39,8 @@ export function mergePages(pages: readonly SearchPage[], limit: number): SearchP
   const all = pages.flatMap(({ requests }) => requests);
   const page = firstPage(end === undefined ? all : all.filter((request) => positionOf(request) <= end), limit);
   return { ...page, more: page.more || end !== undefined, gaps: pages.flatMap(({ gaps }) => gaps) };
+}
+
+export function describeGap({ node, message }: SearchGap): string {
+  return node === "" ? message : `node ${node}: ${message}`;
 }

@@ -13,7 +13,7 @@ const PLACE = /"namespace":\{"id":"(\w+)"(?:,"path":"([ !#-[\]-~]*)")?\},"path":
 const NAMESPACE = '"namespace":{';
 const ADDRESS = '"remote_address":"';
 const ADDRESSES_CACHED = 10_000;
-/** With more names of a client, parsing each line is cheaper than searching it for each name. */
+/** With more names of a client, or more texts of paths, parsing each line is cheaper than searching it for each name. */
 const NAMES_SEARCHED_MAX = 16;
 
 export class Selection {
@@ -22,8 +22,8 @@ export class Selection {
   readonly #query: SearchQuery;
   readonly #tenantPath: string;
   readonly #tenantIds: ReadonlySet<string> | undefined;
-  /** The texts between the stars of the path. */
-  readonly #pieces: readonly string[];
+  readonly #isAsked: (path: string) => boolean;
+  readonly #isAlsoRead: (path: string) => boolean;
   /** Each selected line also contains one text of each list, as Latin-1. */
   readonly #texts: readonly (readonly string[])[];
   readonly #names: ClientNames | undefined;
@@ -31,11 +31,13 @@ export class Selection {
   readonly #admitted = new Map<string, boolean>();
 
   constructor(query: SearchQuery) {
-    const { path, tenant, requestId, client, errors, operations } = query;
+    const { path, alsoRead = [], tenant, requestId, client, errors, operations } = query;
     this.#query = query;
     this.#tenantPath = tenant?.path ?? "";
     this.#tenantIds = tenant && new Set(tenant.ids);
-    this.#pieces = (path === "" || path.endsWith("/") ? `${path}*` : path).split("*");
+    this.#isAsked = pathMatcher(path);
+    const [exact, patterns] = [new Set(alsoRead), alsoRead.filter((each) => each.includes("*")).map(pathMatcher)];
+    this.#isAlsoRead = (other) => exact.has(other) || patterns.some((matches) => matches(other));
     this.#networks = present(Networks.parse(query.addresses), "the query was checked");
     this.#names = query.names ?? (client === "" ? undefined : literalNames(client, this.#tenantPath));
     const [first = [""], ...others] = [
@@ -44,7 +46,7 @@ export class Selection {
       errors ? ['"error'] : [],
       operations.length === 1 ? [`"operation":"${operations[0]}"`] : [],
     ].filter((texts) => texts.length > 0);
-    const ofPath = requestId === "" ? needlesOf(path) : undefined;
+    const ofPath = requestId === "" ? needlesOfAll([path, ...alsoRead]) : undefined;
     this.needles = (ofPath ?? first).map((text) => Buffer.from(text));
     this.#texts = (ofPath ? [first, ...others] : others).map((texts) =>
       texts.map((text) => Buffer.from(text).toString("latin1")),
@@ -75,7 +77,7 @@ export class Selection {
     const found = foundRequest(record, this.#tenantPath);
     const isTaken =
       this.#isVisible(record.request?.namespace?.id) &&
-      this.#hasPath(found.path) &&
+      this.#hasPath(found.path, found.operation) &&
       this.#hasClient(record) &&
       (only !== "untraced" || (found.created !== "" && record.response?.auth?.lineage === undefined)) &&
       (!only?.startsWith("read") || (found.error === "" && found.result !== "not found")) &&
@@ -111,18 +113,9 @@ export class Selection {
     return this.#tenantIds?.has(namespaceId ?? "") ?? true;
   }
 
-  #hasPath(path: string): boolean {
-    const pieces = this.#pieces;
-    const [first = "", last = ""] = [pieces[0], pieces.at(-1)];
-    if (pieces.length === 1) return path === first;
-    if (!path.startsWith(first)) return false;
-    let at = first.length;
-    for (const piece of pieces.slice(1, -1)) {
-      at = path.indexOf(piece, at);
-      if (at < 0) return false;
-      at += piece.length;
-    }
-    return at <= path.length - last.length && path.endsWith(last);
+  /** Without `operation`, a path of `alsoRead` passes. */
+  #hasPath(path: string, operation = "read"): boolean {
+    return this.#isAsked(path) || (operation === "read" && this.#isAlsoRead(path));
   }
 
   #admits(address: string): boolean {
@@ -136,11 +129,33 @@ export class Selection {
   }
 }
 
+/** Returns the test for the `path` of a query. */
+export function pathMatcher(asked: string): (path: string) => boolean {
+  const pieces = (asked === "" || asked.endsWith("/") ? `${asked}*` : asked).split("*");
+  const [first = "", last = "", inner] = [pieces[0], pieces.at(-1), pieces.slice(1, -1)];
+  if (pieces.length === 1) return (path) => path === first;
+  return (path) => {
+    if (!path.startsWith(first)) return false;
+    let at = first.length;
+    for (const piece of inner) {
+      at = path.indexOf(piece, at);
+      if (at < 0) return false;
+      at += piece.length;
+    }
+    return at <= path.length - last.length && path.endsWith(last);
+  };
+}
+
 /** Leaves out the quotes: a token's id is the start of an HMAC, and a role's name the end of a path. */
 function textsOf({ tokens, entityIds, roles, displayNames, roleNames }: ClientNames): readonly string[] {
   const names = [...tokens, ...entityIds, ...roles, ...displayNames, ...roleNames.map(({ name }) => name)];
   const texts = new Set(names.map((name) => quote(name).slice(1, -1)));
   return texts.size > NAMES_SEARCHED_MAX ? [] : [...texts];
+}
+
+function needlesOfAll(paths: readonly string[]): readonly string[] | undefined {
+  const needles = new Set(paths.flatMap((path) => needlesOf(path) ?? ""));
+  return needles.has("") || needles.size > NAMES_SEARCHED_MAX ? undefined : [...needles];
 }
 
 /** A namespace may end after any segment of the path, so only a single segment is sure to appear as it is. */

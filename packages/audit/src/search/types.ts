@@ -5,6 +5,8 @@ import type { ClientNames } from "./client-names.ts";
 export interface SearchQuery {
   /** An exact path, a folder with a trailing slash, or a pattern with `*`. It is relative to `tenant`. */
   readonly path: string;
+  /** Further paths or patterns, of which only the reads are selected. A member of release 0.4.0 ignores them. */
+  readonly alsoRead?: readonly string[] | undefined;
   /** A name of the client as records have it. A member of release 0.3.0 takes only a display name or an entity id. */
   readonly client: string;
   /** Replaces `client` with all of its names. */
@@ -89,4 +91,6 @@ export interface SearchPage {
   readonly gaps: readonly SearchGap[];
   /** Missing in the page of a member of release 0.3.0, which ignores `names` and `only`, and names no tokens. */
   readonly namesTokens?: true;
+  /** Set if the query has `alsoRead`, and the member knows it. */
+  readonly hasAlsoRead?: true;
 }

@@ -66,6 +66,6 @@ export interface CoreServices {
   readonly tickets: Tickets;
   /** The sources of `sys/expiring`. */
   readonly expiring: readonly Source[];
-  /** Serves a request that an endpoint makes on behalf of its client. */
+  /** Serves a request that an endpoint makes on behalf of its client, from `innerRequest`. */
   readonly handle: (request: CoreRequest) => Promise<CoreResult>;
 }

@@ -6,6 +6,7 @@ export {
   type Batch,
   type CoreRequest,
   type CoreResult,
+  innerRequest,
   type JsonMembers,
   namespacePrefix,
   type WrapInfo,

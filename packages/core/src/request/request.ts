@@ -79,6 +79,16 @@ export interface Batch {
   audited(bytes: number): void;
 }
 
+/**
+ * Returns what the requests that an endpoint makes for its client take over from the client's own. A gate refuses them, since
+ * the endpoint could not tell a held request from one that has run. The approval of `outer` covers none of them.
+ */
+export function innerRequest(outer: CoreRequest): CoreRequest {
+  const { body: _body, upload: _upload, answerHeaders: _headers, idempotencyKey: _key, ...rest } = outer;
+  const { wrapTtlSeconds: _wrapping, mayWait: _mayWait, approved: _approved, ...shared } = rest;
+  return shared;
+}
+
 /** The request's namespace as the beginning of a path from the root. */
 export function namespacePrefix({ namespace }: Pick<CoreRequest, "namespace">): string {
   return namespace === "" ? "" : `${namespace}/`;

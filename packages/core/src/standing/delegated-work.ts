@@ -1,6 +1,6 @@
 /** Gives a job or an effect the transactions and audit records of work without a token. */
 import type { DelegatedWork } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { auditStep, type JobAuditParts } from "../audit/job-audit.ts";
 import { type Namespace, ownedBy } from "../common/namespace.ts";
 import type { EngineWork, EngineWorkParts } from "../mounts/engine-work.ts";
@@ -25,7 +25,8 @@ export function delegatedWork(
     (delegation, body) =>
       commands[mode]((tx) => {
         requireUnlockedNow(parts.namespaces, tx, namespace);
-        return body(work.storage(tx), mandateOf(parts, tx, delegation, mode), parts.mounts.finder(tx));
+        const mandate = mandateOf(parts, tx, delegation, mode);
+        return body(work.storage(tx), mandate, parts.mounts.finder(tx), () => clusterVersionOf(tx));
       });
   return {
     async audited(step, perform) {

@@ -5,9 +5,11 @@
 import { hash } from "node:crypto";
 import {
   type ExposureHooks,
+  flatMapPaced,
   type JobKind,
   type LogicalStorage,
   type MountInfo,
+  type MountWith,
   NamedRows,
   type PastRead,
   type RowReader,
@@ -30,15 +32,23 @@ export interface Seen {
   readonly isCertain: boolean;
 }
 
+export interface Secret {
+  readonly storage: RowReader;
+  readonly name: string;
+  readonly nowMs: number;
+  readonly mountWith?: MountWith | undefined;
+}
+
 /** One kind of secret, such as the static roles of an engine. */
 export interface ExposedKind {
   /** The start of the path that reads a secret; its name follows. */
   readonly prefix: string;
   /** Returns the name for a recorded path without the prefix, if such a path could once read a secret. */
   formerName?(path: string, mount: MountInfo): string | undefined;
-  current(storage: RowReader, name: string, nowMs: number): readonly SecretValue[];
+  /** Returns the values in parts, between which the caller pauses. A part may be empty. */
+  current(secret: Secret): Iterable<readonly SecretValue[]>;
   /** Is called only for a secret that has current values. The caller pauses between the items. */
-  seen(storage: LogicalStorage, name: string, read: PastRead, nowMs: number): Iterable<Seen> | AsyncIterable<Seen>;
+  seen(secret: Secret, read: PastRead): Iterable<Seen>;
   /** Returns the path that rotates one of the keys, if there is one. */
   rotatePath(storage: RowReader, name: string, keys: readonly string[]): string | undefined;
 }
@@ -74,12 +84,14 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
     return name?.split("/").includes("") === false ? name : undefined;
   };
   return {
-    async assess({ storage, mount, nowMs }, path, reads) {
+    async assess({ mount, ...context }, path, reads) {
+      const { storage } = context;
       const name = nameOf(path, mount);
-      const known = name === undefined ? [] : await knownValues(kind, { storage, name, nowMs }, reads);
-      if (name === undefined || known.length === 0) return undefined;
+      if (name === undefined) return undefined;
+      const { known, marked } = await compared(kind, { ...context, name }, reads);
+      if (known.length === 0) return undefined;
       const keys = [...new Set(known.map(({ key }) => key))].sort();
-      const marked = new Set(EXPOSED.read(storage, name)?.digests);
+      await storage.pacer.step(keys.length);
       return {
         path: kind.prefix + name,
         keys,
@@ -88,20 +100,19 @@ export function exposureHooks(kind: ExposedKind): ExposureHooks {
         rotatePath: kind.rotatePath(storage, name, keys),
       };
     },
-    async markDue({ storage, mount, nowMs }, path, reads) {
+    async markDue({ mount, ...context }, path, reads) {
+      const { storage, nowMs } = context;
       const name = nameOf(path, mount);
       if (name === undefined) return;
-      const [row, secret] = [EXPOSED.read(storage, name), { storage, name, nowMs }];
-      const earlier = stillExposed(kind, secret);
-      const known = await knownValues(kind, secret, reads);
-      const digests = [...new Set([...earlier, ...known.map(({ digest }) => digest)])];
+      const { known, marked, row } = await compared(kind, { ...context, name }, reads);
+      const digests = [...new Set([...marked, ...known.map(({ digest }) => digest)])];
       const readsMs = [...new Set([...(row?.readsMs ?? []), ...reads.map(({ timeMs }) => timeMs)])].slice(-READS_KEPT);
-      const sinceMs = row !== undefined && earlier.length > 0 ? row.sinceMs : Math.floor(nowMs);
+      const sinceMs = row !== undefined && marked.size > 0 ? row.sinceMs : Math.floor(nowMs);
       if (digests.length > 0) EXPOSED.write(storage, name, { sinceMs, digests, readsMs });
     },
     dismiss({ storage, mount, nowMs }, path) {
       const name = nameOf(path, mount);
-      if (name === undefined || stillExposed(kind, { storage, name, nowMs }).length === 0) return false;
+      if (name === undefined || !isExposed(kind, { storage, name, nowMs })) return false;
       EXPOSED.write(storage, name, { ...EXPOSED.require(storage, name), digests: [] });
       return true;
     },
@@ -117,61 +128,70 @@ export function exposureJob(kind: ExposedKind): JobKind {
       return row === undefined || row.digests.length === 0 ? undefined : { dueMs: row.sinceMs };
     },
     subject(storage, name, nowMs) {
-      if (stillExposed(kind, { storage, name, nowMs }).length === 0) return undefined;
+      if (!isExposed(kind, { storage, name, nowMs })) return undefined;
       const { sinceMs } = EXPOSED.require(storage, name);
       return { paths: [kind.prefix + name], dueMs: sinceMs, detail: "an offboarded client knows its value" };
     },
     async run(work, name) {
       await work.write(async (storage) => {
-        const [row, nowMs] = [EXPOSED.read(storage, name), work.nowMs()];
+        const { current, marked, row } = await compared(kind, { storage, name, nowMs: work.nowMs() }, []);
         if (row === undefined) return;
-        const digests = stillExposed(kind, { storage, name, nowMs });
-        await storage.pacer.step();
-        if (kind.current(storage, name, nowMs).length === 0) EXPOSED.delete(storage, name);
-        else if (digests.length < row.digests.length) EXPOSED.write(storage, name, { ...row, digests });
+        if (current.length === 0) EXPOSED.delete(storage, name);
+        else if (marked.size < row.digests.length) EXPOSED.write(storage, name, { ...row, digests: [...marked] });
       });
       return work.nowMs() + CHECK_MS;
     },
   };
 }
 
-interface Secret {
-  readonly storage: RowReader;
-  readonly name: string;
-  readonly nowMs: number;
+function isExposed(kind: ExposedKind, secret: Secret): boolean {
+  const marked = new Set(EXPOSED.read(secret.storage, secret.name)?.digests);
+  if (marked.size === 0) return false;
+  for (const part of kind.current(secret)) if (part.some(({ digest }) => marked.has(digest))) return true;
+  return false;
 }
 
-function stillExposed(kind: ExposedKind, { storage, name, nowMs }: Secret): readonly string[] {
-  const marked = EXPOSED.read(storage, name)?.digests ?? [];
-  if (marked.length === 0) return marked;
-  const current = new Set(kind.current(storage, name, nowMs).map(({ digest }) => digest));
-  return marked.filter((digest) => current.has(digest));
+interface Comparison {
+  readonly row: ExposedRow | undefined;
+  readonly current: readonly SecretValue[];
+  /** The digests in the row that are still current. */
+  readonly marked: ReadonlySet<string>;
+  /** The current values that the reads have returned, or may have. */
+  readonly known: readonly (SecretValue & Pick<Seen, "isCertain">)[];
 }
 
-async function knownValues(
+async function compared(
   kind: ExposedKind,
-  { storage, name, nowMs }: Secret & { readonly storage: LogicalStorage },
+  secret: Secret & { readonly storage: LogicalStorage },
   reads: readonly PastRead[],
-): Promise<readonly (SecretValue & Pick<Seen, "isCertain">)[]> {
-  await storage.pacer.step();
-  const current = kind.current(storage, name, nowMs);
-  if (current.length === 0) return [];
-  const row = EXPOSED.read(storage, name);
-  const marked = new Set(row?.digests);
-  const certainty = new Map<string, boolean>();
-  for (const read of reads) {
-    await storage.pacer.step(current.length);
-    for await (const { values, isCertain } of kind.seen(storage, name, read, nowMs)) {
+): Promise<Comparison> {
+  const { pacer } = secret.storage;
+  const row = EXPOSED.read(secret.storage, secret.name);
+  const current: SecretValue[] = [];
+  /** Has an entry for each current value, which is undefined while no read has returned it. */
+  const certainty = new Map<string, boolean | undefined>();
+  await pacer.step();
+  for (const part of kind.current(secret)) {
+    current.push(...part);
+    for (const { digest } of part) certainty.set(digest, undefined);
+    await pacer.step(part.length);
+  }
+  const marked = new Set(row?.digests.filter((digest) => certainty.has(digest)));
+  for (const read of current.length === 0 ? [] : reads) {
+    await pacer.step();
+    for (const { values, isCertain } of kind.seen(secret, read)) {
       // Only a version identifies the values of a read. For any other, the row knows better than today's timestamps.
       const isCovered = row?.readsMs.includes(read.timeMs) === true && !(isCertain && read.version > 0);
       for (const { digest } of values) {
-        if (!isCovered || marked.has(digest)) certainty.set(digest, isCertain || certainty.get(digest) === true);
+        if ((isCovered ? marked : certainty).has(digest))
+          certainty.set(digest, isCertain || certainty.get(digest) === true);
       }
-      await storage.pacer.step(values.length);
+      await pacer.step(values.length);
     }
   }
-  return current.flatMap((value) => {
+  const known = await flatMapPaced(pacer, current, (value) => {
     const isCertain = certainty.get(value.digest);
-    return isCertain === undefined ? [] : { ...value, isCertain };
+    return isCertain === undefined ? [] : { key: value.key, digest: value.digest, isCertain };
   });
+  return { row, current, marked, known };
 }

@@ -18,3 +18,8 @@ export function hasVersion8({ clusterVersion }: Pick<RequestContext, "clusterVer
 export function hasVersion9({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
   return clusterVersion === undefined || clusterVersion() >= 9;
 }
+
+/** Whether all members know the rows that are new in cluster version 10. */
+export function hasVersion10({ clusterVersion }: Pick<RequestContext, "clusterVersion">): boolean {
+  return clusterVersion === undefined || clusterVersion() >= 10;
+}

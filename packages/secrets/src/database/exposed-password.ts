@@ -7,11 +7,11 @@ import { STATIC_ROLES, type StaticRoleRow, userDigest } from "./static-role-row.
 
 export const EXPOSED_PASSWORD: ExposedKind = {
   prefix: "static-creds/",
-  current(storage, name) {
+  current({ storage, name }) {
     const role = STATIC_ROLES.read(storage, name);
-    return role === undefined || role.password === "" ? [] : valuesOf(role);
+    return role === undefined || role.password === "" ? [] : [valuesOf(role)];
   },
-  seen(storage, name, read) {
+  seen({ storage, name }, read) {
     const role = STATIC_ROLES.require(storage, name);
     const values = valuesOf(role);
     // The idle user keeps the password from before the last rotation, and the row does not say since when.

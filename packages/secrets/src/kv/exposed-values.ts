@@ -1,8 +1,17 @@
 /** Finds the values of a secret that a past read has returned. Values are compared one by one, whatever their keys. */
-import type { JsonNode, LogicalStorage, PastRead, RowReader } from "@strongroom/logical";
-import { CLOCK_SKEW_MS, digestOf, type ExposedKind, type SecretValue, type Seen } from "../common/exposures.ts";
+import type { JsonNode, PastRead } from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
+import {
+  CLOCK_SKEW_MS,
+  digestOf,
+  type ExposedKind,
+  type Secret,
+  type SecretValue,
+  type Seen,
+} from "../common/exposures.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
+import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
 import { createdBy, decodeAuthors } from "./version-authors.ts";
 
@@ -12,6 +21,26 @@ const VALUES_MAX = 10_000;
 const SETTING_KEY = /(?:^|[_.-])(?:user|username|host|hostname|port|database|dbname|db_name|region|ttl)$/i;
 const SECRET_KEY = /pass|pwd|secret|token|key/i;
 const SETTING_VALUE = /^[\w.@-]{1,253}$/;
+/** The values between two chances to pause, and the characters of a follower that are searched for them. */
+const PART = 256;
+const SEARCHED_A_PART = 1024 * 1024;
+const PAUSE: unique symbol = Symbol("pause");
+const GONE: ReadVersion = { version: undefined, isCertain: false };
+
+type Stored = Pick<Secret, "storage" | "name">;
+
+interface ReadVersion {
+  readonly version: number | undefined;
+  readonly isCertain: boolean;
+}
+
+interface Leaf {
+  /** The member of the secret in which the value lies, at any depth. */
+  readonly key: string;
+  readonly node: JsonNode;
+  readonly text: string;
+  readonly isSetting: boolean;
+}
 
 export const EXPOSED_PLAIN: ExposedKind = {
   prefix: "",
@@ -31,84 +60,164 @@ export const EXPOSED_VERSIONED: ExposedKind = {
   },
 };
 
-function current(storage: RowReader, name: string, nowMs: number): readonly SecretValue[] {
-  const version = readableVersion(KvRows.reader(storage).metadata(name), nowMs);
-  return version === undefined ? [] : [...(valuesOf(storage, name, version) ?? []), ...pendingValue(storage, name)];
+function* current(secret: Secret): Generator<readonly SecretValue[]> {
+  const version = currentVersion(secret);
+  if (version === undefined) return;
+  yield* valuesOf(secret, version);
+  yield pendingValue(secret);
 }
 
-async function* seen(storage: LogicalStorage, name: string, read: PastRead, nowMs: number): AsyncGenerator<Seen> {
-  const metadata = KvRows.reader(storage).metadata(name);
-  const writtenMs = (version: number): number => metadata?.versions.get(version)?.createdMs ?? Number.POSITIVE_INFINITY;
-  const versions = metadata?.versions.versions().toSorted((a, b) => a - b) ?? [];
-  const [before, soonAfter] = [
-    versions.findLast((each) => writtenMs(each) <= read.timeMs),
-    versions.filter((each) => writtenMs(each) > read.timeMs && writtenMs(each) <= read.timeMs + CLOCK_SKEW_MS),
-  ];
-  // Without the version that was read, any current value may be an old one.
-  const of = (version: number | undefined, isCertain: boolean): Seen => {
-    const values = version === undefined ? undefined : valuesOf(storage, name, version);
-    return values === undefined ? { values: current(storage, name, nowMs), isCertain: false } : { values, isCertain };
-  };
-  if (read.isWebhook) {
-    const authors = decodeAuthors(metadata?.authors ?? new Uint8Array(0));
-    const rotations = versions.filter((each) => createdBy(authors, each)["created_by"]?.["operation"] === "rotate");
-    const next = rotations.find((each) => writtenMs(each) > read.timeMs);
-    for (const version of [rotations.findLast((each) => writtenMs(each) <= read.timeMs), next]) {
-      if (version !== undefined) yield { values: await addedBy(storage, name, version), isCertain: true };
-    }
-    if (next === undefined) yield { values: pendingValue(storage, name), isCertain: true };
-    if (before === undefined) yield of(undefined, false);
-  } else if (read.version === 0) {
-    yield of(before, true);
-    for (const version of soonAfter) yield of(version, false);
-  } else {
-    // A secret that was deleted and created again has other versions under the same numbers.
-    yield of(writtenMs(read.version) <= read.timeMs + CLOCK_SKEW_MS ? read.version : undefined, true);
+function* seen(secret: Secret, read: PastRead): Generator<Seen> {
+  if (read.through !== undefined) yield* seenThrough(secret, read, read.through);
+  else if (read.isWebhook) yield* seenByWebhook(secret, read);
+  else {
+    // Without the version that was read, any current value may be an old one.
+    for (const { version, isCertain } of versionsRead(secret, read))
+      yield* asSeen(version === undefined ? current(secret) : valuesOf(secret, version), isCertain);
   }
 }
 
+function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {
+  const { metadata, versions, writtenMs } = historyOf(secret);
+  const authors = decodeAuthors(metadata?.authors ?? new Uint8Array(0));
+  const rotations = versions.filter((each) => createdBy(authors, each)["created_by"]?.["operation"] === "rotate");
+  const next = rotations.find((each) => writtenMs(each) > timeMs);
+  for (const version of [rotations.findLast((each) => writtenMs(each) <= timeMs), next]) {
+    if (version !== undefined) yield* asSeen(addedBy(secret, version), true);
+  }
+  if (next === undefined) yield { values: pendingValue(secret), isCertain: true };
+  if (!versions.some((each) => writtenMs(each) <= timeMs)) yield* asSeen(current(secret), false);
+}
+
+/** The follower's version shows which values it had. If that is gone, it may have had those of the source at that time. */
+function* seenThrough(source: Secret, read: PastRead, through: NonNullable<PastRead["through"]>): Generator<Seen> {
+  const { follower: place, keys, untilMs } = through;
+  const storage = source.mountWith?.(place.mountUuid)?.storage;
+  const follower = storage && { storage, name: place.path.slice(EXPOSED_VERSIONED.prefix.length) };
+  const isTaken = ({ key }: Leaf): boolean => keys?.includes(key) ?? true;
+  for (const { version, isCertain } of follower ? versionsRead(follower, read) : [GONE]) {
+    if (follower !== undefined && version !== undefined) {
+      yield* asSeen(heldBy(follower, version, { source, isTaken }), isCertain);
+      continue;
+    }
+    for (const then of versionsRead(source, { timeMs: Math.min(read.timeMs, untilMs), version: 0 }))
+      yield* asSeen(valuesOf(source, then.version ?? currentVersion(source), isTaken), false);
+  }
+}
+
+/** Yields the current values of the source that a version of a follower has. A taken one may be a part of a text. */
+function* heldBy(
+  follower: Stored,
+  version: number,
+  { source, isTaken }: { readonly source: Secret; readonly isTaken: (leaf: Leaf) => boolean },
+): Generator<readonly SecretValue[]> {
+  const texts = new Set<string>();
+  for (const leaf of leavesOf(KvRows.reader(follower.storage).document(follower.name, version))) {
+    if (leaf === PAUSE) yield [];
+    else texts.add(leaf.text);
+  }
+  const all = [...texts].join("\n");
+  const isHeld = (leaf: Leaf): boolean =>
+    texts.has(leaf.text) || (isTaken(leaf) && formsOf(leaf).some((form) => all.includes(form)));
+  yield* valuesOf(
+    source,
+    currentVersion(source),
+    isHeld,
+    Math.min(PART, Math.ceil(SEARCHED_A_PART / (all.length + 1))),
+  );
+}
+
+/** A text has a value as it is or as part of JSON, and each reference of a chain may percent-encode it. */
+function formsOf({ text, node }: Leaf): readonly string[] {
+  let forms = [text.toWellFormed(), node.kind === "string" ? fromUtf8(node.bytes().subarray(1, -1)) : text];
+  for (let depth = 0; depth < MAX_DEPTH; depth++) forms = [...new Set([...forms, ...forms.map(encodeURIComponent)])];
+  return forms;
+}
+
+/** Returns the versions that a read may have returned. `GONE` stands for one that is destroyed or dropped. */
+function versionsRead(secret: Stored, read: Pick<PastRead, "timeMs" | "version">): readonly ReadVersion[] {
+  const { metadata, versions, writtenMs } = historyOf(secret);
+  const kept = (version: number | undefined, isCertain: boolean): ReadVersion =>
+    version !== undefined && metadata?.versions.get(version)?.destroyed === false ? { version, isCertain } : GONE;
+  const latestMs = read.timeMs + CLOCK_SKEW_MS;
+  // A secret that was deleted and created again has other versions under the same numbers.
+  if (read.version > 0) return [kept(writtenMs(read.version) <= latestMs ? read.version : undefined, true)];
+  const before = versions.findLast((each) => writtenMs(each) <= read.timeMs);
+  const soonAfter = versions.filter((each) => writtenMs(each) > read.timeMs && writtenMs(each) <= latestMs);
+  return [kept(before, true), ...soonAfter.map((version) => kept(version, false))];
+}
+
+function historyOf({ storage, name }: Stored) {
+  const metadata = KvRows.reader(storage).metadata(name);
+  const writtenMs = (version: number): number => metadata?.versions.get(version)?.createdMs ?? Number.POSITIVE_INFINITY;
+  return { metadata, writtenMs, versions: metadata?.versions.versions().toSorted((a, b) => a - b) ?? [] };
+}
+
+function currentVersion({ storage, name, nowMs }: Secret): number | undefined {
+  return readableVersion(KvRows.reader(storage).metadata(name), nowMs);
+}
+
+function* asSeen(parts: Iterable<readonly SecretValue[]>, isCertain: boolean): Generator<Seen> {
+  for (const values of parts) yield { values, isCertain };
+}
+
 /** The values of a version that its predecessor lacks, or all of them if that is gone. */
-async function addedBy(storage: LogicalStorage, name: string, version: number): Promise<readonly SecretValue[]> {
-  const earlier = new Set(valuesOf(storage, name, version - 1)?.map(({ digest }) => digest));
-  await storage.pacer.step();
-  return valuesOf(storage, name, version)?.filter(({ digest }) => !earlier.has(digest)) ?? [];
+function* addedBy(secret: Stored, version: number): Generator<readonly SecretValue[]> {
+  const earlier = new Set<string>();
+  for (const part of valuesOf(secret, version - 1)) {
+    for (const { digest } of part) earlier.add(digest);
+    yield [];
+  }
+  for (const part of valuesOf(secret, version)) yield part.filter(({ digest }) => !earlier.has(digest));
 }
 
 /** The value that a webhook may have received, and that will become a version. */
-function pendingValue(storage: RowReader, name: string): readonly SecretValue[] {
+function pendingValue({ storage, name }: Stored): readonly SecretValue[] {
   const row = ROTATIONS.read(storage, name);
   return row?.pending === undefined ? [] : [{ key: row.key, digest: digestOf(row.pending.value) }];
 }
 
-/** Undefined if the version was destroyed or dropped. */
-function valuesOf(storage: RowReader, name: string, version: number): readonly SecretValue[] | undefined {
+/** Yields the selected values of a version in parts, and nothing if it was destroyed or dropped. */
+function* valuesOf(
+  { storage, name }: Stored,
+  version: number | undefined,
+  selects: (leaf: Leaf) => boolean = () => true,
+  partLength: number = PART,
+): Generator<readonly SecretValue[]> {
   const rows = KvRows.reader(storage);
-  if (rows.metadata(name)?.versions.get(version)?.destroyed !== false) return undefined;
+  if (version === undefined || rows.metadata(name)?.versions.get(version)?.destroyed !== false) return;
   const document = rows.document(name, version);
   const leaves: Leaf[] = [];
-  for (const { key, value } of document.members()) addLeaves(leaves, key, value, isSettingKey(key));
-  if (leaves.length > VALUES_MAX) return [{ key: "*", digest: digestOf(document.bytes()) }];
-  const secrets = leaves.filter(({ isSetting }) => !isSetting);
-  return (secrets.length > 0 ? secrets : leaves).map(({ key, text }) => ({ key, digest: digestOf(text) }));
-}
-
-interface Leaf {
-  /** The member of the secret in which the value lies, at any depth. */
-  readonly key: string;
-  readonly text: string;
-  readonly isSetting: boolean;
-}
-
-/** Stops once there are more than `VALUES_MAX`. `hasSettingKey` is about the innermost key. */
-function addLeaves(leaves: Leaf[], key: string, node: JsonNode, hasSettingKey: boolean): void {
-  if (leaves.length > VALUES_MAX) return;
-  if (node.kind === "object")
-    for (const member of node.members()) addLeaves(leaves, key, member.value, isSettingKey(member.key));
-  else if (node.kind === "array") for (const element of node.elements()) addLeaves(leaves, key, element, hasSettingKey);
-  else {
-    const text = node.asString() ?? node.asNumberText() ?? "";
-    if (text !== "") leaves.push({ key, text, isSetting: hasSettingKey && SETTING_VALUE.test(text) });
+  for (const leaf of leavesOf(document)) {
+    if (leaf === PAUSE) yield [];
+    else leaves.push(leaf);
   }
+  const secrets = leaves.filter(({ isSetting }) => !isSetting);
+  const compared = secrets.length > 0 ? secrets : leaves;
+  for (let at = 0; at < compared.length; at += partLength) {
+    const part = compared.slice(at, at + partLength).filter(selects);
+    if (leaves.length <= VALUES_MAX) yield part.map(({ key, text }) => ({ key, digest: digestOf(text) }));
+    else if (part.length === 0) yield [];
+    else return yield [{ key: "*", digest: digestOf(document.bytes()) }];
+  }
+}
+
+/** Yields the texts and numbers of a document, and `PAUSE` after each part of the work. */
+function* leavesOf(document: JsonNode): Generator<Leaf | typeof PAUSE> {
+  let visited = 0;
+  /** `hasSettingKey` is about the innermost key. */
+  function* visit(key: string, node: JsonNode, hasSettingKey: boolean): Generator<Leaf | typeof PAUSE> {
+    if (visited++ % PART === 0) yield PAUSE;
+    if (node.kind === "object")
+      for (const member of node.members()) yield* visit(key, member.value, isSettingKey(member.key));
+    else if (node.kind === "array") for (const element of node.elements()) yield* visit(key, element, hasSettingKey);
+    else {
+      const text = node.asString() ?? node.asNumberText() ?? "";
+      if (text !== "") yield { key, node, text, isSetting: hasSettingKey && SETTING_VALUE.test(text) };
+    }
+  }
+  yield PAUSE;
+  for (const { key, value } of document.members()) yield* visit(key, value, isSettingKey(key));
 }
 
 function isSettingKey(key: string): boolean {

@@ -9,6 +9,7 @@ import {
 import { linkAccess } from "./links/link-access.ts";
 import { LINKS } from "./links/link-rows.ts";
 import { deleteLink } from "./links/path-links.ts";
+import { flowsIn } from "./references/flows.ts";
 import { allFollowers, hasReferences } from "./references/followers.ts";
 import { referenceAccess } from "./references/reference-access.ts";
 import { endReference, REFERENCES, referenceOf } from "./references/reference-rows.ts";
@@ -22,6 +23,7 @@ export const KV_STANDING: StandingHooks = {
     return [...links, ...(await webhooksIn(context, "")), ...(await referencesIn(context))];
   },
   followers: allFollowers,
+  flows: flowsIn,
   rebind({ storage }, path, change) {
     const { name, link, rotation, reference } = rowAt(storage, path);
     if (link !== undefined) {

@@ -305,6 +305,37 @@ describe("the answers about policies", () => {
     }
   });
 
+  it.each<[gate: string, operation: string, pattern: string, isGated: boolean]>([
+    ["sys/policies/acl/admin", "update", "sys/policy*", true],
+    ["sys/policies/acl/admin", "update", "sys/policy/b*", false],
+    ["sys/policies/acl/admin", "update", "+/policy/admin", true],
+    ["identity/group/name/admins", "update", "identity/group/i*", true],
+    ["identity/entity/id/*", "update", "identity/entity/b*", true],
+    ["auth/approle/role/ci", "update", "auth/+/role/+/policies", true],
+    ["sys/auth/*", "update", "sys/mounts/*", true],
+    ["sys/auth/*", "update", "sys/mounts/secret*", false],
+    ["sys/leases/*", "update", "sys/revoke*", true],
+    ["auth/token/revoke", "update", "sys/leases/revoke-prefix/*", true],
+    ["auth/token/revoke", "update", "sys/leases/revoke-prefix/db/*", false],
+    ["secret/data/prod/*", "update", "secret/de*", true],
+    ["secret/data/prod/*", "update", "secret/destroy/test/*", false],
+    ["team/secret/data/prod/*", "update", "+/secret/destroy/*", true],
+  ])("find the gate on %s for %s on the pattern %s", async (gate, operation, path, isGated) => {
+    await withPolicies(gated(gate));
+    const { holders } = await world.write("sys/policies/who-can", { path, operation });
+    const ann = (holders as { name: string; conditions: string[] }[]).find(({ name }) => name.endsWith("users/ann"));
+    expect(ann?.conditions.includes("approval")).toBe(isGated);
+  });
+
+  it.each([
+    ["secret/data/db", "yes"],
+    ["secret/data/", "yes"],
+    ["secret/db", "unknown"],
+    ["sys/wrapping/lookup", "no"],
+  ])("say of the readers of %s whether the list is complete", async (path, answer) => {
+    expect(await world.write("team/sys/policies/who-can", { path })).toMatchObject({ verdict: { answer } });
+  });
+
   it.each<[string, string[]]>([
     [gated("secret/*") + open("sys/mounts/*"), ['wider right without one: delete on "sys/mounts/secret"']],
     [gated("secret/*") + open("sys/policy/*") + gated("sys/mounts/*"), ['update on "sys/policy/p"']],

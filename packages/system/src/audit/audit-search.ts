@@ -1,6 +1,7 @@
 /** `sys/audit-search`: the requests that all members have recorded, in order of time. */
 import {
   AUDITED_OPERATIONS,
+  describeGap,
   EVERY_REQUEST,
   mergePages,
   parseSearchQuery,
@@ -9,10 +10,12 @@ import {
 } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { invalid, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { requireAuditAccess } from "./audit-access.ts";
+import { followerReads } from "./follower-reads.ts";
 import { withPeople } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
@@ -87,7 +90,8 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     synopsis: "The requests that the cluster has recorded.",
     description:
       "It needs no rule of its own, but read and sudo on sys/audit-tail. In a namespace it finds only the requests to that " +
-      'namespace and those below it. "gaps" names the members that did not answer and the periods that have expired.',
+      'namespace and those below it. The read of a follower is listed under its source, with "via". "verdict" answers whether the ' +
+      'list is complete, and "gaps" names the members that did not answer and the periods that have expired.',
   });
 }
 
@@ -100,10 +104,13 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
       ? undefined
       : await reviewed(services, context, (review) => resolveClient(review, namespace, asked.client));
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
-  const { requests, more, ...page } = mergePages(await searchMembers(services, query), query.limit);
+  const followers = await reviewed(services, context, (review) => followerReads(review, namespace, query));
+  const pages = await searchMembers(services, { ...query, alsoRead: followers.alsoRead });
+  const { requests, more, ...page } = mergePages(pages, query.limit);
   // The last reads are known only once the whole period is read, so no later page could continue them.
   const isCut = more && query.only === "readers";
-  const gaps = [...page.gaps, ...untraced, ...(isCut ? [CUT] : [])];
+  const unseen = [...page.gaps, ...untraced, ...followers.gaps];
+  const verdict = verdictOf({ against: isCut ? [CUT.message] : [], doubts: unseen.map(describeGap) });
   const kind =
     client?.kind === "unknown" && (requests.length > 0 || (await isRecorded(services, query)))
       ? "recorded"
@@ -111,12 +118,13 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   const last = more && !isCut ? requests.at(-1) : undefined;
   const named = await reviewed(services, context, (review) => withPeople(review, namespace, requests));
   const data = {
-    requests: named.map((found) => ({ ...found })),
+    requests: named.map((found) => ({ ...followers.asReadOfSource(found) })),
     ...(kind && { client_kind: kind }),
     next: last === undefined ? "" : positionOf(last),
     until: query.until === "" ? new Date(nowMs).toISOString() : query.until,
-    complete: gaps.length === 0,
-    gaps: gaps.map((gap) => ({ ...gap })),
+    complete: verdict.answer === "yes",
+    gaps: [...unseen, ...(isCut ? [CUT] : [])].map((gap) => ({ ...gap })),
+    verdict,
   };
   const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(asked.client)}`;
   return withWarnings({ kind: "data", data }, kind === "unknown" ? [unknown] : []);

@@ -26,7 +26,11 @@ export async function searchMembers(
   const members = await dependencies.auditMembers();
   return await Promise.all(
     members.map(async (member) => {
-      const page = await member.search(query);
+      let page = await member.search(query);
+      if (query.alsoRead !== undefined && !page.hasAlsoRead && page.gaps.length === 0) {
+        const message = "it runs an older release, which does not find the reads of a secret's followers";
+        page = { ...page, gaps: [{ node: member.name, kind: "old_release", message }] };
+      }
       if (page.namesTokens) return page;
       const complete = (found: FoundRequest): FoundRequest => ({
         ...found,

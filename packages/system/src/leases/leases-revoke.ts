@@ -6,6 +6,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import type { FieldSchemas, Touch } from "@strongroom/logical";
+import { commonPath, parsePattern } from "@strongroom/policy";
 import { awaitRevocation } from "./await-revocation.ts";
 import { LEASE_ID_IN_PATH, leaseIdOf, revocationOf } from "./lease-body.ts";
 
@@ -67,5 +68,10 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
 
 /** To revoke the lease of a login is to revoke its token. */
 export function tokensUnder(prefix: string): readonly Touch[] {
-  return `${prefix}/`.startsWith(AUTH_PREFIX) ? [{ operation: "update", path: "auth/token/revoke" }] : [];
+  // A question about access may have wildcards.
+  const mayBeLogin = commonPath(
+    parsePattern(`${prefix}${prefix.endsWith("*") ? "" : "/"}`),
+    parsePattern(`${AUTH_PREFIX}*`),
+  );
+  return mayBeLogin !== undefined ? [{ operation: "update", path: "auth/token/revoke" }] : [];
 }

@@ -20,13 +20,13 @@ interface Held {
 
 /**
  * From the first commit on, the entity is refused and none of the client's tokens can create another. A role is deleted
- * by a request of the caller. Returns false if the client may still log in.
+ * by a request of the caller.
  */
-export async function endLogins(run: Offboarding, target: Target): Promise<boolean> {
+export async function endLogins(run: Offboarding, target: Target): Promise<void> {
   const { identities, tokens } = run.services;
   const { client, entity, role, subjects } = target;
   // Only a token can be named there.
-  if (isBehindSeal(client.namespace)) return true;
+  if (isBehindSeal(client.namespace)) return;
   // No later look finds the batch tokens that the cutoff ends.
   await run.review(async (review) => {
     const isOwn = ownerTest(review, client);
@@ -41,13 +41,7 @@ export async function endLogins(run: Offboarding, target: Target): Promise<boole
     }
     tokens.cutoffs.set(tx, subjects, run.nowMs());
   });
-  if (entity !== undefined) run.report.login(target, "disabled");
-  if (role === undefined) return target.openAt === undefined;
-  const path = run.report.pathOf(client.namespace, role);
-  const error = await run.request("delete", path);
-  run.report.login(target, error === "" ? "deleted" : "enabled");
-  if (error !== "") run.report.problems.add(`${path} still accepts logins, because it could not be deleted: ${error}`);
-  return error === "";
+  if (role !== undefined) await run.request("delete", run.report.pathOf(client.namespace, role));
 }
 
 /** Revokes and stops what the client holds, until a look finds nothing. Returns that look, and the leases that must end. */

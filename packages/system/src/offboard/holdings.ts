@@ -24,6 +24,8 @@ export interface Holdings {
   readonly standing: readonly Standing[];
   /** Links and webhooks that may be the client's, since no owner is recorded. */
   readonly ownerless: readonly Standing[];
+  /** True if the client has a valid token in a namespace above the request's. */
+  readonly isAbove: boolean;
   /** Says what could not be examined. */
   readonly unseen: readonly string[];
 }
@@ -36,12 +38,13 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const isOwn = ownerTest(review, client);
   const tokens: HeldToken[] = [];
   const unseen = new Set<string>();
+  let isAbove = false;
   for await (const { key, row } of review.tx.rows(TOKEN_ROWS)) {
     const entry = services.tokens.store.openUncached(key, row);
     if (!isOwn(entry)) continue;
     const [namespace, isLive] = [byId.get(ownerId(entry)), !entry.closing && !hasExpired(entry, nowMs)];
     if (namespace !== undefined) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
-    else if (isLive && enclosingOwner(within, entry)) unseen.add("the client belongs to a namespace above this one");
+    else if (isLive && enclosingOwner(within, entry)) isAbove = true;
   }
   const [standing, ownerless]: [Standing[], Standing[]] = [[], []];
   for (const namespace of namespaces) {
@@ -57,7 +60,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       else if (isOwnerOf(review, client, each)) standing.push(each);
     }
   }
-  return { namespaces, tokens, standing, ownerless, unseen: [...unseen] };
+  return { namespaces, tokens, standing, ownerless, isAbove, unseen: [...unseen] };
 }
 
 export async function* batchTokensIn(

@@ -7,6 +7,7 @@ import type { Standing } from "@strongroom/core/standing";
 import type { Exposure, ExposureHooks, PastRead } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { ClientRead } from "../clients/client-reads.ts";
+import { Flows } from "../flows.ts";
 import type { Review } from "../policies/review.ts";
 import type { Holdings } from "./holdings.ts";
 
@@ -23,8 +24,18 @@ export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDu
   readonly rotatePath: string | undefined;
   /** The reason why a rotation could hand the new value to the client; empty if it could not. */
   readonly obstacle: string;
+  /** The followers of it that the client has read. */
+  readonly via: readonly string[];
   readonly place: Place;
   readonly reads: readonly PastRead[];
+}
+
+/** The reads of one secret, and the paths of the followers among them. */
+interface ReadPlace {
+  readonly place: Place;
+  readonly flows: Flows;
+  readonly reads: PastRead[];
+  readonly via: Set<string>;
 }
 
 type Context = Parameters<ExposureHooks["assess"]>[0];
@@ -39,31 +50,70 @@ export async function knownSecrets(
   const calls = holdings.standing.flatMap(({ kind, namespace, uses: [use] }) =>
     kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...EVERY_CALL } : [],
   );
-  const byPlace = new Map<string, { readonly place: Place; readonly reads: PastRead[] }>();
-  for (const { path, ...read } of [...reads.map(pastRead), ...calls]) {
-    await pacer.step();
-    for (const place of placesOf(services, tx, within, path)) {
-      const key = `${place.mountUuid}/${place.path}`;
-      if (byPlace.get(key)?.reads.push(read) === undefined) byPlace.set(key, { place, reads: [read] });
-    }
-  }
   const secrets: KnownSecret[] = [];
-  for (const { place, reads: past } of byPlace.values()) {
+  for (const { place, flows, reads: past, via } of await readPlaces(review, within, [
+    ...reads.map(pastRead),
+    ...calls,
+  ])) {
     await pacer.step();
     const secret = await atPlace(services, { tx, nowMs }, place, async (hooks, context) => {
       const exposure = await hooks.assess(context, place.path, past);
       if (exposure === undefined) return undefined;
       const mount = place.namespace.path.slice(within.path.length) + context.mount.path;
+      const own = context.mount.path + exposure.path;
+      const followers = holdings.ownerless.length === 0 ? [] : await flows.followersOf((path) => path === own);
+      const open = followers.flatMap((each) =>
+        each.untilMs === Infinity ? flows.pathsOf(each.secret).slice(0, 1) : [],
+      );
       return {
         ...exposure,
         path: mount + exposure.path,
         rotatePath: exposure.rotatePath && mount + exposure.rotatePath,
-        obstacle: obstacleAt(holdings, place.namespace, context.mount.path + exposure.path),
+        obstacle: obstacleAt(holdings, place.namespace, own, open),
       };
     });
-    if (secret !== undefined) secrets.push({ ...secret, place, reads: past });
+    if (secret !== undefined) secrets.push({ ...secret, place, reads: past, via: [...via].sort() });
   }
   return secrets.sort((a, b) => (a.path < b.path ? -1 : 1));
+}
+
+/** A read of a follower is also one of each secret that it follows. */
+async function readPlaces(
+  review: Review,
+  within: Namespace,
+  reads: readonly (PastRead & { readonly path: string })[],
+): Promise<Iterable<ReadPlace>> {
+  const { services, tx, pacer } = review;
+  const flowsIn = new Map<string, Flows>();
+  const found = new Map<string, ReadPlace>();
+  for (const { path: given, ...read } of reads) {
+    await pacer.step();
+    const { namespace, path: below } = services.namespaces.tree(tx, "read").resolve(within, given);
+    if (!isOpen(namespace)) continue;
+    const flows = flowsIn.get(namespace.id) ?? (await Flows.of(review, namespace));
+    flowsIn.set(namespace.id, flows);
+    const entryOf = ({ mountUuid, path }: Omit<Place, "namespace">): ReadPlace => {
+      const key = `${mountUuid}/${path}`;
+      const entry = found.get(key) ?? { place: { namespace, mountUuid, path }, flows, reads: [], via: new Set() };
+      found.set(key, entry);
+      return entry;
+    };
+    const places = placesOf(services, tx, within, given);
+    for (const place of places) entryOf(place).reads.push(read);
+    // A webhook gets only the new values of its own secret.
+    for (const follower of read.isWebhook ? [] : [...places, ...flows.disabledAt(below)]) {
+      for (const { secret, keys, untilMs } of await flows.sourcesOf(follower)) {
+        const source = entryOf(secret);
+        source.reads.push({ ...read, through: { follower, keys, untilMs } });
+        source.via.add(given);
+      }
+    }
+  }
+  return found.values();
+}
+
+function isOpen(namespace: Namespace): boolean {
+  return !namespace.closing && !isBehindSeal(namespace) && !lockedBy(namespace);
 }
 
 /** The places that a path may stand for. A mount may have moved since the path was recorded. */
@@ -74,7 +124,7 @@ export function placesOf(
   given: string,
 ): readonly Place[] {
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
-  if (namespace.closing || isBehindSeal(namespace) || lockedBy(namespace)) return [];
+  if (!isOpen(namespace)) return [];
   const mounts = services.mounts.all(tx, "read");
   return refsOf(mounts.of(namespace.id), path).flatMap(({ mountUuid, path: below }) => {
     const backend = mounts.enabled(mountUuid)?.backend;
@@ -101,6 +151,7 @@ export async function atPlace<T>(
       storage: mounts.storage(enterNamespace(tx, namespace), mount),
       mount: mount.info,
       nowMs,
+      mountWith: mounts.finder(tx, namespace),
     });
   } finally {
     enterNamespace(tx, before);
@@ -113,12 +164,20 @@ function pastRead({ path, time, version, isWebhook }: ClientRead): PastRead & { 
   return { path, timeMs: Date.parse(time), version, isWebhook };
 }
 
-function obstacleAt({ standing, ownerless }: Holdings, namespace: Namespace, path: string): string {
+/** `followers` are the paths of the secrets that would get the new value too. */
+function obstacleAt(
+  { standing, ownerless }: Holdings,
+  namespace: Namespace,
+  path: string,
+  followers: readonly string[],
+): string {
   const receives = (each: Standing): boolean =>
     each.namespace.id === namespace.id &&
     (each.kind === "webhook" || each.state !== "stopped") &&
     each.uses.some(
-      (use) => use.capabilities.includes("read") && (use.isFolder ? path.startsWith(use.path) : path === use.path),
+      (use) =>
+        use.capabilities.includes("read") &&
+        (use.isFolder ? [path, ...followers].some((one) => one.startsWith(use.path)) : path === use.path),
     );
   const [own, unknown] = [standing.find((each) => each.kind === "webhook" && receives(each)), ownerless.find(receives)];
   if (own !== undefined) return "its webhook is the client's";

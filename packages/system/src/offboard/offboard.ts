@@ -57,7 +57,8 @@ function offboardPath(services: Services): SystemPath {
     synopsis: "Offboard a person, a role or a token.",
     description:
       "It disables the entity or deletes the role, revokes tokens and leases, stops links and webhooks, and marks the " +
-      'secrets that the client knows as due. "problems" says why the result is not clean. It can be repeated.',
+      'secrets that the client knows as due. "verdict" answers whether nothing is left: yes, no or unknown. ' +
+      '"problems" has all reasons. It can be repeated.',
   });
 }
 

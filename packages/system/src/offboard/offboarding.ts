@@ -2,6 +2,7 @@
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
+import { innerRequest, PermissionDeniedError } from "@strongroom/core/request";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
@@ -20,6 +21,8 @@ export class Offboarding {
   readonly within: Namespace;
   readonly commands: Commands;
   readonly report: Report;
+  /** The errors of its requests, by their paths. */
+  readonly failures: Map<string, string> = new Map();
   #requests = 0;
 
   constructor(services: Services, context: Context, fields: FieldSchemas) {
@@ -48,16 +51,24 @@ export class Offboarding {
     return this.commands.read((transaction) => read(reviewOf(this.services, { transaction, nowMs: this.nowMs() })));
   }
 
-  /** Makes a request with the caller's token, which is authorized and audited like any other. Returns its error, or "". */
+  /**
+   * Makes a request with the caller's token, which is authorized and audited like any other. Returns its error, or "". The
+   * error only explains: the state afterwards decides whether something is left.
+   */
   async request(operation: "update" | "delete", path: string): Promise<string> {
-    const { body: _, answerHeaders: __, idempotencyKey: ___, wrapTtlSeconds: ____, ...shared } = this.context.request;
+    const shared = innerRequest(this.context.request);
     const id = `${shared.id}.${++this.#requests}`;
     try {
       await this.services.handle({ ...shared, id, operation, path, query: new Map() });
       return "";
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
-      return error.message.replace(/^1 error occurred:\s*\* /, "").trim();
+      const isGated = error instanceof PermissionDeniedError && error.subcode === "approval_required";
+      const command = `strongroom ${operation === "delete" ? "delete" : "write -f"} -approval-reason=REASON ${path}`;
+      const text = error.message.replace(/^1 error occurred:\s*\* /, "").trim();
+      const failure = isGated ? `${text}. Ask for it with \`${command}\`, and then repeat` : text;
+      this.failures.set(path, failure);
+      return failure;
     }
   }
 }

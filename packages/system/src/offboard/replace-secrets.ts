@@ -26,20 +26,15 @@ export function markDue(run: Offboarding, secrets: readonly KnownSecret[]): Prom
 export async function rotate(run: Offboarding, find: () => Promise<readonly KnownSecret[]>): Promise<Set<string>> {
   const { clock } = run.services.dependencies;
   const untilMs = run.halfwayMs();
-  const [rotated, failed] = [new Set<string>(), new Set<string>()];
+  const rotated = new Set<string>();
   for (let round = 0; round < ROTATIONS_OF_A_SECRET; round++) {
     const secrets = new Map((await find()).map((secret) => [secret.path, secret]));
     await eachAtMost(ROTATIONS_AT_A_TIME, [...secrets.values()], async (secret) => {
       const { path, rotatePath, obstacle } = secret;
-      if (rotatePath === undefined || obstacle !== "" || failed.has(path)) return;
-      if (clock.monotonicMs() > untilMs) {
-        run.report.problems.add("the request had no time for all rotations: repeat it");
-        return;
-      }
-      const error = await run.request("update", rotatePath);
-      if (error === "") run.report.secret(secret, "rotated");
-      else run.report.problems.add(`${path} could not be rotated: ${error}`);
-      (error === "" ? rotated : failed).add(path);
+      if (rotatePath === undefined || obstacle !== "" || run.failures.has(rotatePath)) return;
+      if (clock.monotonicMs() > untilMs || (await run.request("update", rotatePath)) !== "") return;
+      run.report.secret(secret, "rotated");
+      rotated.add(path);
     });
   }
   return rotated;

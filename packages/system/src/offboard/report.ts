@@ -2,26 +2,33 @@
 import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type JsonValue, type LogicalResponse, withWarnings } from "@strongroom/logical";
+import { verdictOf } from "@strongroom/runtime";
 import type { HeldLease } from "./held-leases.ts";
 import type { HeldToken } from "./holdings.ts";
 import type { KnownSecret } from "./known-secrets.ts";
 import type { Target } from "./target.ts";
 
 const ITEMS_MAX = 10_000;
+/** The audit record of the response has an HMAC of each key, and is made without a pause. */
+const KEYS_MAX = 1000;
 
 type Item = { readonly [member: string]: JsonValue };
-type List = "logins" | "tokens" | "leases" | "standing" | "secrets";
+type List = "logins" | "tokens" | "leases" | "standing" | "grants" | "secrets";
 
 /** An item that is added again replaces the earlier one, so each has its last state. */
 export class Report {
-  /** The reasons why the offboarding is not clean, or would not be. */
+  /** What speaks against a clean result. */
   readonly problems: Set<string> = new Set();
+  /** What could not be examined, or may be the client's. */
+  readonly doubts: Set<string> = new Set();
+  readonly #warnings = new Set<string>();
   readonly #within: Namespace;
   readonly #lists: Readonly<Record<List, Map<string, Item>>> = {
     logins: new Map(),
     tokens: new Map(),
     leases: new Map(),
     standing: new Map(),
+    grants: new Map(),
     secrets: new Map(),
   };
 
@@ -61,26 +68,36 @@ export class Report {
     this.#lists.standing.set(full, { destination, has_owner: owner !== undefined, kind, path: full, state });
   }
 
+  /** Adds access of any other kind. */
+  grant(item: Readonly<Record<"kind" | "name" | "state" | "detail", string>>): void {
+    this.#lists.grants.set(`${item.kind} ${item.name}`, item);
+  }
+
   secret(secret: KnownSecret, state: "current" | "due" | "rotated", detail = ""): void {
-    const { path, keys, isCertain, rotatePath, obstacle } = secret;
+    const { path, isCertain, rotatePath, obstacle, via } = secret;
+    const keys = secret.keys.slice(0, KEYS_MAX);
+    if (keys.length < secret.keys.length)
+      this.#warnings.add(`Only ${KEYS_MAX} of the known keys of ${path} are listed.`);
     const canRotate = rotatePath !== undefined && obstacle === "";
-    this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, path, state });
+    this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, path, state, via });
   }
 
   response({ client, label }: Target, { isPlan }: { readonly isPlan: boolean }): LogicalResponse {
     const lists = Object.entries(this.#lists);
+    const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
     const data = {
       client: {
         id: this.pathOf(client.namespace, client.name),
         kind: client.kind === "unknown" ? "former" : client.kind,
         name: this.pathOf(client.namespace, label),
       },
-      ...(!isPlan && { clean: this.problems.size === 0 }),
+      ...(!isPlan && { clean: verdict.answer === "yes" }),
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
-      problems: [...this.problems],
+      problems: [...this.problems, ...this.doubts],
+      verdict,
     };
     const cut = lists.filter(([, { size }]) => size > ITEMS_MAX);
     const warnings = cut.map(([name, { size }]) => `Only ${ITEMS_MAX} of ${size} ${name} are listed.`);
-    return withWarnings({ kind: "data", data }, warnings);
+    return withWarnings({ kind: "data", data }, [...warnings, ...this.#warnings]);
   }
 }

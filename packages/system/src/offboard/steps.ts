@@ -2,19 +2,19 @@
 import { tokenIdOf } from "@strongroom/audit";
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
 import { clientSubjects, hasCutoffs } from "@strongroom/core/token";
-import { formatTimestamp, invalid, type LogicalResponse, refused } from "@strongroom/logical";
+import { invalid, type LogicalResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
 import { requireAuditAccess } from "../audit/audit-access.ts";
-import { isEntityId, unknownClient } from "../clients/resolve-client.ts";
+import { unknownClient } from "../clients/resolve-client.ts";
 import { awaitLeases, suspectsAmong } from "./await-leases.ts";
 import { endHoldings, endLogins, heldBy } from "./end-access.ts";
-import { type HeldLease, strayLeases, unrecordedLeases } from "./held-leases.ts";
+import { type HeldLease, strayLeases } from "./held-leases.ts";
 import { History } from "./history.ts";
 import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
-import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
+import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
-import { type Target, targetOf } from "./target.ts";
+import { targetOf } from "./target.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
 const OVERLAP_MS = 60_000;
@@ -29,10 +29,7 @@ export interface Wish {
   readonly includesSelf: boolean;
 }
 
-interface Case {
-  readonly target: Target;
-  /** Undefined if the caller may not search the audit trail. */
-  readonly history: History | undefined;
+interface Opened extends Case {
   readonly isSelf: boolean;
   readonly isUpgraded: boolean;
 }
@@ -66,7 +63,7 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     throw invalid('the client has the token of this request: use another token, or confirm with "self"');
   }
   const startMs = services.dependencies.clock.wallMs();
-  const areLoginsClosed = await endLogins(run, target);
+  await endLogins(run, target);
   let { holdings, leases } = await endHoldings(run, target, target.client);
   if (history !== undefined) {
     await history.addReads();
@@ -79,20 +76,21 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     await history.addReadsOf(holdings.standing);
   }
   await markDue(run, await secretsOf(run, history, holdings));
-  const mayRotate = areLoginsClosed && !holdings.tokens.some(({ isLive }) => isLive);
-  if (wish.rotates && !mayRotate)
+  const isShutOut = !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
+  const rotates = wish.rotates && isShutOut && target.openAt === undefined;
+  if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
-  const rotated =
-    wish.rotates && mayRotate ? await rotate(run, () => secretsOf(run, history, holdings)) : new Set<string>();
+  const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;
   await reportLeases(run, history, { own: leases, holdings });
-  await check(run, opened, rotated);
+  await reportRemains(run, opened, rotated);
   const { name } = target.client;
-  services.dependencies.logger.info("offboarded a client", { client: name, problems: report.problems.size });
+  const problems = report.problems.size + report.doubts.size;
+  services.dependencies.logger.info("offboarded a client", { client: name, problems });
   return report.response(target, { isPlan: false });
 }
 
 /** Throws `LogicalError` for a name of which neither the state nor the audit trail has a trace. */
-async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">): Promise<Case> {
+async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "since">): Promise<Opened> {
   const { services, context, within, report } = run;
   const { isKnown, ...found } = await run.review(async (review) => {
     const { tx } = review;
@@ -119,7 +117,7 @@ async function open(run: Offboarding, { name, since }: Pick<Wish, "name" | "sinc
     throw invalid(`a batch token cannot be ended alone: offboard ${owner || "its login"}, or revoke its login path`);
   }
   if (history === undefined) {
-    report.problems.add(
+    report.doubts.add(
       "the secrets that the client has read are unknown: this token needs read and sudo on sys/audit-tail",
     );
   }
@@ -136,10 +134,6 @@ function maySearch({ services, context, fields }: Offboarding): boolean {
   }
 }
 
-function secretsOf(run: Offboarding, history: History | undefined, holdings: Holdings): Promise<KnownSecret[]> {
-  return run.review((review) => knownSecrets(review, run.within, { reads: history?.reads ?? [], holdings }));
-}
-
 async function reportLeases(
   run: Offboarding,
   history: History | undefined,
@@ -153,74 +147,15 @@ async function reportLeases(
     history,
   );
   for (const lease of own) run.report.lease(lease, "revoked");
-  const remaining = [...left.filter(({ id }) => ids.has(id)), ...suspects];
-  for (const lease of remaining) run.report.lease(lease);
-  const [first] = remaining;
-  if (first === undefined) return;
-  const more = remaining.length > 1 ? `, nor are ${remaining.length - 1} more` : "";
-  run.report.problems.add(
-    `the lease ${first.id} is not revoked yet${more}: ${first.entry.error || "repeat the request"}`,
-  );
-}
-
-/** Looks at the state once more, and reports what is left. */
-async function check(run: Offboarding, opened: Case, rotated: ReadonlySet<string>): Promise<void> {
-  const { report, services } = run;
-  const { client, entity } = opened.target;
-  const holdings = await run.review((review) => holdingsOf(review, run.within, opened.history?.client ?? client));
-  const secrets = await secretsOf(run, opened.history, holdings);
-  const live = holdings.tokens.filter(({ isLive }) => isLive);
-  for (const token of live) report.token(token, "live");
-  if (live.length > 0) report.problems.add(`the client has ${live.length} valid tokens again: repeat the request`);
-  for (const { kind, namespace, path, state } of holdings.standing) {
-    if (state !== "stopped") report.problems.add(`the ${kind} ${report.pathOf(namespace, path)} is not stopped`);
-  }
-  const isEnabled = await run.review(({ tx }) =>
-    inNamespace(
-      tx,
-      client.namespace,
-      () => entity !== undefined && services.identities.of(tx, entity.id) !== undefined,
-    ),
-  );
-  if (isEnabled) report.problems.add("the client's entity was enabled again");
-  for (const secret of secrets) {
-    const detail = rotated.has(secret.path) ? "the rotation has not replaced these keys" : secret.obstacle;
-    report.secret(secret, secret.isDue ? "due" : "current", detail);
-    if (!secret.isDue) report.problems.add(`${secret.path} has changed and is not marked as due: repeat the request`);
-  }
-  await reportLimits(run, opened, holdings);
-}
-
-/** Reports the links and webhooks, and what an offboarding cannot see or end. */
-async function reportLimits(run: Offboarding, { target, history }: Case, holdings: Holdings): Promise<void> {
-  const { report, services } = run;
-  for (const each of [...holdings.standing, ...holdings.ownerless]) report.standing(each);
-  for (const { kind, namespace, path } of holdings.ownerless) {
-    report.problems.add(`the ${kind} ${report.pathOf(namespace, path)} has no owner: adopt or delete it`);
-  }
-  for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.problems.add(text);
-  if (target.openAt !== undefined) {
-    const mount = report.pathOf(target.client.namespace, target.openAt);
-    report.problems.add(`${mount} may still accept the client, which has no entity: give it one, and offboard that`);
-  }
-  if (target.client.kind === "unknown" && isEntityId(target.client.name)) {
-    report.problems.add("the entity is deleted, so a login would create a new one: offboard each login by its name");
-  }
-  if (history === undefined) return;
-  const paths = history.reads.map(({ path }) => path);
-  const { leases, untilMs } = await run.review(async (review) => ({
-    leases: await unrecordedLeases(review, holdings.namespaces, paths),
-    untilMs: services.tokens.batchLogins.unrecordedUntilMs(review.tx, review.nowMs),
-  }));
-  for (const lease of leases) report.lease(lease);
-  if (leases.length > 0) {
-    report.problems.add(
-      `${leases.length} leases of batch tokens from before the upgrade may be the client's: revoke them`,
-    );
-  }
-  if (untilMs > 0 && history.tracedBatch && !target.client.name.startsWith("auth/token/roles/")) {
-    report.problems.add(
-      `batch tokens that the client created before the upgrade may be valid until ${formatTimestamp(untilMs)}: revoke the path that created them, which audit search shows, and repeat with since set to the time of the upgrade`,
-    );
+  const remaining = left.filter(({ id }) => ids.has(id));
+  for (const [leases, reasons] of [
+    [remaining, run.report.problems],
+    [suspects, run.report.doubts],
+  ] as const) {
+    for (const lease of leases) run.report.lease(lease);
+    const [first] = leases;
+    if (first === undefined) continue;
+    const more = leases.length > 1 ? `, nor are ${leases.length - 1} more` : "";
+    reasons.add(`the lease ${first.id} is not revoked yet${more}: ${first.entry.error || "repeat the request"}`);
   }
 }

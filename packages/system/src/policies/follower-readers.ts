@@ -41,7 +41,7 @@ export async function addFollowerReaders(
 ): Promise<void> {
   if (all.length === 0) return;
   if (all.length > MAX_FOLLOWERS)
-    list.warn(`only the readers of ${MAX_FOLLOWERS} of ${all.length} followers are listed`);
+    list.warn(`only the readers of ${MAX_FOLLOWERS} of ${all.length} followers are listed`, "doubts");
   const followers = all.slice(0, MAX_FOLLOWERS);
   const membersOf = (reached: readonly string[]): object => {
     const via = reached.map((path) => list.placeOf(namespace) + path);

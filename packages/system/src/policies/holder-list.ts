@@ -4,7 +4,7 @@ import type { SystemContext } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { Standing } from "@strongroom/core/standing";
 import { formatTimestamp, type LogicalResponse, RawJson, refused, withWarnings } from "@strongroom/logical";
-import { utf8 } from "@strongroom/runtime";
+import { utf8, type Verdict, verdictOf } from "@strongroom/runtime";
 import { auditIdOf, type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
@@ -28,6 +28,7 @@ export class HolderList {
   /** Each holder is encoded when it is added, so that a long list does not block the worker at the end. */
   readonly #encoded: string[] = [];
   readonly #warnings = new Set<string>();
+  readonly #reasons = { against: new Set<string>(), doubts: new Set<string>() };
   #characters = 0;
   #isClientKnown: boolean;
 
@@ -59,6 +60,7 @@ export class HolderList {
     const place = this.placeOf(home);
     this.warn(
       `batch tokens from before the upgrade to 0.4.0 are not listed${place && ` for ${place}`}, and may be valid until ${formatTimestamp(untilMs)}`,
+      "doubts",
     );
   }
 
@@ -92,12 +94,20 @@ export class HolderList {
     return path.slice(this.#within.path.length);
   }
 
-  warn(warning: string): void {
-    this.#warnings.add(this.#warnings.size < WARNINGS_MAX ? warning : "there are more warnings than these");
+  /** `among` makes the warning a reason why the list is incomplete, or may be. */
+  warn(warning: string, among?: "against" | "doubts"): void {
+    const shown = this.#warnings.size < WARNINGS_MAX ? warning : "there are more warnings than these";
+    this.#warnings.add(shown);
+    if (among !== undefined) this.#reasons[among].add(shown);
+  }
+
+  /** Answers whether the list is complete. */
+  verdict(): Verdict {
+    return verdictOf({ against: [...this.#reasons.against], doubts: [...this.#reasons.doubts] });
   }
 
   /** Throws `LogicalError` if nothing had the name of the client. */
-  response(data: Readonly<Record<string, string>>): LogicalResponse {
+  response(data: JsonMembers): LogicalResponse {
     if (!this.#isClientKnown) throw unknownClient(this.#client?.name ?? "");
     const holders = new RawJson(utf8(`[${this.#encoded.join(",")}]`));
     return withWarnings({ kind: "data", data: { ...data, holders } }, [...this.#warnings]);

@@ -13,16 +13,7 @@ import {
   renderLiterally,
   widestPattern,
 } from "@strongroom/policy";
-import {
-  type Access,
-  accessTo,
-  granting,
-  isTemplated,
-  meetsEffect,
-  type Query,
-  type Question,
-  unionOf,
-} from "./holder-access.ts";
+import { type Access, accessTo, granting, isTemplated, type Query, type Question, unionOf } from "./holder-access.ts";
 import type { Holder } from "./holders.ts";
 import { pacerOfAcl, type Review } from "./review.ts";
 
@@ -30,11 +21,13 @@ import { pacerOfAcl, type Review } from "./review.ts";
 type Resolve = (path: string) => Omit<Query, "operation">;
 
 export class PatternQuestion implements Question {
+  /** The names of the policies with a gate among those that `relevantRules` has seen. */
+  readonly gatedPolicies: Set<string> = new Set();
+  readonly pattern: string;
+  readonly operation: Query["operation"];
+  readonly resolve: Resolve;
   readonly #review: Review;
-  readonly #operation: Query["operation"];
-  readonly #resolve: Resolve;
   readonly #spelling: Query["spelling"];
-  readonly #effect: Query["effect"];
   readonly #isListing: boolean;
   /** The pattern, for a list also in the other forms in which rules name a folder. */
   readonly #scopes: readonly PathPattern[];
@@ -45,17 +38,19 @@ export class PatternQuestion implements Question {
     resolve: Resolve,
   ) {
     this.#review = review;
-    this.#operation = operation;
-    this.#resolve = resolve;
-    ({ spelling: this.#spelling, effect: this.#effect } = resolve(pattern));
+    this.pattern = pattern;
+    this.operation = operation;
+    this.resolve = resolve;
+    this.#spelling = resolve(pattern).spelling;
     this.#isListing = operation === "list" || operation === "scan";
     const bare = pattern.replace(/\/\*?$/, "");
     const forms = this.#isListing ? [pattern, bare, bare.endsWith("*") ? bare : `${bare}/`] : [pattern];
     this.#scopes = [...new Set(forms)].map((form) => this.#spelled(parsePattern(form)));
   }
 
-  relevantRules({ rules }: Policy): readonly PathRule[] {
-    return rules.filter((rule) => this.#partOf(rule) !== undefined || meetsEffect(rule, this.#effect));
+  relevantRules({ name, rules }: Policy): readonly PathRule[] {
+    if (rules.some(({ gate }) => gate !== undefined)) this.gatedPolicies.add(name);
+    return rules.filter((rule) => this.#partOf(rule) !== undefined);
   }
 
   async answer(
@@ -68,12 +63,12 @@ export class PatternQuestion implements Question {
           rules.filter((rule) => isTemplated(rule) && renderLiterally(rule.template, templates) === undefined),
         )
       : [];
-    const useful = open.filter(({ capabilities }) => capabilities.has(NEEDED[this.#operation]));
+    const useful = open.filter(({ capabilities }) => capabilities.has(NEEDED[this.operation]));
     if (useful.length === 0) return own;
     const parts = { reaches: useful.flatMap((rule) => this.#partOf(rule) ?? []), except: [] };
     return unionOf([
       ...(own ? [own] : []),
-      { rules: granting(useful, this.#operation), conditions: ["identity"], parts },
+      { rules: granting(useful, this.operation), conditions: ["identity"], parts },
     ]);
   }
 
@@ -86,11 +81,12 @@ export class PatternQuestion implements Question {
     const byRule = new Map<string, Access>();
     await patterns.visit<boolean>(this.#scopes, pacer, (path, shorter) => {
       const asked = this.#isListing && !path.endsWith("/") ? `${path}/` : path;
-      const query = { ...this.#resolve(asked), operation: this.#operation };
+      // The ACL lacks the rules of other paths, so `TwinGates` judges the effect.
+      const query = { ...this.resolve(asked), effect: [], operation: this.operation };
       const access = accessTo(acl, query) ?? withoutSudo(acl, query, path);
       const shown = path.endsWith("*") ? path : asked;
       if (access === undefined) {
-        if (shorter !== false && acl.matching(query).some((rule) => rule.grants(NEEDED[this.#operation])))
+        if (shorter !== false && acl.matching(query).some((rule) => rule.grants(NEEDED[this.operation])))
           except.add(shown);
         return false;
       }

@@ -21,6 +21,7 @@ import { PatternQuestion } from "./pattern-question.ts";
 import { locatePath } from "./policy-body.ts";
 import { queuedReview, type Review, type ReviewServices } from "./review.ts";
 import { hasWildcards, reachedParts } from "./standing-holders.ts";
+import { TwinGates } from "./twin-gates.ts";
 
 export function policiesWhoCanPath(services: ReviewServices, systems: () => readonly SystemBackend[]): SystemPath {
   return defineSystemPath({
@@ -49,7 +50,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
           return await queuedReview(services, context, async (review) => {
             const list = await HolderList.open(review, context, fields.get("client"));
             await whoCan({ review, systems: systems(), list }, context, asked);
-            return list.response({ path: asked.path, operation: asked.operation });
+            return list.response({ path: asked.path, operation: asked.operation, verdict: list.verdict() });
           });
         },
         handler: ({ prepared }) => prepared as LogicalResponse,
@@ -59,7 +60,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
       "The entities, groups, tokens, login roles, links, webhooks and references that have an operation on a path.",
     description:
       "Each comes with the rules that grant the operation, and for a pattern with the parts that it reaches. The warnings " +
-      "name what is not listed, such as the holders of namespaces that enclose the request's.",
+      'name what is not listed. "verdict" answers whether the list has all holders of this namespace and those below it.',
   });
 }
 
@@ -73,11 +74,10 @@ async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promi
   const { review, systems, list } = parts;
   const { services, tx } = review;
   const { namespace, target } = locatePath(services, systems, tx, asked.path);
-  if (target !== undefined || !asked.isPattern)
-    for (const warning of warningsAbout(target, asked, list.placeOf(namespace))) list.warn(warning);
+  if (target !== undefined || !asked.isPattern) warnAbout(list, target, asked, list.placeOf(namespace));
   for (const home of homesOf(services.namespaces.tree(tx, "read"), context.namespace, asked)) {
     if (isBehindSeal(home.namespace))
-      list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`);
+      list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`, "doubts");
     else {
       const followers = await followerPaths(review, home, asked);
       await addHome(parts, home, asked, followers);
@@ -106,9 +106,11 @@ async function addHome(
     : new PathQuestion({ ...resolve(path), operation });
   const access = new HolderAccess(review, namespace, question);
   const place = list.placeOf(namespace);
+  const twins = question instanceof PatternQuestion && new TwinGates({ review, systems, list }, namespace, question);
   await list.addHolders(namespace, async (holder) => {
-    const found = await access.of(holder);
-    if (found === undefined) return undefined;
+    const plain = await access.of(holder);
+    if (plain === undefined) return undefined;
+    const found = twins ? await twins.added(holder, plain) : plain;
     const rules = found.rules.map(({ policy, path: pattern, line }) => ({
       policy,
       path: pattern,
@@ -147,10 +149,19 @@ async function addHome(
 }
 
 /** `prefix` has the namespaces at the start of the path. */
-function warningsAbout(target: Target | undefined, { operation, isPattern }: Asked, prefix: string): string[] {
-  if (target === undefined) return ["no mount serves this path"];
+function warnAbout(
+  list: HolderList,
+  target: Target | undefined,
+  { operation, isPattern }: Asked,
+  prefix: string,
+): void {
+  if (target === undefined) {
+    list.warn("no mount serves this path");
+    return;
+  }
   if (!takesPolicy(target, operation === "scan" ? "list" : operation)) {
-    return ["this path needs no policy, so clients that are not listed can use it too"];
+    list.warn("this path needs no policy, so clients that are not listed can use it too", "against");
+    return;
   }
   const isVersioned =
     target.kind === "engine" && target.engine.entry.type === "kv" && target.mount.options.get("version") === "2";
@@ -159,9 +170,10 @@ function warningsAbout(target: Target | undefined, { operation, isPattern }: Ask
     (isPattern && /^[^/]*\*$|^\+/.test(target.below)) ||
     target.match?.route.pattern.startsWith("*") === false
   )
-    return [];
+    return;
   const folder = operation === "list" || operation === "scan" ? "metadata" : "data";
-  return [
+  list.warn(
     `this mount keeps versions: a request for this secret has the path ${prefix}${target.mount.path}${folder}/${target.below}`,
-  ];
+    "doubts",
+  );
 }

@@ -1,5 +1,5 @@
 /** Finds the requests within some patterns whose effect other paths have too. */
-import { namespaceOf } from "@strongroom/core/common";
+import { inNamespace, type Namespace, namespaceOf } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, TouchedPath } from "@strongroom/core/endpoint";
 import {
   type Backend,
@@ -19,6 +19,8 @@ export interface EffectSearch {
   readonly systems: readonly SystemBackend[];
   readonly tx: Transaction;
   readonly pacer: Pacer;
+  /** The namespace in which the patterns begin, by default the transaction's. */
+  readonly home?: Namespace;
 }
 
 /** In its paths, `+` and `*` stand for all names. */
@@ -35,8 +37,7 @@ export async function* sharedRequests(
   search: EffectSearch,
   { near, within }: Readonly<Record<"near" | "within", readonly PathPattern[]>>,
 ): AsyncGenerator<SharedRequest> {
-  const { services, systems, tx, pacer } = search;
-  const home = namespaceOf(tx);
+  const { services, systems, tx, pacer, home = namespaceOf(tx) } = search;
   for await (const [mountPath, backend] of mountsNear(search, near)) {
     const all = parsePattern(`${mountPath}*`);
     const inMount = within.filter((pattern) => commonPath(pattern, all) !== undefined);
@@ -49,7 +50,7 @@ export async function* sharedRequests(
       await pacer.step(inMount.length);
       for (const path of paths) {
         await pacer.step(STEPS_OF_A_REQUEST);
-        const { askedFrom, effectFrom } = locatePath(services, systems, tx, path);
+        const { askedFrom, effectFrom } = inNamespace(tx, home, () => locatePath(services, systems, tx, path));
         for (const operation of operations)
           yield { ...askedFrom(home), operation, effect: effectFrom(home)(operation) };
       }
@@ -66,12 +67,11 @@ function sharingOperations({ paths }: Backend, route: PathDefinition): readonly 
   });
 }
 
-/** Yields the mounts with their paths from the transaction's namespace. */
+/** Yields the mounts with their paths from the namespace of the search. */
 async function* mountsNear(
-  { services: { mounts, namespaces }, systems, tx, pacer }: EffectSearch,
+  { services: { mounts, namespaces }, systems, tx, pacer, home = namespaceOf(tx) }: EffectSearch,
   patterns: readonly PathPattern[],
 ): AsyncGenerator<readonly [string, Backend]> {
-  const home = namespaceOf(tx);
   for (const namespace of [home, ...namespaces.tree(tx, "read").all.filter(({ id }) => id !== home.id)]) {
     if (!namespace.path.startsWith(home.path)) continue;
     const prefix = namespace.path.slice(home.path.length);

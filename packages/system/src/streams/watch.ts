@@ -3,7 +3,7 @@
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { FeedChange, FeedEvent } from "@strongroom/core/feed";
-import { type CoreRequest, type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
+import { type CoreRequest, innerRequest, type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { WatchedPath } from "@strongroom/core/streams";
 import { formatTimestamp, type JsonValue, LogicalError } from "@strongroom/logical";
 import { WatcherRights } from "./watcher-rights.ts";
@@ -102,7 +102,7 @@ function valueReader(
     const { watchable } = watched.authorize();
     try {
       const result = await handle({
-        ...opening,
+        ...innerRequest(opening),
         id: randomUuid(entropy),
         path: watched.mount.path + watchable.dataPrefix + name,
         query: new Map(version === undefined ? [] : [["version", [String(version)]]]),

@@ -1,13 +1,11 @@
 /** The parts that `audit search` and `audit tail` share. */
-import type { SearchGap } from "@strongroom/audit";
+import { describeGap, type SearchGap } from "@strongroom/audit";
 import { withoutControls } from "../../output/stream-output.ts";
 
-/** The exit code of a result that lacks the records of a node or of a period. */
-export const EXIT_INCOMPLETE = 3;
+export { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 
-export function gapWarning({ node, message }: SearchGap): string {
-  const reason = withoutControls(node === "" ? message : `node ${node}: ${message}`);
-  return `WARNING! The result is incomplete: ${reason}.\n`;
+export function gapWarning(gap: SearchGap): string {
+  return `WARNING! The result is incomplete: ${withoutControls(describeGap(gap))}.\n`;
 }
 
 /** Leaves out flags that were not given, which a policy may not allow as parameters. */

@@ -27,7 +27,7 @@ const HOSTILE: FoundRequest = {
 
 function printed(format: string, pages: readonly (readonly FoundRequest[])[]): string {
   const printer = SEARCH_PRINTERS.get(format);
-  const end = printer?.end({ isEmpty: pages.length === 0, more: false, gaps: [] });
+  const end = printer?.end({ isEmpty: pages.length === 0, more: false, gaps: [], verdict: { answer: "yes" } });
   return pages.map((page, i) => printer?.page(page, i === 0)).join("") + end;
 }
 
@@ -53,6 +53,7 @@ describe("the output of audit search", () => {
         requests: pages.flat(),
         more: false,
         complete: true,
+        verdict: { answer: "yes" },
         gaps: [],
       });
   });

@@ -1,5 +1,6 @@
 /** Prints the pages of a search as they arrive, so that a long result needs no memory. */
 import type { FoundRequest, SearchGap } from "@strongroom/audit";
+import type { Verdict } from "@strongroom/runtime";
 import { csvLine } from "../../output/csv.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
@@ -7,7 +8,15 @@ import { withoutControls } from "../../output/stream-output.ts";
 export interface SearchPrinter {
   /** `isFirst`: no request was printed before. */
   page(requests: readonly FoundRequest[], isFirst: boolean): string;
-  end(result: { readonly isEmpty: boolean; readonly more: boolean; readonly gaps: readonly SearchGap[] }): string;
+  end(result: SearchEnd): string;
+}
+
+export interface SearchEnd {
+  readonly isEmpty: boolean;
+  readonly more: boolean;
+  readonly gaps: readonly SearchGap[];
+  /** Whether the list has all requests up to its last one. */
+  readonly verdict: Verdict;
 }
 
 const CSV_COLUMNS = [
@@ -49,8 +58,8 @@ export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<strin
     {
       page: (requests, isFirst) =>
         `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf(found)).join(",\n")}`,
-      end: ({ isEmpty, more, gaps }) =>
-        `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${gaps.length === 0},"gaps":${jsonOf(gaps)}}\n`,
+      end: ({ isEmpty, more, gaps, verdict }) =>
+        `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${verdict.answer === "yes"},"gaps":${jsonOf(gaps)},"verdict":${jsonOf(verdict)}}\n`,
     },
   ],
   [

@@ -1,4 +1,5 @@
 import {
+  describeGap,
   EVERY_REQUEST,
   type FoundRequest,
   parseSearchQuery,
@@ -8,17 +9,18 @@ import {
   type SearchQuery,
   searchFiles,
 } from "@strongroom/audit";
-import { asError, utf8 } from "@strongroom/runtime";
+import { asError, utf8, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError, RemoteError } from "../../errors.ts";
+import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { formatFrom } from "../../output/format.ts";
 import { withoutControls } from "../../output/stream-output.ts";
-import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
-import { SEARCH_PRINTERS, type SearchPrinter } from "./search-output.ts";
+import { exitCodeOf } from "../../output/verdict.ts";
+import { gapWarning, queryOf } from "./records.ts";
+import { SEARCH_PRINTERS, type SearchEnd, type SearchPrinter } from "./search-output.ts";
 
 /** Returns the page after a position, with at most `limit` requests. `isUnknown`: nothing has the client's name. */
 type Source = (after: string, limit: number) => Promise<SearchPage & { readonly isUnknown: boolean }>;
@@ -28,12 +30,17 @@ const UNNAMED = { token: "", parent: "", role: "", person: "", person_id: "", cr
 const SERVER_PAGE = 10_000;
 /** Larger, because each page reads all files again. */
 const FILES_PAGE = 200_000;
+const FOLLOWED: SearchGap = {
+  node: "",
+  kind: "untraced",
+  message: "other secrets follow a secret at this path, and only a server finds their readers",
+};
 
 export const auditSearch: Command = defineCommand({
   usage: "[options] [FILE|DIRECTORY…]",
-  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports and unwraps count as reads of the secret. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
+  description: `Lists the requests that the whole cluster has recorded, the oldest first. Watches, copies, exports, unwraps and reads of a secret's followers count as reads of the secret. A client includes the tokens that it has created. The token needs read and sudo on sys/audit-tail. In a namespace it finds only the requests to that namespace and those below it.
 
-With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order.
+With files or directories it needs no server: it searches what a file device wrote, also rotated and gzipped, in any order. Only a server knows the followers of a secret.
 
 Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors, such as an unknown or ambiguous client.
 
@@ -92,14 +99,16 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
       positional.length > 0
         ? fileSource(positional, query)
         : serverSource(new ServerApi(connectionFrom(context, flags)), query);
-    const { count, gaps, isUnknown } = await printPages(context.terminal, printer, source, limit);
+    const { isEmpty, gaps, verdict, isUnknown } = await printPages(context.terminal, printer, source, limit);
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);
-    if (count === 0) {
+    if (isEmpty) {
       const hint = path === "" || path.includes("/data/") ? "" : " The path of a versioned secret is MOUNT/data/NAME.";
-      context.terminal.error(`No request matches.${hint}\n`);
+      context.terminal.error(
+        `No request matches${verdict.answer === "yes" ? "" : " among those that were searched"}.${hint}\n`,
+      );
     }
-    return gaps.length === 0 ? EXIT.ok : EXIT_INCOMPLETE;
+    return exitCodeOf(verdict);
   },
 });
 
@@ -117,13 +126,17 @@ async function printPages(
   printer: SearchPrinter,
   source: Source,
   limit: number,
-): Promise<{ readonly count: number; readonly gaps: readonly SearchGap[]; readonly isUnknown: boolean }> {
+): Promise<SearchEnd & { readonly isUnknown: boolean }> {
   const named = new Map<string, SearchGap>();
   let [count, after, more] = [0, "", true];
+  const result = (): SearchEnd => {
+    const gaps = [...named.values()];
+    return { isEmpty: count === 0, more, gaps, verdict: verdictOf({ doubts: gaps.map(describeGap) }) };
+  };
   while (more && count < limit) {
     const page = await source(after, limit - count);
     for (const gap of page.gaps) named.set(gapWarning(gap), gap);
-    if (page.isUnknown) return { count, gaps: [...named.values()], isUnknown: true };
+    if (page.isUnknown) return { ...result(), isUnknown: true };
     const last = page.requests.at(-1);
     more = page.more && last !== undefined;
     if (last === undefined) break;
@@ -131,15 +144,14 @@ async function printPages(
     count += page.requests.length;
     after = positionOf(last);
   }
-  const gaps = [...named.values()];
-  await terminal.outBytes(utf8(printer.end({ isEmpty: count === 0, more, gaps })));
+  await terminal.outBytes(utf8(printer.end(result())));
   if (more) terminal.error(`More requests match than -limit=${limit} shows.\n`);
-  return { count, gaps, isUnknown: false };
+  return { ...result(), isUnknown: false };
 }
 
 function serverSource(
   api: ServerApi,
-  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only">,
+  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoRead">,
 ): Source {
   // The first page fixes the end of the period, or the search of a busy cluster would never end.
   let { since, until } = query;
@@ -167,11 +179,16 @@ function fileSource(paths: readonly string[], given: SearchQuery): Source {
         paths,
         parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs),
       );
-      if (given.client === "" || page.requests.length > 0) return { ...page, isUnknown: false };
+      const gaps = given.path !== "" && page.requests.some(isReadByReference) ? [...page.gaps, FOLLOWED] : page.gaps;
+      if (given.client === "" || page.requests.length > 0) return { ...page, gaps, isUnknown: false };
       const { requests } = await searchFiles(paths, { ...EVERY_REQUEST, client: given.client });
       return { ...page, isUnknown: requests.length === 0 };
     } catch (cause) {
       throw new LocalError(`Cannot search the files: ${asError(cause).message}.`, { cause });
     }
   };
+}
+
+function isReadByReference({ operation, client, via }: FoundRequest): boolean {
+  return operation === "read" && (client === "reference" || via.includes("/references/"));
 }

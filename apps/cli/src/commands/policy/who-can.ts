@@ -1,10 +1,11 @@
+import type { Verdict } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
+import { exitCodeOf, verdictIn } from "../../output/verdict.ts";
 import { CLIENT_FLAG, HOLDER_HEADER, type Holder, holderCells, inOrder } from "./holders.ts";
 
 interface Granted extends Holder {
@@ -31,9 +32,17 @@ const CONDITIONS: Readonly<Record<string, string>> = {
   policies: "as far as its policies allow",
 };
 
+const LAST_LINE = {
+  yes: "",
+  no: "The list is not complete: see the warnings.\n",
+  unknown: "Unknown whether the list is complete: see the warnings.\n",
+} as const;
+
 export const policyWhoCan: Command = defineCommand({
   usage: "[options] OPERATION PATH",
   description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the path of the API, as in policies. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
+
+Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for errors.
 
   strongroom policy who-can read secret/data/app/db
   strongroom policy who-can -client=userpass-mia read 'secret/data/*'
@@ -51,13 +60,20 @@ export const policyWhoCan: Command = defineCommand({
     } as const;
     const body = (await api.call(request)).json ?? {};
     const holders = (body.data?.["holders"] ?? []) as readonly Granted[];
-    await print(context, format, { body, table: () => text(holders) });
-    return EXIT.ok;
+    const verdict = verdictIn(body.data, {});
+    await print(context, format, { body, table: () => text(holders, verdict) });
+    return exitCodeOf(verdict);
   },
 });
 
-function text(holders: readonly Granted[]): string {
-  if (holders.length === 0) return "No entity, group, token, login role, link or webhook has this access.\n";
+/** The reasons of a verdict are among the warnings. */
+function text(holders: readonly Granted[], { answer }: Verdict): string {
+  if (answer === "yes" && holders.length === 0)
+    return "No entity, group, token, login role, link or webhook has this access.\n";
+  return (holders.length === 0 ? "No holder was found.\n" : holderTable(holders)) + LAST_LINE[answer];
+}
+
+function holderTable(holders: readonly Granted[]): string {
   const rows = inOrder(holders).map((holder) => {
     const rules = holder.rules.map(({ policy, path, line, from, expiration }) => {
       const rule = line === 0 ? policy : `${policy}:${line} "${path}"`;

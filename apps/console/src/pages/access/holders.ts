@@ -1,4 +1,5 @@
 /** The holders of access, as `sys/policies/who-can` lists them. */
+import type { Verdict } from "@strongroom/runtime";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { useLoad } from "../../api/queries.ts";
 import { type Envelope, request } from "../../api/request.ts";
@@ -23,6 +24,6 @@ export function mayReview({ may }: Rules): boolean {
 
 export function useHolders(
   body: Question & { readonly client?: string },
-): UseQueryResult<Envelope<{ holders: Holder[] }>> {
+): UseQueryResult<Envelope<{ holders: Holder[]; verdict?: Verdict }>> {
   return useLoad(["who-can", body], (signal) => request({ operation: "update", path: WHO_CAN, body, signal }));
 }

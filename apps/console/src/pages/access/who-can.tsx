@@ -80,9 +80,14 @@ export function Holders({ path, operation, title }: Question & { readonly title?
       <Warnings warnings={query.data?.warnings} />
       <Card flush {...(title && { title })}>
         <Loaded query={query}>
-          {({ data: { holders } }) =>
+          {({ data: { holders, verdict = { answer: "yes" } } }) =>
             holders.length === 0 ? (
-              <Empty icon={Users} title="No policy grants this" />
+              <Empty
+                icon={Users}
+                title={
+                  verdict.answer === "yes" ? "No policy grants this" : "No holder was found, but there may be some"
+                }
+              />
             ) : (
               <SearchTable
                 label="Holders"

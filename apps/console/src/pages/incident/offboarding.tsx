@@ -74,17 +74,18 @@ export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   );
 }
 
-function Verdict({ report: { client, clean, problems, secrets } }: { readonly report: Report }): ReactNode {
+function Verdict({ report: { client, clean, problems, secrets, verdict } }: { readonly report: Report }): ReactNode {
+  const isUnknown = verdict?.answer === "unknown";
+  const planned = `The result would ${isUnknown ? "be unknown" : "not be clean"}.`;
+  const reached = `${isUnknown ? "Unknown whether anything is left" : "Not clean"}. Remove each cause, and repeat.`;
   const due = secrets.filter(({ state }) => state === "due").length;
   return (
     <>
       {clean === undefined && <Notice>This is the plan. Nothing has been changed.</Notice>}
       {clean === true && <Notice tone="good">Clean: {client.name} has no access left.</Notice>}
       {problems.length > 0 && (
-        <Notice tone={clean === undefined ? "warn" : "bad"}>
-          <strong>
-            {clean === undefined ? "The result would not be clean." : "Not clean. Remove each cause, and repeat."}
-          </strong>
+        <Notice tone={clean === undefined || isUnknown ? "warn" : "bad"}>
+          <strong>{clean === undefined ? planned : reached}</strong>
           {problems.map((problem) => (
             <p key={problem}>{problem}</p>
           ))}

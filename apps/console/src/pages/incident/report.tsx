@@ -1,4 +1,5 @@
 /** The plan or the result of an offboarding. */
+import type { Verdict } from "@strongroom/runtime";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Badge, Card, type Tone } from "../../components/layout.tsx";
@@ -23,8 +24,18 @@ export interface Report {
   }>;
   readonly leases: Items<{ id: string; error: string }>;
   readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
-  readonly secrets: Items<{ path: string; keys: string[]; certain: boolean; can_rotate: boolean; detail: string }>;
+  readonly grants?: Items<{ kind: string; name: string; detail: string }>;
+  readonly secrets: Items<{
+    path: string;
+    keys: string[];
+    certain: boolean;
+    can_rotate: boolean;
+    detail: string;
+    via?: string[];
+  }>;
   readonly problems: readonly string[];
+  /** Missing in the response of release 0.4.0. */
+  readonly verdict?: Verdict;
 }
 
 interface Held {
@@ -35,7 +46,7 @@ interface Held {
   readonly until?: string | null;
 }
 
-const ENDED = ["disabled", "deleted", "revoked", "stopped", "rotated"];
+const ENDED = ["disabled", "deleted", "revoked", "destroyed", "stopped", "adopted", "rotated"];
 
 export function ReportTables({ report }: { readonly report: Report }): ReactNode {
   const held = heldIn(report);
@@ -101,7 +112,7 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
   );
 }
 
-function heldIn({ logins, tokens, leases, standing }: Report): Held[] {
+function heldIn({ logins, tokens, leases, standing, grants = [] }: Report): Held[] {
   return [
     ...logins.map(({ kind, name, state }) => ({ kind: kind === "entity" ? "person" : kind, name, state })),
     ...tokens.map(({ type, display_name: name, state, origin, path, expire_time: until }) => ({
@@ -118,11 +129,12 @@ function heldIn({ logins, tokens, leases, standing }: Report): Held[] {
       state,
       detail: `to ${destination}${hasOwner ? "" : ", no owner"}`,
     })),
+    ...grants,
   ];
 }
 
-function knowledgeOf({ state, keys, certain, can_rotate: canRotate, detail }: Report["secrets"][number]): string {
-  if (state === "rotated") return "";
-  const known = `${certain ? "knows" : "may know"} ${keys.join(", ")}`;
-  return [known, detail || (canRotate ? "can rotate" : "")].filter(Boolean).join("; ");
+function knowledgeOf({ state, keys, certain, can_rotate, detail, via = [] }: Report["secrets"][number]): string {
+  const known = state !== "rotated" && `${certain ? "knows" : "may know"} ${keys.join(", ")}`;
+  const remedy = state !== "rotated" && (detail || (can_rotate && "can rotate"));
+  return [known, via.length > 0 && `via ${via.join(", ")}`, remedy].filter(Boolean).join("; ");
 }

@@ -3,7 +3,7 @@ import { type Pacer, refused, type StandingScope } from "@strongroom/logical";
 import { directFollowers, referenceAt } from "./followers.ts";
 import { idOf, type Place, type Source, sourcesOf } from "./reference-rows.ts";
 
-const MAX_DEPTH = 4;
+export const MAX_DEPTH = 4;
 /** Each row that is read is a guard of the command. */
 const MAX_EXAMINED = 5000;
 

@@ -8,9 +8,11 @@ import {
   type StandingScope,
   scanNames,
 } from "@strongroom/logical";
+import { hasVersion10 } from "../../common/version.ts";
 import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
 import { compare } from "./compare.ts";
+import { recordFormer } from "./former-followers.ts";
 import {
   FOLLOWERS,
   type FollowedKey,
@@ -85,15 +87,21 @@ export async function allFollowers(
 
 /** Brings the lists of the sources in line with a change of a secret's keys. Throws `LogicalError` if a list is full. */
 export async function reindex(
-  scope: Scope,
-  follower: Place,
+  scope: Pick<StandingScope, "mountWith" | "nowMs"> & Pick<RequestContext, "clusterVersion">,
+  place: Place,
   { before, after }: Readonly<Record<"before" | "after", readonly FollowedKey[]>>,
 ): Promise<void> {
   const wanted = new Set(placesOf(after).map(idOf));
-  const isOther = (place: Place): boolean => idOf(place) !== idOf(follower);
+  const isOther = (other: Place): boolean => idOf(other) !== idOf(place);
+  const remembers = hasVersion10(scope);
+  const follower = remembers ? { ...place, mountPath: scope.mountWith(place.mountUuid)?.mount.path } : place;
   for (const source of placesOf([...before, ...after])) {
     const storage = scope.mountWith(source.mountUuid)?.storage;
     if (storage === undefined) continue;
+    const kept = keysTaken(after, source);
+    const keys = [...keysTaken(before, source)].filter((key) => !kept.has(key));
+    if (remembers && keys.length > 0)
+      recordFormer(storage, { name: source.name, follower, keys, endedMs: Math.floor(scope.nowMs) });
     let places = (FOLLOWERS.read(storage, source.name)?.places ?? []).filter(isOther);
     if (wanted.has(idOf(source))) {
       if (places.length >= MAX_FOLLOWERS) places = (await followerPlaces(scope, source)).filter(isOther);
@@ -107,6 +115,10 @@ export async function reindex(
     else FOLLOWERS.write(storage, source.name, { places });
     await storage.pacer.step();
   }
+}
+
+function keysTaken(followed: readonly FollowedKey[], source: Place): Set<string> {
+  return new Set(followed.flatMap(sourcesOf).flatMap((each) => (idOf(each) === idOf(source) ? each.key : [])));
 }
 
 /** From now on, each write to the mount looks for references. */

@@ -5,6 +5,7 @@ import { STOPPED_CHECK_MS } from "../ownership.ts";
 import { compare, jsonAt } from "./compare.ts";
 import { follow } from "./follow.ts";
 import { type Following, followerAt, reindex } from "./followers.ts";
+import { FORMER_JOB } from "./former-followers.ts";
 import { whyStopped } from "./reference-access.ts";
 import {
   CHANGED,
@@ -53,10 +54,11 @@ const FOLLOWER_JOB: JobKind = {
   },
   async run(work, name) {
     const place = { mountUuid: work.mount.uuid, name };
-    const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith) => {
+    const reference = await work.writeAs(undefined, async (storage, _mandate, mountWith, clusterVersion) => {
       const row = REFERENCES.read(storage, name);
       if (row?.isEnded !== true) return row;
-      await reindex({ mountWith }, place, { before: row.keys, after: [] });
+      const scope = { mountWith, nowMs: work.nowMs(), ...(clusterVersion && { clusterVersion }) };
+      await reindex(scope, place, { before: row.keys, after: [] });
       REFERENCES.delete(storage, name);
       return undefined;
     });
@@ -64,7 +66,7 @@ const FOLLOWER_JOB: JobKind = {
   },
 };
 
-export const REFERENCE_JOBS: readonly JobKind[] = [SOURCE_JOB, FOLLOWER_JOB];
+export const REFERENCE_JOBS: readonly JobKind[] = [SOURCE_JOB, FOLLOWER_JOB, FORMER_JOB];
 
 /** Throws the first error, after all other followers have had their turn. */
 async function refreshAll(work: JobContext, source: Place, places: readonly Place[]): Promise<void> {

@@ -17,6 +17,11 @@ export interface Place {
   readonly name: string;
 }
 
+export interface FollowerPlace extends Place {
+  /** The path that its mount had then, which nothing else records once the mount is disabled. From cluster version 10 on. */
+  readonly mountPath?: string | undefined;
+}
+
 export interface Source extends Place {
   readonly key: string;
   readonly encoding?: "url";
@@ -44,7 +49,7 @@ export interface Reference {
 
 export const REFERENCES: NamedRows<Reference> = new NamedRows({ folder: "references/", noun: "reference", format: 1 });
 /** The secrets that may follow a source. Their own rows decide, since a disabled mount cannot remove its entries. */
-export const FOLLOWERS: NamedRows<{ readonly places: readonly Place[] }> = new NamedRows({
+export const FOLLOWERS: NamedRows<{ readonly places: readonly FollowerPlace[] }> = new NamedRows({
   folder: "reference-followers/",
   noun: "secret",
   format: 1,

@@ -7,8 +7,8 @@ import { STATIC_ROLES } from "./role-row.ts";
 
 export const EXPOSED_PASSWORD: ExposedKind = {
   prefix: "static-cred/",
-  current: (storage, name) => valuesOf(accountOf(storage, name)),
-  seen(storage, name, read) {
+  current: ({ storage, name }) => [valuesOf(accountOf(storage, name))],
+  seen({ storage, name }, read) {
     const account = accountOf(storage, name);
     return seenSince(account?.rotatedMs ?? 0, read, valuesOf(account));
   },

@@ -1,0 +1,14 @@
+import { expect, it } from "vitest";
+import { startHarness } from "../../testing/harness.ts";
+
+it.each([
+  [undefined, 0, /^No entity, .* has this access\.\n$/],
+  [{ answer: "yes" }, 0, /^No entity, .* has this access\.\n$/],
+  [{ answer: "unknown", reasons: ["sealed"] }, 3, /^No holder was found\.\nUnknown whether the list is complete/],
+  [{ answer: "no", reasons: ["open"] }, 3, /^No holder was found\.\nThe list is not complete/],
+])("who-can takes its text and its exit code from the verdict %j", async (verdict, code, text) => {
+  const harness = await startHarness({ "POST /v1/sys/policies/who-can": [200, { data: { holders: [], verdict } }] });
+  const result = await harness.run(["policy", "who-can", "read", "a/b"]);
+  await harness.close();
+  expect(result).toMatchObject({ code, out: expect.stringMatching(text) });
+});

@@ -1,0 +1,77 @@
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
+
+const ROLE = "auth/approle/role/ci";
+const OFFBOARD = `sys/offboard/${ROLE}`;
+const ALL = 'capabilities = ["create", "read", "update", "delete", "sudo"]';
+const gated = (path: string, only: string): string =>
+  `path "${path}" { ${ALL} control_group = { factor "f" { controlled_capabilities = ["${only}"] identity { group_names = ["security"] approvals = 1 } } } }`;
+
+let world: ApprovalWorld;
+
+beforeEach(async () => {
+  world = await ApprovalWorld.open();
+  await world.policy("more", `path "*" { ${ALL} }`);
+  await world.policy("db", 'path "secret/data/db" { capabilities = ["read"] }');
+  await world.write("secret/rotation/db", { period: "720h", key: "password" });
+  await world.write("sys/auth/approle", { type: "approle" });
+  await createRole();
+  const [node] = world.nodes;
+  const { token } = authOf(await node.call("update", "auth/approle/login", { body: { role_id: "ci" }, token: null }));
+  await node.call("read", "secret/data/db", { token });
+  world.time.jumpWall(10_000);
+});
+afterEach(() => world.close());
+
+const createRole = () =>
+  world.write(ROLE, { role_id: "ci", bind_secret_id: false, token_bound_cidrs: "127.0.0.1/32", token_policies: "db" });
+const offboard = async () => bodyOf(await world.call("ann", "update", OFFBOARD, { body: { rotate: true } }));
+const version = async () => (await world.read("secret/metadata/db"))["current_version"];
+const not = (...reasons: readonly RegExp[]) => ({
+  clean: false,
+  verdict: { answer: "no", reasons: reasons.map((reason) => expect.stringMatching(reason)) },
+});
+
+async function approved(held: Parameters<typeof wrapOf>[0]) {
+  const { accessor } = wrapOf(held);
+  await world.send("bob", "control-group/authorize", accessor);
+  return await world.send("ann", "approvals/run", accessor);
+}
+
+describe("an offboarding", () => {
+  it("is not clean, and rotates nothing, while a gate keeps it from deleting the role", async () => {
+    await world.policy("own", gated("auth/approle/role/*", "delete"));
+    expect(await offboard()).toMatchObject({
+      ...not(/^nothing was rotated/, /still accepts logins.* needs 1 approval .*delete -approval-reason=REASON auth/),
+      logins: [{ state: "enabled" }],
+    });
+    expect([await version(), await world.rows("approval")]).toEqual([1, []]);
+    await approved(await world.call("ann", "delete", ROLE));
+    expect(await offboard()).toMatchObject({ clean: true, verdict: { answer: "yes" } });
+    expect(await version()).toBe(2);
+  });
+
+  it("is not clean while a gate keeps it from rotating a secret", async () => {
+    await world.policy("own", gated("secret/rotate/*", "update"));
+    expect(await offboard()).toMatchObject({
+      ...not(/^secret\/data\/db could not be rotated: .* needs 1 approval .*write -f -approval-reason/),
+      logins: [{ state: "deleted" }],
+      secrets: [{ state: "due" }],
+    });
+  });
+
+  it("is not clean if the role is created again while it runs", async () => {
+    const { dependencies } = world.nodes[0];
+    const members = await dependencies.auditMembers();
+    const core = world.nodes[0].openCore({ auditMembers: () => createRole().then(() => members) });
+    const report = bodyOf(await world.nodes[0].call("update", OFFBOARD, { core }));
+    expect(report).toMatchObject({ ...not(/exists again/), logins: [{ state: "enabled" }] });
+  });
+
+  it("does all of its steps if it has needed an approval itself", async () => {
+    await world.policy("own", gated("sys/offboard/*", "update"));
+    const held = await world.call("ann", "update", OFFBOARD, { body: { rotate: true } });
+    expect(await approved(held)).toMatchObject({ clean: true, secrets: [{ state: "rotated" }] });
+  });
+});
