@@ -182,6 +182,15 @@ describe("a record", () => {
     expect(list(1000).data.keys).toHaveLength(1000);
   });
 
+  it("counts the entries of a list with very long details", () => {
+    const recorded = (text: string) => {
+      const data = { keys: ["a", "b"], key_info: new Map(Object.entries({ a: text, b: "" })) };
+      return JSON.parse(responseJson({ data }, undefined, true, options)).data;
+    };
+    expect(recorded("x".repeat(1024 * 1024))).toEqual({ keys: 2, key_info: 2 });
+    expect(recorded("x").key_info).toEqual({ a: hmac("x"), b: hmac("") });
+  });
+
   it("contains one HMAC for a response that is not JSON", () => {
     const raw = { status: 200, contentType: "text/plain", body: utf8("canary") };
     expect(JSON.parse(responseJson({ raw }, undefined, false, options))).toEqual({

@@ -4,6 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import { type Ended, encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
+import { encodedLength } from "@strongroom/runtime/json";
 import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";
@@ -20,6 +21,7 @@ import type {
 
 /** For longer lists only the length is recorded, whatever a device requests. */
 const MAX_LIST_KEYS = 1000;
+const MAX_LIST_INFO_BYTES = 1024 * 1024;
 
 export interface EncodeOptions {
   readonly salt: AuditSalt;
@@ -186,7 +188,9 @@ export function elidedList(data: Readonly<Record<string, unknown>>): Record<stri
   return {
     ...data,
     ...(Array.isArray(keys) ? { keys: keys.length } : {}),
-    ...(typeof info === "object" && info !== null ? { key_info: Object.keys(info).length } : {}),
+    ...(typeof info === "object" && info !== null
+      ? { key_info: info instanceof Map ? info.size : Object.keys(info).length }
+      : {}),
   };
 }
 
@@ -207,7 +211,9 @@ function responseData(
 
 function isLongList(data: JsonValue): data is { readonly [key: string]: JsonValue } {
   if (typeof data !== "object" || data === null || !("keys" in data)) return false;
-  return Array.isArray(data["keys"]) && data["keys"].length > MAX_LIST_KEYS;
+  const { keys, key_info: info } = data as { readonly keys: JsonValue; readonly key_info?: JsonValue };
+  if (!Array.isArray(keys)) return false;
+  return keys.length > MAX_LIST_KEYS || (info !== undefined && encodedLength(info) > MAX_LIST_INFO_BYTES);
 }
 
 function requestData({ body, query, mount }: AuditRequest, salt: AuditSalt): string {

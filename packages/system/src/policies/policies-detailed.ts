@@ -1,7 +1,7 @@
 /** `sys/policies/detailed/acl`: the policies with their texts, all or those below a name. */
 import { jsonBytes } from "@strongroom/core";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { JsonValue } from "@strongroom/logical";
+import { encodeJson, type JsonValue, RawJson } from "@strongroom/logical";
 import { policiesBelow } from "./policies-acl.ts";
 import type { HistoryServices } from "./policy-history.ts";
 import { shownPolicy } from "./policy-read.ts";
@@ -28,8 +28,10 @@ export function policiesDetailedPaths(
               for (const name of names) {
                 const shown = shownPolicy(services, context, name);
                 if (shown === undefined) continue;
-                memory.draw(jsonBytes(shown));
-                info.set(name, shown);
+                // Encoding all texts with the response would be one long step.
+                const encoded = { ...shown, policy: new RawJson(encodeJson(shown["policy"] ?? "")) };
+                memory.draw(jsonBytes(encoded));
+                info.set(name, encoded);
                 await context.pacer.step();
               }
             } finally {

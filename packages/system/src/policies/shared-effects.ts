@@ -29,7 +29,7 @@ export interface SharedRequest extends AclQuery {
   readonly effect: readonly TouchedPath[];
 }
 
-/** The work of routing a request and the paths of its effect. */
+/** The steps that it takes to route a request and to find the paths of its effect. */
 const STEPS_OF_A_REQUEST = 2000;
 
 /** Yields a request for each pattern of `within` and each such operation, in the mounts that a pattern of `near` reaches. */
