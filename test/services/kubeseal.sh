@@ -2,4 +2,4 @@
 # Builds kubeseal, the client of Sealed Secrets, and prints the path of the command.
 set -- . 0
 . "$(dirname "$0")/lib.sh"
-go_command kubeseal github.com/bitnami/sealed-secrets/cmd/kubeseal v0.40.0 -trimpath
+go_command kubeseal github.com/bitnami/sealed-secrets/cmd/kubeseal v0.40.0

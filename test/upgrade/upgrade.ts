@@ -5,11 +5,12 @@
 import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { parseHeads, verifyAudit } from "@strongroom/audit/auditor";
 import { LocalCluster } from "@strongroom/cli";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { eventually } from "@strongroom/runtime/testing";
+import { STRONGROOM } from "../guarantees/server-process.ts";
 import { run } from "../install/command.ts";
 import { storeAccessData } from "./access-data.ts";
 import { type Api, apiOf } from "./api.ts";
@@ -25,7 +26,6 @@ const BASE_PORT = 24_800;
 const TENANTS_VERSION = 6;
 const AUDIT_SEARCH_VERSION = 8;
 const VERSION_TIMEOUT_MS = 120_000;
-const CURRENT = resolve(import.meta.dirname, "../..");
 
 /** The kinds of data, each with the first cluster version that has it. */
 const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Promise<StoredData>])[] = [
@@ -40,7 +40,7 @@ const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Pro
 
 /** Prints each step, and throws at the first that fails. */
 export async function checkUpgrade(release: Release): Promise<void> {
-  const released = await installRelease(release.commit);
+  const released = join(await installRelease(release.commit), "apps/cli/bin/strongroom.js");
   const folder = await mkdtemp(join(tmpdir(), "strongroom-upgrade-"));
   const directory = join(folder, "cluster");
   const launcher = join(folder, "strongroom.js");
@@ -84,7 +84,7 @@ class Upgrade {
 
   async upgradeOneAndRollBack(released: string, version: number): Promise<void> {
     const { send } = apiOf(this.#cluster);
-    await this.#replace(0, CURRENT);
+    await this.#replace(0, STRONGROOM);
     await this.#verify("one node upgraded");
     const search = await send(0, "sys/audit-search?limit=1");
     if (version < AUDIT_SEARCH_VERSION) match(JSON.stringify(search), /"kind":"old_release"/);
@@ -97,7 +97,7 @@ class Upgrade {
 
   async upgradeAll(): Promise<void> {
     for (const { index, id } of this.#cluster.nodes) {
-      await this.#replace(index, CURRENT);
+      await this.#replace(index, STRONGROOM);
       await this.#verify(`${id} upgraded`);
     }
     await this.#waitForVersion(SUPPORTED_VERSION);
@@ -139,15 +139,15 @@ class Upgrade {
     report("old responses unwrapped, old tokens and leases revoked");
   }
 
-  /** Nodes and commands that start from now on run the sources in `checkout`. */
-  async #launchFrom(checkout: string): Promise<void> {
+  /** Nodes and commands that start from now on run `program`. */
+  async #launchFrom(program: string): Promise<void> {
     await rm(this.#launcher, { force: true });
-    await symlink(join(checkout, "apps/cli/bin/strongroom.js"), this.#launcher);
+    await symlink(program, this.#launcher);
   }
 
-  async #replace(node: number, checkout: string): Promise<void> {
+  async #replace(node: number, program: string): Promise<void> {
     await this.#cluster.kill(node, "SIGTERM");
-    await this.#launchFrom(checkout);
+    await this.#launchFrom(program);
     await this.#cluster.restart(node);
     await this.#cluster.openNode(node);
   }
