@@ -167,6 +167,9 @@ describe("a reference", () => {
     await refer("apps/part", { a: PASSWORD, b: PASSWORD });
     await refer("apps/part", { a: null });
     for (const path of ["data/soft", "metadata/gone", "references/ended"]) await call("delete", `apps/${path}`);
+    await refer("apps/folder/deep", { a: "apps/part#b" });
+    expect(await call("list", "apps/references/")).toEqual({ keys: ["folder/", "part", "soft"] });
+    expect(await call("list", "apps/references/folder")).toEqual({ keys: ["deep"] });
     await put("apps/gone", { a: "own" });
     await put("secret/db", { password: "two" });
     await runJobs();

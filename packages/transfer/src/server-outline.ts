@@ -18,6 +18,7 @@ import { POLICIES, type Selection } from "./selection.ts";
 type Body = Readonly<Record<string, unknown>>;
 
 const NOT_COPIED = "An export does not copy them";
+const NOT_LISTED = `${NOT_COPIED}, and this token may not see whether there are any`;
 const BUILT_IN_MOUNTS = {
   "sys/": [NAMESPACES, ...SYSTEM_KINDS],
   "identity/": IDENTITY_KINDS,
@@ -108,6 +109,9 @@ class OutlineReader {
       }));
     }
     this.#mounts.push({ mount, names: await secretNames(this.#api, mount, this.#unread) });
+    const backend = backendOf(CATALOGUE, { category: "secret", type: "kv", options: info.options ?? {} });
+    const others = (backend ? kindsIn(backend) : []).filter(({ isOptional }) => isOptional);
+    await this.#collections(path, others, ` of ${path}`);
   }
 
   async #authMethod(mount: string, info: MountInfo): Promise<void> {
@@ -159,6 +163,7 @@ class OutlineReader {
       // A server without the feature responds with 400, 404 or 405.
       const accepted = [404, 405, ...(isListed ? [] : [400]), ...(kind.isOptional ? [403] : [])];
       const response = await this.#unread.attempt(request.path, () => this.#api.call(request, accepted));
+      if (response?.status === 403) this.#leftOut.push({ what: kind.what + owner, names: [], reason: NOT_LISTED });
       if (response?.status !== 200) continue;
       const names = this.#namesIn(kind, response.json?.data ?? {}).filter((name) => !kind.builtIn?.includes(name));
       const reason = [NOT_COPIED, adviceFor(kind) ?? []].flat().join(". ");

@@ -182,6 +182,28 @@ describe("export and import", () => {
     expect(data.left_out).toEqual(Array(others.length + 1).fill(expect.stringContaining("Strongroom has this")));
   });
 
+  it("name the rotations and references of a KV mount, or say that the token cannot see them", async () => {
+    const namespace = await newNamespace();
+    await post(`${namespace}/sys/mounts/kv`, KV);
+    await post(`${namespace}/kv/data/db`, { data: { password: "one" } });
+    await post(`${namespace}/kv/rotation/db`, { period: "24h" });
+    await post(`${namespace}/kv/references/web`, { keys: { password: "kv/db#password" } });
+    const leftOut = async (line: string, token = "root") =>
+      JSON.parse((await command(line, { environment: { VAULT_TOKEN: token } })).out).data.left_out.toSorted();
+    const both = [expect.stringMatching(/^references of .*: web\./), expect.stringMatching(/^rotations of .*: db\./)];
+    const exported = `export -plan -rate=0 -format=json -only=kv -ns=${namespace} x.age`;
+    expect(await leftOut(exported)).toEqual(both);
+    const namespaces = `-remote-namespace=${namespace} -ns=${await newNamespace()}`;
+    expect(await leftOut(`import -plan -rate=0 -format=json -only=kv ${namespaces} ${server.address}`)).toEqual(both);
+
+    const rules = ["config", "data/*", "metadata/*"].map(
+      (path) => `path "kv/${path}" { capabilities = ["read", "list"] }`,
+    );
+    await post(`${namespace}/sys/policies/acl/values`, { policy: rules.join("\n") });
+    const { out: token } = await command(`token create -ns=${namespace} -policy=values -field=token`);
+    expect(await leftOut(exported, token.trim())).toEqual(Array(3).fill(expect.stringContaining("may not see")));
+  });
+
   it("list audit devices", async () => {
     await post("sys/audit/trail", { type: "file", options: { file_path: "stdout" } });
     expect((await command("export -plan -rate=0 -only=sys x.age")).out).toContain("audit devices: trail/.");

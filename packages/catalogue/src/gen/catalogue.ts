@@ -318,7 +318,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"restore/*path","operations":["update"],"effects":{"update":{"class":"secret"}}},
     {"pattern":"rotation/*path","operations":["read","list","update","delete"],"object":{"noun":"rotation","list":"rotation/*path","stays":"Both servers would rotate the secret. Set them at the cut-over"},"fields":{"webhook_secret":{"secret":true}},"required":["period"],"effects":{"update":{"class":"setting"},"delete":{"class":"setting"}}},
     {"pattern":"rotate/*path","operations":["update"],"effects":{"update":{"class":"rotation","also":"data/*path"}}},
-    {"pattern":"references/*path","operations":["read","update","delete"],"object":{"noun":"reference"},"effects":{"update":{"class":"setting"},"delete":{"class":"setting"}}},
+    {"pattern":"references/*path","operations":["read","list","update","delete"],"object":{"noun":"reference","list":"references/*path","stays":"Their values are copied, but no longer follow. Set them again with a token that may own them"},"effects":{"update":{"class":"setting"},"delete":{"class":"setting"}}},
     {"pattern":"links","operations":["list"]},
     {"pattern":"links/:name","operations":["read","update","delete"],"object":{"noun":"link","list":"links","stays":"Both servers would write to the other store. Create them at the cut-over"},"fields":{"policies":{"namesPolicies":true},"secret_key":{"secret":true},"credentials":{"secret":true},"client_secret":{"secret":true}},"required":["direction","service","folder","policies"],"effects":{"update":{"class":"setting"},"delete":{"class":"setting"}}},
     {"pattern":"links/:name/sync","operations":["update"],"effects":{"update":{"class":"session","also":"links/:name"}}},

@@ -4,9 +4,11 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  flatMapPaced,
   invalidField,
   type JsonValue,
   type LogicalResponse,
+  listResponse,
   type Operation,
   type OtherPaths,
   type PathDefinition,
@@ -63,12 +65,17 @@ type Context = RequestContext & StandingScope & { readonly others: OtherPaths };
 
 export const pathReferences: PathDefinition = definePath({
   pattern: "references/*path",
-  object: { noun: "reference" },
+  object: {
+    noun: "reference",
+    list: "references/*path",
+    stays: "Their values are copied, but no longer follow. Set them again with a token that may own them",
+  },
   effect: { asksPolicies: true, touches: touchesOf, sharesRows: "a write of the secret wakes its reference" },
   comparison: { uncompared: ["keys"] },
   fields,
   operations: {
     read: { summary: "Show what a secret follows, and what follows it.", handler: (c, _r, f) => read(scoped(c), f) },
+    list: { summary: "List the secrets and folders that follow others.", handler: (c, _r, f) => list(c, f) },
     update: { summary: "Make keys follow other secrets, or end that.", handler: (c, _r, f) => write(scoped(c), f) },
     delete: {
       summary: "End all references of a secret. Its values stay.",
@@ -105,6 +112,14 @@ function scoped(context: RequestContext): Context {
 function read(context: Context, given: Given): LogicalResponse | Promise<LogicalResponse> {
   const name = readableKey(given);
   return name === undefined ? { kind: "not-found" } : status(context, name);
+}
+
+async function list({ storage }: RequestContext, given: Given): Promise<LogicalResponse> {
+  const path = given.get("path") ?? "";
+  const folder = path === "" || path.endsWith("/") ? path : `${path}/`;
+  const follows = (name: string): boolean => name.endsWith("/") || referenceOf(storage, folder + name) !== undefined;
+  const names = await storage.list(REFERENCES.path(folder));
+  return listResponse(await flatMapPaced(storage.pacer, names, (name) => (follows(name) ? name : [])));
 }
 
 async function write(context: Context, given: Given): Promise<LogicalResponse> {
