@@ -4,6 +4,7 @@ import {
   type Backend,
   type BackendFactory,
   type FieldSchema,
+  type FieldSchemas,
   isMultiline,
   type Operation,
   type PathDefinition,
@@ -78,23 +79,22 @@ function routeEntry(route: PathDefinition): RouteEntry {
   const effects = operations
     .map((operation) => [operation, staticEffectOf(route, operation)] as const)
     .filter(([, effect]) => effect.class !== "none" || Object.keys(effect).length > 1);
+  const fields = fieldEntries(route);
   return {
     pattern,
     operations,
     ...(task && { task }),
     ...(leased && { leased }),
     ...(rotatedAt && { rotatedAt }),
-    ...(object && { object, ...objectDetails(route) }),
+    ...(object && { object }),
+    ...(fields.length > 0 && { fields: Object.fromEntries(fields) }),
+    ...(object && objectDetails(route)),
     ...(effects.length > 0 && { effects: Object.fromEntries(effects) }),
   };
 }
 
 function objectDetails({ fields, form, rewrite }: PathDefinition): Partial<RouteEntry> {
-  const declared = Object.entries(fields)
-    .map(([name, field]) => [name, fieldEntry(field)] as const)
-    .filter(([, entry]) => Object.keys(entry).length > 0);
   return {
-    ...(declared.length > 0 && { fields: Object.fromEntries(declared) }),
     ...(form?.required && { required: form.required }),
     ...(rewrite && { rewrite }),
     ...("imported_from" in fields && { takesImports: true }),
@@ -102,10 +102,27 @@ function objectDetails({ fields, form, rewrite }: PathDefinition): Partial<Route
   };
 }
 
-function fieldEntry(field: FieldSchema): NonNullable<RouteEntry["fields"]>[string] {
-  const { secret, shownBy, namesPolicies, restricts } = field;
+type FieldEntry = NonNullable<RouteEntry["fields"]>[string];
+
+function fieldEntries({ object, fields }: PathDefinition): (readonly [string, FieldEntry])[] {
+  const own = Object.entries(object ? fields : {}).filter(([, field]) => field.lacking === undefined);
+  return [...own, ...lackingFields(fields)]
+    .map(([name, field]) => [name, fieldEntry(field)] as const)
+    .filter(([, entry]) => Object.keys(entry).length > 0);
+}
+
+/** Returns the fields that only Vault makes use of. Members of objects have dotted names. */
+export function lackingFields(fields: FieldSchemas, prefix = ""): (readonly [name: string, field: FieldSchema])[] {
+  return Object.entries(fields).flatMap(([name, field]) =>
+    field.lacking ? [[prefix + name, field] as const] : lackingFields(field.members ?? {}, `${prefix}${name}.`),
+  );
+}
+
+function fieldEntry(field: FieldSchema): FieldEntry {
+  const { secret, shownBy, namesPolicies, restricts, lacking } = field;
   return {
-    ...(secret === true && { secret, ...(isMultiline(field) && { isParsed: true }) }),
+    ...(lacking && { lacking, ...(field.default && { default: field.default }) }),
+    ...(secret === true && lacking === undefined && { secret, ...(isMultiline(field) && { isParsed: true }) }),
     ...(shownBy !== undefined && { shownBy }),
     ...(namesPolicies && { namesPolicies }),
     ...(restricts !== undefined && { restricts }),

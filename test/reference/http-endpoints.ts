@@ -1,5 +1,12 @@
 /** The sections of endpoints, from the declarations that also serve the requests. */
-import { type FieldSchema, type FieldType, type Operation, type PathDefinition, secrecyOf } from "@strongroom/logical";
+import {
+  descriptionOf,
+  type FieldSchema,
+  type FieldType,
+  type Operation,
+  type PathDefinition,
+  secrecyOf,
+} from "@strongroom/logical";
 import type { Descriptions } from "./descriptions.ts";
 import { code, linkTo, paragraphs, table } from "./markdown.ts";
 
@@ -90,9 +97,10 @@ function fieldRows(name: string, field: FieldSchema, place: Place): string[][] {
     code(name),
     place.path.includes(`{${name}}`) ? "in the path" : TYPES[field.type][0] + SIZES[field.size ?? "small"],
     field.default === undefined || field.default === "" ? "" : code(String(field.default)),
-    [place.descriptions.line(`${name} of ${place.path}`, field.description), ...hintsOf(name, field, place.form)].join(
-      " ",
-    ),
+    [
+      place.descriptions.line(`${name} of ${place.path}`, descriptionOf(field)),
+      ...hintsOf(name, field, place.form),
+    ].join(" "),
   ];
   const members = Object.entries(field.members ?? {});
   return [row, ...members.flatMap(([member, schema]) => fieldRows(`${name}.${member}`, schema, place))];

@@ -4,6 +4,7 @@ import { configurationPage } from "./configuration.ts";
 import { Descriptions } from "./descriptions.ts";
 import { errorsPage } from "./errors.ts";
 import { httpPages } from "./http.ts";
+import { lackingPage } from "./lacking.ts";
 import { libraryPage } from "./library.ts";
 import { goLibrary } from "./library-go.ts";
 import { nodeLibrary } from "./library-node.ts";
@@ -16,6 +17,7 @@ export async function reference(): Promise<{ pages: readonly Page[]; missing: re
   const descriptions = new Descriptions();
   const pages = [
     ...(await httpPages(descriptions)),
+    await lackingPage(),
     await commandsPage(descriptions),
     await configurationPage(descriptions),
     metricsPage(descriptions),

@@ -4,8 +4,8 @@
  */
 import { wireStatus } from "@strongroom/api";
 import type { CoreResult } from "@strongroom/core";
-import type { Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
-import { asError, type Cancel, fromUtf8 } from "@strongroom/runtime";
+import type { Backend, Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
+import { asError, type Cancel, fromUtf8, present } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
@@ -69,21 +69,20 @@ export class RouteTable {
   /** Works like `open`, for several mounts. */
   async start(mounts: readonly string[]): Promise<this> {
     await this.node.initialize();
-    await setClusterVersion(this.node, 9);
+    await setClusterVersion(this.node, 10);
     for (const mount of mounts) await this.#fill(mount);
     return this;
   }
 
-  routes(mount: string): readonly Route[] {
+  backend(mount: string): Backend {
     const system = this.node.core.systems.find((each) => each.mount.path === mount);
-    const { type = "", options = {} } = MOUNTS.find(({ path }) => path === mount) ?? {};
-    const backend =
-      system?.backend ??
-      BACKENDS.find((each) => each.type === type && mount.startsWith("auth/") === (each.category === "auth"))?.create({
-        type,
-        options: new Map(Object.entries(options)),
-      });
-    return (backend?.paths ?? []).map((definition) => {
+    const { type = "", category, options = {} } = MOUNTS.find(({ path }) => path === mount) ?? {};
+    const factory = BACKENDS.find((each) => each.type === type && each.category === category);
+    return present(system?.backend ?? factory?.create({ type, options: new Map(Object.entries(options)) }), mount);
+  }
+
+  routes(mount: string): readonly Route[] {
+    return this.backend(mount).paths.map((definition) => {
       const name = mount + definition.pattern;
       return { mount, definition, name, sample: SAMPLE_BODIES[name] ?? {} };
     });

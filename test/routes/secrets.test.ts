@@ -92,7 +92,11 @@ function* probesOf(route: Route): Generator<Probe> {
     for (const text of isPartly ? ["$", ...INSIDE] : ["$"]) {
       const value = valueWith(schema, text);
       const isSecret = isDeclaredSecret(schema, value);
-      yield { ...secret(operation, `${name}=${text}`, { [name]: value }), isSecret, isExempt: schema.secret === false };
+      yield {
+        ...secret(operation, `${name}=${text}`, { [name]: value }),
+        isSecret,
+        isExempt: schema.secret === false || (schema.lenient === true && !schema.readBack),
+      };
     }
   }
   for (const body of SAMPLE_SECRETS[route.name] ?? []) yield secret("update", JSON.stringify(body), body);

@@ -33,9 +33,12 @@ export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | 
   readonly object?: ObjectKind;
   /** The effect of each operation. One that changes nothing and shares no gate has no entry. */
   readonly effects?: Readonly<Partial<Record<Operation, StaticEffect & { readonly class: EffectClass }>>>;
-  /** The rest is set only beside `object`. These are the fields that declare something of `FieldEntry`. */
+  /**
+   * The fields that declare something of `FieldEntry`. A route without `object` has only the lacking ones. A lacking member of
+   * an object has a dotted name, such as `config.plugin_version`.
+   */
   readonly fields?: Readonly<Record<string, FieldEntry>>;
-  /** The fields that a new object needs. */
+  /** The rest is set only beside `object`. These are the fields that a new object needs. */
   readonly required?: readonly string[];
   /** Only the root namespace has the route. */
   readonly rootOnly?: true;
@@ -45,7 +48,9 @@ export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | 
   readonly pauses?: true;
 }
 
-interface FieldEntry extends Pick<FieldSchema, "namesPolicies" | "restricts" | "shownBy"> {
+export interface FieldEntry extends Pick<FieldSchema, "lacking" | "namesPolicies" | "restricts" | "shownBy"> {
+  /** Vault's default of a lacking field, unless that is empty. */
+  readonly default?: string | number | boolean;
   /** The whole value is a secret. */
   readonly secret?: true;
   /** The secret is a document, such as a key in PEM, and not just any text. */

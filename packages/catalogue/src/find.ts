@@ -1,4 +1,4 @@
-import type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
+import type { BackendEntry, Catalogue, FieldEntry, RouteEntry } from "./entries.ts";
 
 interface Mount extends Pick<BackendEntry, "category" | "type"> {
   readonly options?: Readonly<Record<string, unknown>> | null | undefined;
@@ -18,6 +18,12 @@ export function routeOf({ routes }: BackendEntry, path: string): RouteEntry | un
   const segments = path.split("/");
   const matching = routes.filter(({ pattern }) => matches(pattern.split("/"), segments));
   return matching.toSorted((a, b) => (rankOf(a) > rankOf(b) ? -1 : 1))[0];
+}
+
+/** True if a value of a lacking field, as a read returns it, is empty or Vault's default. A refused field accepts these. */
+export function isVaultDefault(field: FieldEntry, value: unknown): boolean {
+  if (typeof value === "object" && value !== null) return Object.keys(value).length === 0;
+  return !value || value === field.default;
 }
 
 function matches(steps: readonly string[], segments: readonly string[]): boolean {

@@ -3,5 +3,5 @@
  * keeps a list about engines or auth methods.
  */
 export type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
-export { backendOf, routeOf } from "./find.ts";
+export { backendOf, isVaultDefault, routeOf } from "./find.ts";
 export { CATALOGUE } from "./gen/catalogue.ts";

@@ -12,6 +12,7 @@ import type { FieldSchemas, Fields } from "./field.ts";
 import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { JobKind, RowReader } from "./job.ts";
+import type { MissingOperations } from "./missing-operation.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
@@ -166,6 +167,8 @@ export interface Backend {
   readonly title?: string;
   readonly paths: readonly PathDefinition[];
   readonly help: string;
+  /** The operations of Vault's backend that this one lacks. */
+  readonly missing?: readonly MissingOperations[];
   /**
    * Set by an auth method whose clients are users: their tokens record no role, and a user's settings are at `users/NAME`.
    * `stored`: only such a user can log in. `external`: another system knows them.

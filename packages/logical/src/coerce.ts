@@ -11,12 +11,23 @@ export type FieldInput = string | readonly string[] | JsonNode;
 
 /** Converts the input of a declared field and checks its size. Throws as `coerceField`. */
 export function fieldValue(schema: FieldSchema, name: string, input: FieldInput): FieldTypes[FieldType] {
+  const value = fieldValueIfValid(schema, name, input);
+  if (value === undefined) throw wrongType(schema.type, name);
+  if (schema.pem !== undefined && typeof value === "string") readPemField(name, value, schema.pem);
+  return value;
+}
+
+/** Returns undefined for input of another type. Throws `LogicalError` invalid_field if the input is too long. */
+export function fieldValueIfValid(
+  schema: FieldSchema,
+  name: string,
+  input: FieldInput,
+): FieldTypes[FieldType] | undefined {
   // Escapes may make a string's JSON longer than its text.
   if (input instanceof JsonNode && !(schema.type === "string" && input.kind === "string"))
     checkTotal(schema, name, input);
-  const value = coerceField(schema.type, name, input);
+  const value = convert(schema.type, input);
   checkTexts(schema, name, value);
-  if (schema.pem !== undefined && typeof value === "string") readPemField(name, value, schema.pem);
   return value;
 }
 
@@ -26,9 +37,7 @@ export function fieldValue(schema: FieldSchema, name: string, input: FieldInput)
  */
 export function coerceField(type: FieldType, name: string, input: FieldInput): FieldTypes[FieldType] {
   const value = convert(type, input);
-  if (value === undefined) {
-    throw new LogicalError("invalid_field", `error converting input for field "${name}": expected ${EXPECTED[type]}`);
-  }
+  if (value === undefined) throw wrongType(type, name);
   return value;
 }
 
@@ -55,6 +64,10 @@ const EXPECTED: Readonly<Record<FieldType, string>> = {
   object: "a JSON object",
   json: "a JSON value",
 };
+
+function wrongType(type: FieldType, name: string): LogicalError {
+  return new LogicalError("invalid_field", `error converting input for field "${name}": expected ${EXPECTED[type]}`);
+}
 
 function convert(type: FieldType, input: FieldInput): FieldTypes[FieldType] | undefined {
   switch (type) {

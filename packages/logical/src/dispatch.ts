@@ -6,13 +6,15 @@
 import { LogicalError } from "@strongroom/runtime";
 import { JsonNode } from "@strongroom/runtime/json";
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
-import { type FieldInput, fieldValue, valueOfNull } from "./coerce.ts";
+import { type FieldInput, valueOfNull } from "./coerce.ts";
 import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
-import { type Normalizer, normalizerOf } from "./names.ts";
+import { IgnoredInput, nameList } from "./ignored-input.ts";
+import { type NamedMatch, type Normalizer, normalizerOf } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { impossiblePolicyNames } from "./policy-name.ts";
+import { type ReadBackCall, withReadBack } from "./read-back.ts";
 import type { LogicalRequest, RequestContext } from "./request.ts";
 import { type LogicalResponse, withWarnings } from "./response.ts";
 import type { RouteMatch } from "./router.ts";
@@ -35,10 +37,8 @@ export function resolveOperation(
 }
 
 /** The operation that serves a request, with its fields. */
-export interface Call {
+export interface Call extends ReadBackCall {
   readonly definition: OperationDefinition;
-  readonly request: LogicalRequest;
-  readonly fields: Fields;
   /** About ignored parameters. */
   readonly warnings: readonly string[];
 }
@@ -47,7 +47,7 @@ export interface Call {
  * The call for `request.operation`, which the caller has resolved, on the matched path. Throws `LogicalError`:
  * unsupported_path, unsupported_operation, unsupported_media_type, invalid_field.
  */
-export function callOf(match: RouteMatch<PathDefinition> | undefined, request: LogicalRequest): Call {
+export function callOf(match: NamedMatch<PathDefinition> | undefined, request: LogicalRequest): Call {
   if (match === undefined || hasStraySlash(match.route.pattern, request)) {
     throw new LogicalError("unsupported_path", "unsupported path");
   }
@@ -57,7 +57,7 @@ export function callOf(match: RouteMatch<PathDefinition> | undefined, request: L
   }
   if (request.operation === "patch") checkPatchType(request.contentType);
   const { fields, warnings } = collectFields(match, request);
-  return { definition, request, fields, warnings };
+  return { definition, route: match.route, path: match.canonical?.path ?? request.path, request, fields, warnings };
 }
 
 /**
@@ -80,13 +80,11 @@ export function dispatch(
 export function runCall(call: Call, context: RequestContext): LogicalResponse | Promise<LogicalResponse> {
   const { definition, request, fields, warnings } = call;
   const response = definition.handler(context, request, fields);
-  if (response instanceof Promise) return response.then((settled) => withWarnings(settled, warnings));
-  return withWarnings(response, warnings);
+  const complete = (settled: LogicalResponse) => withWarnings(withReadBack(call, context, settled), warnings);
+  return response instanceof Promise ? response.then(complete) : complete(response);
 }
 
 const NOTHING: ReadonlySet<string> = new Set();
-const MAX_NAMES = 32;
-const MAX_NAME_LENGTH = 128;
 /** RFC 9110 §8.3.1, in lower case. */
 const MEDIA_TYPE = /^[!#$%&'*+.^_`|~0-9a-z-]+\/[!#$%&'*+.^_`|~0-9a-z-]+$/;
 const MERGE_PATCH = "application/merge-patch+json";
@@ -120,7 +118,7 @@ function collectFields(
   const values = new Map<string, FieldTypes[FieldType]>(captures);
   for (const [name, text] of captures) checkTexts(route.fields[name] ?? {}, name, text);
   const nulls = new Set<string>();
-  const unrecognized: string[] = [];
+  const ignored = new IgnoredInput();
   const replaced: string[] = [];
   const warnings: string[] = [];
   for (const [name, input] of inputs(request)) {
@@ -130,20 +128,20 @@ function collectFields(
     if (captured !== undefined) {
       // Many clients repeat the name in the body.
       if (!isSameName(normalizerOf(route, name), textOf(input), captured)) replaced.push(name);
-    } else if (schema === undefined) unrecognized.push(name);
-    else if (input instanceof JsonNode && input.isNull()) {
+    } else if (schema === undefined) {
+      if (route.takesArbitraryInput !== true) ignored.unknown(name);
+    } else if (input instanceof JsonNode && input.isNull()) {
       nulls.add(name);
       const empty = request.operation === "patch" ? undefined : valueOfNull(schema.type);
       if (empty !== undefined) values.set(name, empty);
     } else if (route.emptyIsAbsent === undefined || !countsAsAbsent(route, schema, input)) {
-      const value = fieldValue(schema, name, input);
+      const value = ignored.convert(schema, name, input);
+      if (value === undefined) continue;
       values.set(name, value);
       if (schema.namesPolicies) warnings.push(...policyWarnings(name, value as readonly string[]));
     }
   }
-  if (unrecognized.length > 0 && route.takesArbitraryInput !== true) {
-    warnings.push(`Endpoint ignored these unrecognized parameters: ${nameList(unrecognized)}`);
-  }
+  warnings.push(...ignored.warnings());
   if (replaced.length > 0) {
     warnings.push(`The path already sets these parameters, so their other values were ignored: ${nameList(replaced)}`);
   }
@@ -172,16 +170,6 @@ function policyWarnings(field: string, names: readonly string[]): readonly strin
 
 function textOf(input: FieldInput): unknown {
   return input instanceof JsonNode ? input.asString() : input;
-}
-
-/**
- * Formatted as Go prints a slice. Bounded, because the names come from the client and go into the response and the
- * audit trail.
- */
-function nameList(names: string[]): string {
-  const shown = names.sort().slice(0, MAX_NAMES);
-  const texts = shown.map((name) => (name.length > MAX_NAME_LENGTH ? `${name.slice(0, MAX_NAME_LENGTH)}…` : name));
-  return `[${texts.join(" ")}${names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ""}]`;
 }
 
 function inputs({ operation, body, query }: FieldInputs): Iterable<readonly [string, FieldInput]> {

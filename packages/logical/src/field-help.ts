@@ -3,6 +3,7 @@ import type { PathDefinition } from "./backend.ts";
 import type { FieldSchema } from "./field.ts";
 import { secrecyOf } from "./field-secret.ts";
 import { type FormHints, splitsAtCommas } from "./form.ts";
+import { descriptionOf } from "./lacking-field.ts";
 import { captureNames } from "./router.ts";
 
 /** Returns the section of the parameters, and one of the advanced ones if the path's hints set some apart. */
@@ -19,7 +20,7 @@ export function fieldsHelp({ pattern, fields, form }: PathDefinition): string {
 
 function entryOf(name: string, field: FieldSchema, { required = [], conditions = [] }: FormHints): string {
   const lines = [
-    field.description,
+    descriptionOf(field),
     ...[secrecyOf(field) ?? []].flat(),
     ...(field.choices ? [`Choices: ${field.choices.join(", ")}.`] : []),
     ...(splitsAtCommas(field) ? ["A single text is split at its commas."] : []),

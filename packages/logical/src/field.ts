@@ -75,10 +75,19 @@ export interface FieldSchema {
   readonly meaningVaries?: true;
   /** The list holds names of policies, or patterns of them. They are compared in canonical form, and an impossible one causes a warning. */
   readonly namesPolicies?: true | "patterns";
-  /** The handler converts these members of an object. */
+  /** The handler converts these members of an object, or of each object in a list. Any other member causes a warning. */
   readonly members?: FieldSchemas;
   /** The value is a list of objects, each of which takes the place of the request's other fields. */
   readonly isBatch?: true;
+  /**
+   * Vault has the field for a feature that Strongroom lacks. The description then says why it has no effect, or what to use
+   * instead. `noEffect` and `unsupported` declare such fields; one that its handler stores sets only this.
+   */
+  readonly lacking?: "no-effect" | "refused";
+  /** Set by `noEffect`: a value causes a warning, and input of the wrong type is ignored. */
+  readonly lenient?: true;
+  /** Set by `readBack`. */
+  readonly readBack?: true;
 }
 
 /** Returns what may be shown of a text, or undefined for nothing, which is also the answer in doubt. It accepts any text. */

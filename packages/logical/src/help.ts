@@ -5,6 +5,7 @@ import type { Backend, PathDefinition } from "./backend.ts";
 import type { FieldSchema, FieldType } from "./field.ts";
 import { fieldsHelp } from "./field-help.ts";
 import { isMultiline, splitsAtCommas } from "./form.ts";
+import { descriptionOf } from "./lacking-field.ts";
 import { OPERATIONS, type Operation } from "./operation.ts";
 import { staticEffectOf } from "./operation-effect.ts";
 import type { MountInfo } from "./request.ts";
@@ -153,7 +154,7 @@ function openApiOperation(path: PathDefinition, operation: Operation, summary: s
     const query: JsonValue[] = fields.map(([name, schema]) => ({
       name,
       in: "query",
-      description: schema.description,
+      description: descriptionOf(schema),
       schema: openApiSchema(schema),
     }));
     if (operation === "list")
@@ -180,7 +181,7 @@ const SCHEMAS: Readonly<Record<FieldType, { readonly [key: string]: JsonValue }>
 };
 
 function openApiSchema(field: FieldSchema): JsonValue {
-  const schema = { ...SCHEMAS[field.type], description: field.description, ...hintsOf(field) };
+  const schema = { ...SCHEMAS[field.type], description: descriptionOf(field), ...hintsOf(field) };
   return field.default === undefined ? schema : { ...schema, default: field.default };
 }
 
@@ -194,5 +195,6 @@ function hintsOf(field: FieldSchema | undefined): { readonly [key: string]: Json
     ...(refersTo && { "x-strongroom-refers-to": refersTo }),
     ...(splitsAtCommas(field) && { "x-strongroom-commas": true }),
     ...(isMultiline(field) && { "x-strongroom-multiline": true }),
+    ...(field.lacking && { "x-strongroom-lacking": field.lacking }),
   };
 }

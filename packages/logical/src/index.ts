@@ -108,8 +108,11 @@ export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
+export { IgnoredInput } from "./ignored-input.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
+export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
+export { type MissingOperations, missingOperation } from "./missing-operation.ts";
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
 export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";
@@ -130,6 +133,7 @@ export { flatMapPaced } from "./paced.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
+export { unusedSettings } from "./read-back.ts";
 export type {
   Caller,
   Ended,

@@ -1,11 +1,12 @@
 /** Converts the declared fields of an object inside a body, such as the `config` of a mount. */
 
 import type { JsonNode } from "@strongroom/runtime/json";
-import { fieldValue, valueOfNull } from "./coerce.ts";
+import { valueOfNull } from "./coerce.ts";
 import { type FieldSchemas, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { schemaOf } from "./field-meaning.ts";
+import { decidedValue } from "./lacking-field.ts";
 
-/** `unknown` lists the names of undeclared members. Throws `LogicalError` invalid_field. */
+/** `unknown` lists undeclared members, about which dispatch warns if the field declares its `members`. Throws `LogicalError` invalid_field. */
 export function objectFields<const S extends FieldSchemas>(
   schemas: S,
   object: JsonNode | undefined,
@@ -20,7 +21,10 @@ export function objectFields<const S extends FieldSchemas>(
       nulls.add(key);
       const empty = valueOfNull(schema.type);
       if (empty !== undefined) values.set(key, empty);
-    } else values.set(key, fieldValue(schema, key, value));
+    } else {
+      const converted = decidedValue(schema, key, value);
+      if (converted !== undefined) values.set(key, converted);
+    }
   }
   return { fields: new Fields(schemas, values, nulls), unknown };
 }

@@ -2,7 +2,7 @@
 
 import type { CoreServices, SystemBackend, SystemPath } from "@strongroom/core/endpoint";
 import { IDENTITY_MOUNT, SYSTEM_MOUNT, TOKEN_MOUNT } from "@strongroom/core/mounts";
-import { defineBackend } from "@strongroom/logical";
+import { defineBackend, type MissingOperations } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { approvalPaths } from "./approvals/paths.ts";
 import { auditDevicePath, auditPath } from "./audit/audit.ts";
@@ -40,6 +40,7 @@ import { leasesListPath, leasesLookupPath } from "./leases/leases-lookup.ts";
 import { leaseRenewPaths } from "./leases/leases-renew.ts";
 import { leaseRevokePaths } from "./leases/leases-revoke.ts";
 import { leaseRevokePrefixPaths } from "./leases/leases-revoke-prefix.ts";
+import { MISSING_IN_IDENTITY, MISSING_IN_SYS } from "./missing-operations.ts";
 import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
 import { authMountPath, mountPath } from "./mounts/mount.ts";
 import { authMountTunePath, mountTunePath } from "./mounts/mount-tune.ts";
@@ -322,6 +323,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
           ...PATHS_ABOUT_PATHS.flatMap((make) => make(services, () => backends)).map(namespaced),
         ],
         "The server itself.",
+        MISSING_IN_SYS,
       ),
       withOwnSeal: systemBackend(
         "sys/",
@@ -341,6 +343,7 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
       IDENTITY_MOUNT,
       identityPaths(services).map(namespaced),
       "Entities, groups and their policies.",
+      MISSING_IN_IDENTITY,
     ),
   ];
   return backends;
@@ -355,8 +358,9 @@ function systemBackend(
   mount: typeof SYSTEM_MOUNT,
   paths: readonly SystemPath[],
   help: string,
+  missing: readonly MissingOperations[] = [],
 ): SystemBackend {
-  const backend = defineBackend({ type: mount.type, help, paths: paths.map((declared) => declared.path) });
+  const backend = defineBackend({ type: mount.type, help, missing, paths: paths.map((declared) => declared.path) });
   const byDefinition = new Map(paths.map((declared) => [declared.path, declared]));
   return {
     mount: {

@@ -52,7 +52,7 @@ export function endpointOf(pattern: string, item: PathItem): Endpoint {
       ...(patch && { patch: patch.summary }),
       ...(remove && { delete: remove.summary }),
     },
-    fields,
+    fields: Object.fromEntries(Object.entries(fields).filter(([, field]) => !field["x-strongroom-lacking"])),
     secrets: [
       ...(item["x-strongroom-returns-secrets"] ?? []),
       ...Object.keys(fields).filter((name) => isSecret(fields[name])),

@@ -13,6 +13,8 @@ export interface Schema {
   /** The server splits a single text of this list at its commas. */
   readonly "x-strongroom-commas"?: true;
   readonly "x-strongroom-multiline"?: true;
+  /** Only Vault makes use of the field, so no form offers it. */
+  readonly "x-strongroom-lacking"?: "no-effect" | "refused";
 }
 
 export type Fields = Readonly<Record<string, Schema>>;

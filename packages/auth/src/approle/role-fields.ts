@@ -42,7 +42,8 @@ export const ROLE_FIELDS: RoleFieldSchemas = {
   secret_id_ttl: { type: "duration", description: "Lifetime of a secret ID (0: unlimited)." },
   local_secret_ids: {
     type: "bool",
-    description: "This setting is stored and returned, but has no effect: there is only one cluster.",
+    lacking: "no-effect",
+    description: "There is only one cluster.",
   },
   ...TOKEN_FIELDS,
 };

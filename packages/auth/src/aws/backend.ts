@@ -32,6 +32,23 @@ const aws: Backend = defineBackend({
     pathRoleId(ROLES, "roleId", "role/:role"),
     pathLogin,
   ],
+  missing: [
+    {
+      paths: [
+        "config/certificate",
+        "config/certificates",
+        "config/tidy",
+        "identity-accesslist",
+        "identity-whitelist",
+        "role/+/tag",
+        "roletag-blacklist",
+        "roletag-denylist",
+        "tidy",
+      ],
+      feature: "EC2 logins, with their certificates, access lists and role tags",
+      instead: "An instance logs in with the IAM role of its profile.",
+    },
+  ],
   ...roleHooks(ROLES, "role/", roleNameOf),
   prepareRenewal,
   renewLogin,

@@ -1,5 +1,5 @@
 /** `config/client`: the addresses of AWS, the credentials for look-ups in IAM, and the rules for signed requests. */
-import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
+import { AWS_FEDERATION_FIELDS, CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
 import {
   definePath,
   type FieldSchemas,
@@ -14,7 +14,8 @@ const FIELDS = {
   endpoint: {
     type: "string",
     secret: publicAddress,
-    description: "This setting is stored and returned, but has no effect: EC2 is never called.",
+    lacking: "no-effect",
+    description: "EC2 is never called.",
   },
   iam_server_id_header_value: {
     type: "string",
@@ -25,6 +26,7 @@ const FIELDS = {
     type: "bool",
     description: "Without sts_endpoint, ask STS in the region that the client has signed for.",
   },
+  ...AWS_FEDERATION_FIELDS,
 } as const satisfies FieldSchemas;
 
 const write: OperationDefinition<typeof FIELDS> = {

@@ -30,11 +30,13 @@ export const pathConfigIdentity: PathDefinition = definePath({
     },
     ec2_alias: {
       type: "string",
-      description: "This setting has no effect. It is stored for tools that always send it.",
+      lacking: "no-effect",
+      description: "There are no EC2 logins.",
     },
     ec2_metadata: {
       type: "comma-string-slice",
-      description: "This setting has no effect. It is stored for tools that always send it.",
+      lacking: "no-effect",
+      description: "There are no EC2 logins.",
     },
   },
   operations: {

@@ -8,6 +8,7 @@ import {
   type HeldLogin,
   type LogicalStorage,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -24,9 +25,15 @@ import { findPrincipal, lookUpPrincipal } from "./principal.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { rebuildRequest, SIGNED_REQUEST_FIELDS } from "./signed-request.ts";
 
+const EC2_PROOF = { ...noEffect("string", "There are no EC2 logins."), secret: true, size: "medium" } as const;
+
 const FIELDS = {
   role: { type: "string", description: "The name of the role (default: the name of the IAM user or role)." },
   ...SIGNED_REQUEST_FIELDS,
+  identity: EC2_PROOF,
+  nonce: noEffect("string", "There are no EC2 logins."),
+  pkcs7: EC2_PROOF,
+  signature: EC2_PROOF,
 } as const satisfies FieldSchemas;
 
 /** Stored with the token. */

@@ -6,14 +6,16 @@ import {
   type FieldSchemas,
   type Fields,
   LogicalError,
-  type LogicalRequest,
   NEEDS_PREPARE,
+  noEffect,
   type OperationDefinition,
   type PathDefinition,
   type PrepareContext,
+  readBack,
   refusedField,
+  unsupported,
 } from "@strongroom/logical";
-import { fromUtf8, toUuid } from "@strongroom/runtime";
+import { toUuid } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
 import {
   changedSettings,
@@ -25,28 +27,32 @@ import {
 import { lookUpPrincipal, type Principal, parsePrincipal } from "./principal.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
+const BY_PRINCIPAL = "There are no EC2 logins: bind the role of the instance's profile with bound_iam_principal_arn.";
+/** Ignoring a restriction on instances would admit more callers than the operator intends. */
+const INSTANCE_BINDING = unsupported("comma-string-slice", BY_PRINCIPAL);
+
 const FIELDS = {
   role: { type: "string", description: "The role's name; case-insensitive." },
   auth_type: { type: "string", description: "Only iam is supported." },
   bound_iam_principal_arn: { type: "comma-string-slice", description: "ARNs of IAM users and roles; may end in *." },
   resolve_aws_unique_ids: { type: "bool", description: "Bind to unique IDs instead of names (default true)." },
   ...TOKEN_FIELDS,
+  ...readBack({
+    bound_account_id: INSTANCE_BINDING,
+    bound_ami_id: INSTANCE_BINDING,
+    bound_ec2_instance_id: INSTANCE_BINDING,
+    bound_iam_instance_profile_arn: INSTANCE_BINDING,
+    bound_iam_role_arn: INSTANCE_BINDING,
+    bound_region: INSTANCE_BINDING,
+    bound_subnet_id: INSTANCE_BINDING,
+    bound_vpc_id: INSTANCE_BINDING,
+    disallow_reauthentication: unsupported("bool", BY_PRINCIPAL),
+    inferred_entity_type: unsupported("string", BY_PRINCIPAL),
+    role_tag: unsupported("string", BY_PRINCIPAL),
+    allow_instance_migration: noEffect("bool", "There are no EC2 logins."),
+    inferred_aws_region: noEffect("string", "There are no EC2 logins."),
+  }),
 } as const satisfies FieldSchemas;
-
-/** Vault's restrictions on EC2 instances. Ignoring one would admit more callers than the operator intends. */
-const EC2_FIELDS = [
-  "bound_account_id",
-  "bound_ami_id",
-  "bound_ec2_instance_id",
-  "bound_iam_instance_profile_arn",
-  "bound_iam_role_arn",
-  "bound_region",
-  "bound_subnet_id",
-  "bound_vpc_id",
-  "disallow_reauthentication",
-  "inferred_entity_type",
-  "role_tag",
-];
 
 type RoleFields = Fields<typeof FIELDS>;
 
@@ -57,10 +63,7 @@ interface Change {
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Create or change a role; omitted settings are kept.",
-  prepare: (context, request, fields) => {
-    refuseEc2(request, fields);
-    return changeOf(context, fields);
-  },
+  prepare: (context, _request, fields) => changeOf(context, fields),
   handler: ({ storage, prepared }, _request, fields) => {
     const { before, after } = prepared as Change;
     if (!isDeepStrictEqual(before, ROLES.read(storage, roleName(fields)))) return NEEDS_PREPARE;
@@ -101,17 +104,9 @@ function roleName(fields: RoleFields): string {
   return nameOf(fields.get("role"), "role name");
 }
 
-function refuseEc2({ body }: LogicalRequest, fields: RoleFields): void {
+async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Change> {
   if ((fields.get("auth_type") || "iam") !== "iam")
     throw refusedField("auth_type must be iam: an EC2 instance logs in with the role of its profile");
-  for (const { key, value } of body?.members() ?? []) {
-    if (EC2_FIELDS.includes(key) && !/^(?:null|false|""|\[\s*\])$/.test(fromUtf8(value.bytes()))) {
-      throw refusedField(`${key} is not supported: use bound_iam_principal_arn`);
-    }
-  }
-}
-
-async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Change> {
   const before = ROLES.read(context.storage, roleName(fields));
   const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
   const arns = fields.get("bound_iam_principal_arn") ?? before?.arns ?? [];

@@ -1,4 +1,5 @@
 /** `config`: the tenant, the audience of its tokens, and the credentials for look-ups at Azure. */
+import { FEDERATION_FIELDS } from "@strongroom/cloud/engines";
 import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
 import {
   definePath,
@@ -9,7 +10,7 @@ import {
 } from "@strongroom/logical";
 import { CONFIG, LOGIN_FIELDS } from "./rows.ts";
 
-const FIELDS = { ...AZURE_FIELDS, ...LOGIN_FIELDS };
+const FIELDS = { ...AZURE_FIELDS, ...LOGIN_FIELDS, ...FEDERATION_FIELDS };
 
 const write: OperationDefinition<typeof FIELDS> = {
   summary: "Configure the method; omitted settings are kept.",

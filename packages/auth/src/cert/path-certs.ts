@@ -2,7 +2,9 @@
 import {
   definePath,
   type Fields,
+  noEffect,
   type PathDefinition,
+  readBack,
   readPemField,
   refused,
   updatedSettings,
@@ -25,6 +27,7 @@ const FIELDS = {
   ...ROLE_FIELDS,
   ...TOKEN_FIELDS,
   lease: { type: "duration", aliases: ["token_ttl", "ttl"], description: "Older name of token_ttl." },
+  ...readBack({ ocsp_max_retries: noEffect("int", "A failed request to a responder is not repeated.", 4) }),
 } as const;
 
 export const pathCerts: PathDefinition = definePath({

@@ -2,8 +2,10 @@
 import {
   defaultSettings,
   definePath,
+  noEffect,
   type PathDefinition,
   type RowReader,
+  readBack,
   refused,
   type SettingsOf,
   SingleRow,
@@ -29,7 +31,7 @@ export const pathConfig: PathDefinition = definePath({
   pattern: "config",
   object: { noun: "settings" },
   effect: "access",
-  fields: FIELDS,
+  fields: { ...FIELDS, ...readBack({ role_cache_size: noEffect("int", "Each worker bounds its caches by itself.") }) },
   operations: {
     read: { summary: "Show the settings.", handler: ({ storage }) => ({ kind: "data", data: readConfig(storage) }) },
     update: {

@@ -1,6 +1,14 @@
 /** `config`: the credentials for look-ups at Google, and the identities of logins. */
+import { GOOGLE_FEDERATION_FIELDS } from "@strongroom/cloud/engines";
 import { changedGoogleAccess, GOOGLE_FIELDS, serviceAccountOf } from "@strongroom/cloud/providers";
-import { checkChoice, definePath, invalidField, type PathDefinition, updatedSettings } from "@strongroom/logical";
+import {
+  checkChoice,
+  definePath,
+  invalidField,
+  noEffect,
+  type PathDefinition,
+  updatedSettings,
+} from "@strongroom/logical";
 import { CONFIG, configOf, GCE_FACTS, type GcpConfig, IAM_FACTS, IDENTITY_FIELDS } from "./rows.ts";
 
 export const pathConfig: PathDefinition = definePath({
@@ -11,6 +19,8 @@ export const pathConfig: PathDefinition = definePath({
     ...GOOGLE_FIELDS,
     credentials: { ...GOOGLE_FIELDS.credentials, shownBy: "client_email" },
     ...IDENTITY_FIELDS,
+    ...GOOGLE_FEDERATION_FIELDS,
+    google_certs_endpoint: noEffect("string", "Vault ignores it too."),
   },
   operations: {
     read: {

@@ -17,6 +17,14 @@ function create(): Backend {
     users: "external",
     help: 'The "github" method lets the members of an organization log in with a token of GitHub.',
     paths: [pathConfig(github), ...mapPaths("team", TEAMS), ...mapPaths("user", USERS), pathLogin(github)],
+    missing: [
+      {
+        paths: ["map/teams", "map/users"],
+        only: ["read"],
+        feature: "the read of all mappings",
+        instead: "List the path.",
+      },
+    ],
     ...renewalHooks(github),
     ...mappedRoleHooks({
       users: USERS,

@@ -3,6 +3,7 @@ import {
   type PublicPart,
   publicAddress,
   publicMembers,
+  publicPem,
   refused,
   type SettingsOf,
   SingleRow,
@@ -44,6 +45,15 @@ export const CONFIG_FIELDS = {
     type: "json",
     secret: publicAddress as PublicPart,
     size: "large",
+    members: {
+      jwks_url: { type: "string", secret: publicAddress as PublicPart, description: "URL of the key set." },
+      jwks_ca_pem: {
+        type: "string",
+        secret: publicPem as PublicPart,
+        size: "large",
+        description: "Its CA certificates.",
+      },
+    },
     description: "Several key sets: a list of objects with jwks_url and jwks_ca_pem.",
   },
   jwt_validation_pubkeys: {

@@ -7,9 +7,11 @@ import {
   isChoice,
   LogicalError,
   NEEDS_PREPARE,
+  noEffect,
   type OperationDefinition,
   type PathDefinition,
   type RowReader,
+  readBack,
   readPemField,
   refused,
   updatedSettings,
@@ -30,6 +32,12 @@ const FIELDS = {
     type: "bool",
     description: "Store the configuration even if the provider does not answer.",
   },
+  ...readBack({
+    unsupported_critical_cert_extensions: noEffect(
+      "comma-string-slice",
+      "A provider whose certificate has an unknown critical extension is refused.",
+    ),
+  }),
 } as const satisfies FieldSchemas;
 
 export function pathConfig(providers: ProviderCache): PathDefinition {

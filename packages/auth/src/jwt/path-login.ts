@@ -3,6 +3,7 @@ import {
   definePath,
   type Fields,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type PrepareContext,
   refused,
@@ -28,7 +29,14 @@ export interface VerifiedLogin {
 export function pathLogin(providers: ProviderCache): PathDefinition {
   return definePath({
     pattern: "login",
-    fields: LOGIN_FIELDS,
+    fields: {
+      ...LOGIN_FIELDS,
+      distributed_claim_access_token: {
+        ...noEffect("string", "Only a login in a browser fetches groups from Microsoft Graph."),
+        secret: true,
+        size: "medium",
+      },
+    },
     access: "login",
     operations: {
       update: {

@@ -117,6 +117,4 @@ function checkOidc(role: JwtRole): void {
     throw refused("a role of the type oidc, which is the default, needs allowed_redirect_uris");
   }
   if (role.poll_interval < 0) throw refused("'poll_interval' cannot be negative");
-  if (role.oauth2_metadata.length > 0)
-    throw refused("'oauth2_metadata' is not supported: the provider's tokens would reach the audit log");
 }

@@ -36,8 +36,12 @@ export const ROLE_FIELDS = {
   },
   poll_interval: { type: "int", description: "Seconds between polls in the modes direct and device (0: 5)." },
   oidc_disable_confirmation: { type: "bool", description: "Skip the confirmation page of the mode direct." },
-  oauth2_metadata: { type: "comma-string-slice", description: "Must be empty: metadata is audited in clear text." },
-  verbose_oidc_logging: { type: "bool", description: "Has no effect: tokens and claims are never logged." },
+  oauth2_metadata: {
+    type: "comma-string-slice",
+    lacking: "refused",
+    description: "The provider's tokens would reach the audit log with the metadata.",
+  },
+  verbose_oidc_logging: { type: "bool", lacking: "no-effect", description: "Tokens and claims are never logged." },
 } as const;
 
 export type JwtRole = SettingsOf<typeof ROLE_FIELDS> & Validity & { readonly token: TokenSettings };

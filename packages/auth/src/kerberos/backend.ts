@@ -1,5 +1,5 @@
 /** The kerberos auth method: a ticket proves the user's name, and a directory has the user's groups. */
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, noEffect, readBack } from "@strongroom/logical";
 import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathLdapConfig } from "../ldap/path-config.ts";
 import { pathConfig } from "./path-config.ts";
@@ -7,12 +7,20 @@ import { pathLogin } from "./path-login.ts";
 import { REPLAY_EXPIRY } from "./replay-cache.ts";
 import { GROUPS, LDAP_CONFIG } from "./rows.ts";
 
+const ldapConfig = pathLdapConfig(LDAP_CONFIG);
+const ROTATION_FIELDS = readBack({ schema: noEffect("string", "The method does not rotate bindpass.", "openldap") });
+
 const kerberos: Backend = defineBackend({
   type: "kerberos",
   title: "Kerberos",
   users: "external",
   help: 'The "kerberos" method lets users and services log in with a Kerberos ticket.',
-  paths: [pathConfig, pathLdapConfig(LDAP_CONFIG), ...mappingPaths(GROUPS), pathLogin],
+  paths: [
+    pathConfig,
+    { ...ldapConfig, fields: { ...ldapConfig.fields, ...ROTATION_FIELDS } },
+    ...mappingPaths(GROUPS),
+    pathLogin,
+  ],
   ...mappedRoleHooks({ groups: GROUPS, configPath: "config/ldap", settingsOf: (storage) => LDAP_CONFIG.read(storage) }),
   aliasNameOf: (name) => name.toLowerCase(),
   jobs: [REPLAY_EXPIRY],

@@ -47,7 +47,12 @@ const SEARCH_FIELDS = {
   },
   username_as_alias: { type: "bool", default: false, description: "Name aliases by the login, not by userattr." },
   case_sensitive_names: { type: "bool", default: false, description: "Names in users/ and groups/ keep their case." },
-  deny_null_bind: { type: "bool", default: true, description: "Has no effect: empty passwords are always refused." },
+  deny_null_bind: {
+    type: "bool",
+    default: true,
+    lacking: "no-effect",
+    description: "Empty passwords are always refused.",
+  },
 } as const;
 
 export const LDAP_FIELDS: typeof CONNECTION_FIELDS & typeof SEARCH_FIELDS = { ...CONNECTION_FIELDS, ...SEARCH_FIELDS };

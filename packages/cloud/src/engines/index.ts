@@ -14,6 +14,7 @@ export {
   azureRootRotation,
   ROOT_PASSWORD_SECONDS,
 } from "./azure-directory.ts";
+export { AWS_FEDERATION_FIELDS, FEDERATION_FIELDS, GOOGLE_FEDERATION_FIELDS } from "./federation-fields.ts";
 export { type GoogleAccount, GoogleAccounts, googleRootRotation } from "./google-accounts.ts";
 export { GooglePolicies, parseResource } from "./google-policies.ts";
 export { pathRotateRoot, rotationRecovery } from "./key-rotation.ts";

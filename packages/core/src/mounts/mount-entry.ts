@@ -1,5 +1,5 @@
 /** A mount as it is stored, and the table of all mounts, as JSON with a version. `mount-rows.ts` has its rows. */
-import { JsonRow, type TokenType, type UserLockout } from "@strongroom/logical";
+import { type Internal, JsonRow, type TokenType, type UserLockout } from "@strongroom/logical";
 import type { Owned } from "../common/namespace.ts";
 import { IDENTITY_MOUNT_UUID } from "../common/system-scope.ts";
 
@@ -28,6 +28,8 @@ export interface MountEntry extends Owned {
   /** The type of an auth method's tokens. */
   readonly tokenType: Exclude<TokenType, "default">;
   readonly userLockout: UserLockout;
+  /** The values of Vault's further settings without an effect, by the names of their fields. */
+  readonly unusedSettings: Internal;
   /** Earlier paths, newest first: the ids of leases from that time contain them. */
   readonly formerPaths: readonly string[];
 }
@@ -64,6 +66,7 @@ export const PLAIN_MOUNT: Omit<MountEntry, "path" | "type" | "uuid" | "accessor"
   auditNonHmacResponseKeys: [],
   tokenType: "default-service",
   userLockout: {},
+  unusedSettings: {},
   formerPaths: [],
 };
 

@@ -1,5 +1,5 @@
 /** The stage that checks whether the target can serve the request in the way that the client asks for. */
-import { LogicalError, type RequestContext } from "@strongroom/logical";
+import { LogicalError, missingOperation, type Operation, type RequestContext } from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, Target } from "../endpoint/target.ts";
 import type { ExpectedEngine } from "../request/request.ts";
@@ -24,6 +24,8 @@ export function admit(
   const { target } = attempt;
   const { engine, batch } = attempt.state.request;
   if (target === undefined || context === undefined) return undefined;
+  if (target.match?.route.operations[asked.operation] === undefined)
+    refuseMissing(target, asked.operation, attempt.state.request.path);
   if (target.kind === "system" && target.declared === undefined) return undefined;
   // The parts of a batch are checked one by one.
   if (engine !== undefined && !(target.kind === "system" && target.declared?.batch)) checkEngine(target, engine);
@@ -38,6 +40,17 @@ export function noHandler(path: string): LogicalError {
   return new LogicalError("unsupported_path", `no handler for route "${path}". route entry not found.`, {
     fromState: true,
   });
+}
+
+/** Names an operation of Vault's that the backend lacks. The error begins like any other, because clients search for that text. */
+function refuseMissing({ kind, backend, below, match }: Target, operation: Operation, path: string): void {
+  const missing = missingOperation(backend, operation, below);
+  if (missing === undefined) return;
+  const advice = `Strongroom lacks ${missing.feature}. ${missing.instead}`;
+  if (match !== undefined)
+    throw new LogicalError("unsupported_operation", `unsupported operation: ${operation} of "${path}". ${advice}`);
+  const usual = kind === "system" ? noHandler(path).message : `unsupported path "${path}".`;
+  throw new LogicalError("unsupported_path", `${usual} ${advice}`, { fromState: true });
 }
 
 /** Runs before the handler, whose writes could not be taken back afterwards. */

@@ -11,6 +11,7 @@ import {
   parseJson,
   type RequestContext,
   refused,
+  runCall,
   STORED_JSON_LIMITS,
 } from "@strongroom/logical";
 import { CompiledAcl } from "@strongroom/policy";
@@ -52,7 +53,7 @@ export async function storedObject(write: InspectedWrite): Promise<StoredObject>
   try {
     const call = callOf(target.match, { ...read, operation: "read", body: undefined, contentType: undefined });
     const context = target.kind === "engine" ? engineContext(write, target) : systemContextOf(write);
-    const response = await call.definition.handler(context, call.request, call.fields);
+    const response = await runCall(call, context);
     if (response.kind === "not-found" || response.kind === "empty") return "absent";
     if (response.kind !== "data" || response.lease !== undefined) return "unknown";
     return response.status === 404 ? "absent" : parseJson(encodeJson(response.data), LIMITS).root;

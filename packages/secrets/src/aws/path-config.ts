@@ -1,5 +1,5 @@
 /** `config/root` and `config/lease`. */
-import { CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
+import { AWS_FEDERATION_FIELDS, CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
 import { definePath, formatDuration, LogicalError, type PathDefinition } from "@strongroom/logical";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
 import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
@@ -10,6 +10,7 @@ export const pathRoot: PathDefinition = definePath({
   form: { common: ["access_key", "secret_key", "region"] },
   fields: {
     ...CONNECTION_FIELDS,
+    ...AWS_FEDERATION_FIELDS,
     username_template: { type: "string", description: "The template for the names of users and sessions." },
   },
   operations: {

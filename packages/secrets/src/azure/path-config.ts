@@ -1,5 +1,5 @@
 /** `config`: the credentials with which the engine calls Azure. */
-import { ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
+import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
 import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
 import { definePath, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
 import { CONFIG, RETIRED } from "./config-row.ts";
@@ -11,6 +11,7 @@ const FIELDS = {
     type: "duration",
     description: "The lifetime of the secret that rotate-root creates (default 4380h).",
   },
+  ...FEDERATION_FIELDS,
 } as const;
 
 const write: OperationDefinition<typeof FIELDS> = {

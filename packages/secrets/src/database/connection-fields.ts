@@ -4,12 +4,16 @@ import {
   type Fields,
   formatDuration,
   type JsonValue,
+  noEffect,
   publicPem,
   publicText,
+  unsupported,
 } from "@strongroom/logical";
 import { publicUrl, shownUrl } from "./connection-account.ts";
 import type { ConnectionDetails, ConnectionRow } from "./connection-row.ts";
 import { DRIVERS } from "./drivers/index.ts";
+
+export const CLOUD_SQL_ONLY = "Only the connector of Cloud SQL uses it.";
 
 const COMMON = {
   connection_url: {
@@ -72,6 +76,12 @@ const COMMON = {
     description: "The name that the server's certificate must have, if not the host's.",
   },
   tls_skip_verify: { type: "bool", description: "Whether any certificate of the server is accepted." },
+  auth_type: unsupported("string", "There is no login with IAM of Google Cloud: give username and password."),
+  use_private_ip: noEffect("bool", CLOUD_SQL_ONLY),
+  use_psc: noEffect("bool", CLOUD_SQL_ONLY),
+  socket_timeout: noEffect("string", "The request's deadline bounds the wait for MongoDB."),
+  server_selection_timeout: noEffect("string", "The request's deadline bounds the wait for MongoDB."),
+  self_managed: noEffect("bool", "The user of the connection changes all passwords."),
 } as const satisfies FieldSchemas;
 
 /** Every field but the password. */

@@ -9,6 +9,7 @@ import {
   LogicalError,
   type LogicalResponse,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -18,7 +19,7 @@ import {
 } from "@strongroom/logical";
 import { makeUsername } from "../common/username-template.ts";
 import { accountOf, RETIRED, shownUrl } from "./connection-account.ts";
-import { DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
+import { CLOUD_SQL_ONLY, DETAIL_FIELDS, mergeDetails, shownDetails } from "./connection-fields.ts";
 import { CONNECTION_FORM } from "./connection-form.ts";
 import { CONNECTIONS, type ConnectionRow, NEW_CONNECTION, settingsOf, writeConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
@@ -36,7 +37,8 @@ const FIELDS = {
   },
   plugin_version: {
     type: "string",
-    description: "This setting is stored for clients that read it back. Drivers are part of the server.",
+    lacking: "no-effect",
+    description: "Drivers are part of the server.",
   },
   verify_connection: {
     type: "bool",
@@ -64,6 +66,7 @@ const FIELDS = {
     size: "medium",
     description: "The password of username. It is never shown.",
   },
+  service_account_json: { ...noEffect("string", CLOUD_SQL_ONLY), secret: true, size: "medium" },
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;

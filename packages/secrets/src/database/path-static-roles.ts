@@ -12,6 +12,7 @@ import {
   type LogicalError,
   type LogicalResponse,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -94,6 +95,7 @@ const FIELDS = {
   },
   credential_type: CREDENTIAL_TYPE,
   credential_config: CREDENTIAL_CONFIG,
+  self_managed_password: { ...noEffect("string", "The user of the connection changes all passwords."), secret: true },
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;

@@ -189,7 +189,14 @@ describe("config/rotate-root", () => {
       expect.stringContaining(String(id)),
     ]);
     await world.must("POST static-account/web", KEYS);
-    expect(Object.keys(await world.must("GET config"))).toEqual(["ttl", "max_ttl", "custom_endpoint"]);
+    expect(Object.keys(await world.must("GET config"))).toEqual([
+      "ttl",
+      "max_ttl",
+      "custom_endpoint",
+      "identity_token_audience",
+      "identity_token_ttl",
+      "service_account_email",
+    ]);
   });
 });
 

@@ -1,4 +1,5 @@
 /** `config`: the credentials with which the engine calls Google Cloud. */
+import { GOOGLE_FEDERATION_FIELDS } from "@strongroom/cloud/engines";
 import { changedGoogleAccess, GOOGLE_FIELDS } from "@strongroom/cloud/providers";
 import { definePath, type PathDefinition, refusedField } from "@strongroom/logical";
 import { CONFIG, configOf, RETIRED } from "./config-row.ts";
@@ -11,6 +12,7 @@ export function pathConfig(): PathDefinition {
       ...GOOGLE_FIELDS,
       ttl: { type: "duration", description: "The lifetime of a leased key; 0 for the mount's." },
       max_ttl: { type: "duration", description: "The lifetime of a leased key with all renewals; 0 for the mount's." },
+      ...GOOGLE_FEDERATION_FIELDS,
     },
     operations: {
       update: {

@@ -9,10 +9,12 @@ import {
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
+  noEffect,
   type PathDefinition,
   type PrepareContext,
   publicPem,
   type RequestContext,
+  readBack,
   refused,
   updatedSettings,
 } from "@strongroom/logical";
@@ -21,9 +23,32 @@ import { CONFIG, CONFIG_FIELDS, type ConfigRow, userAttribute } from "./config-r
 import { asRoot, findRootDn, RETIRED } from "./root-session.ts";
 import { rotate } from "./rotation.ts";
 
+const LOGINS_ONLY = "Only the auth method uses it.";
+
 const FIELDS = {
   ...CONFIG_FIELDS,
   bindpass: { type: "string", secret: true, shownBy: "binddn", description: "The password of binddn." },
+  ...readBack({
+    anonymous_group_search: noEffect("bool", LOGINS_ONLY),
+    case_sensitive_names: noEffect("bool", LOGINS_ONLY),
+    deny_null_bind: noEffect("bool", LOGINS_ONLY, true),
+    discoverdn: noEffect("bool", LOGINS_ONLY),
+    enable_samaccountname_login: noEffect("bool", LOGINS_ONLY),
+    groupattr: noEffect("string", LOGINS_ONLY, "cn"),
+    groupdn: noEffect("string", LOGINS_ONLY),
+    groupfilter: noEffect(
+      "string",
+      LOGINS_ONLY,
+      "(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))",
+    ),
+    use_pre111_group_cn_behavior: noEffect("bool", LOGINS_ONLY),
+    use_token_groups: noEffect("bool", LOGINS_ONLY),
+    userfilter: noEffect("string", LOGINS_ONLY, "({{.UserAttr}}={{.Username}})"),
+    username_as_alias: noEffect("bool", LOGINS_ONLY),
+    credential_type: noEffect("string", "Only RACF has password phrases, and there is no schema for it.", "password"),
+  }),
+  ttl: noEffect("duration", "Roles and library sets have their own lifetimes."),
+  max_ttl: noEffect("duration", "Roles and library sets have their own lifetimes."),
 } as const;
 const LENGTH = { min: 8, max: 256 } as const;
 

@@ -74,6 +74,23 @@ function createBackend(): Backend {
     title: "Certificates (PKI)",
     help: "This backend is a certificate authority: it issues and revokes X.509 certificates, and serves CRLs and OCSP.",
     paths: [...SHARED_PATHS, ...crlPaths(crls).map(withRefusals)],
+    missing: [
+      {
+        paths: ["unified-crl", "unified-ocsp", "issuer/+/unified-crl"],
+        feature: "revocation across clusters",
+        instead: "There is only one cluster, so crl and ocsp have all revocations.",
+      },
+      {
+        paths: ["cmp", "est", "scep", "config/cmp", "config/est", "config/scep"],
+        feature: "enrolment by CMPv2, EST and SCEP",
+        instead: "Use ACME, or sign a CSR with a role.",
+      },
+      {
+        paths: ["external-policy", "config/external-policy"],
+        feature: "external policy services",
+        instead: "Write the policy as a program at cel/roles.",
+      },
+    ],
     forget: revokeLeased,
     jobs: [CRL_ROTATION, TIDY, ...acmeJobs],
     release: () => crls.clear(),

@@ -9,6 +9,7 @@ import {
   type PathDefinition,
   type RequestContext,
   type RowReader,
+  readBack,
   type SettingsOf,
 } from "@strongroom/logical";
 
@@ -33,6 +34,8 @@ export interface SettingsPath<S extends FieldSchemas> {
   /** Completes "Read …", such as "the CRL settings". */
   readonly noun: string;
   readonly description: string;
+  /** Vault's further fields, which the row does not hold. */
+  readonly lacking?: FieldSchemas;
   /** Runs before a change is stored, in its transaction. Throws `LogicalError` to refuse it. */
   onChange(after: SettingsOf<S>, context: RequestContext): Promise<void> | void;
   /** The settings as responses show them, if that differs from the stored ones. */
@@ -67,7 +70,7 @@ export class SettingsRow<S extends FieldSchemas> {
       object: { noun: path.noun.replace(/^the /, "") },
       effect: { sharesRows: "a change marks the CRLs for publication" },
       emptyIsAbsent: "duration",
-      fields: this.#schemas,
+      fields: { ...this.#schemas, ...readBack(path.lacking ?? {}) },
       operations: {
         read: { summary: `Read ${path.noun}.`, handler: ({ storage }) => reply(this.read(storage)) },
         update: {

@@ -1,6 +1,6 @@
 /** `config/ca`: Vault's path for a mount with one CA, which is the default issuer. */
 
-import { definePath, type PathDefinition, refused, withWarnings } from "@strongroom/logical";
+import { definePath, type PathDefinition, refused, unsupported, withWarnings } from "@strongroom/logical";
 import {
   DEFAULT_REF,
   deleteAllIssuers,
@@ -11,12 +11,14 @@ import {
 } from "./issuer-rows.ts";
 import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
 
+const MANAGED_KEY = unsupported("string", "The key is stored inside the barrier, which an HSM can seal.");
+
 export const pathConfigCa: PathDefinition = definePath({
   pattern: "config/ca",
   effect: { class: "key", sameAs: "issuer/:issuer_ref", names: ({ storage }) => issuerNames(storage) },
   rewrite: "never",
   emptyIsAbsent: true,
-  fields: KEY_FIELDS,
+  fields: { ...KEY_FIELDS, managed_key_id: MANAGED_KEY, managed_key_name: MANAGED_KEY },
   operations: {
     read: {
       summary: "Show the default issuer.",

@@ -27,7 +27,7 @@ const templated = (field: string) => flag(`If true, ${field} can contain templat
 /** hvac sends these with every role, and does not expect a warning. */
 /** A read leaves out these, and the settings of the other type of role. */
 const UNREAD = { secret: false } as const;
-const OBSOLETE = { ...text("Ignored: a setting of dynamic keys, which Vault has removed."), ...UNREAD };
+const OBSOLETE = { ...text("Vault has removed dynamic keys."), ...UNREAD, lacking: "no-effect" } as const;
 
 const FIELDS = {
   role: ROLE,

@@ -2,12 +2,15 @@
 import {
   type FieldSchemas,
   type Fields,
+  IgnoredInput,
   type JsonNode,
   type JsonValue,
   LogicalError,
   type LogicalResponse,
   type Pacer,
   parseInteger,
+  schemaOf,
+  withWarnings,
 } from "@strongroom/logical";
 
 /** The strings that an item may have. Each operation uses some of them. */
@@ -31,6 +34,8 @@ export type Item = { -readonly [K in TextName]?: string } & { key_version?: numb
 export interface Items {
   readonly items: readonly Item[];
   readonly isBatch: boolean;
+  /** About the ignored members of a batch's items. */
+  readonly warnings?: readonly string[];
 }
 
 export const BATCH_INPUT = {
@@ -58,9 +63,12 @@ export function itemsOf<S extends FieldSchemas>(
 ): Items {
   if (batch === undefined) return { items: [singleItem(fields, names)], isBatch: false };
   if (batch.kind !== "array") throw new LogicalError("invalid_request", "batch_input must be a list of objects");
-  const items = batch.elements().map(itemOf);
+  const ignored = new IgnoredInput();
+  const ignore = (key: string, value: JsonNode) =>
+    ignored.member(schemaOf(fields.schemas, key), `batch_input.${key}`, value);
+  const items = batch.elements().map((node, index) => itemOf(node, index, ignore));
   if (items.length === 0) throw new LogicalError("invalid_request", "missing batch input to process");
-  return { items, isBatch: true };
+  return { items, isBatch: true, warnings: ignored.warnings() };
 }
 
 function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Item {
@@ -72,7 +80,7 @@ function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (
   return item as Item;
 }
 
-function itemOf(node: JsonNode, index: number): Item {
+function itemOf(node: JsonNode, index: number, ignore: (key: string, value: JsonNode) => void): Item {
   if (!node.isObject()) throw new LogicalError("invalid_request", `batch_input[${index}] must be an object`);
   const item: Item = {};
   for (const { key, value } of node.members()) {
@@ -88,7 +96,7 @@ function itemOf(node: JsonNode, index: number): Item {
         throw new LogicalError("invalid_request", `batch_input[${index}].key_version must be an integer`);
       }
       item.key_version = version;
-    }
+    } else ignore(key, value);
   }
   return item;
 }
@@ -113,11 +121,12 @@ type Result = Readonly<Record<string, JsonValue>>;
  * thrown. Other requests run between the slices of a long batch.
  */
 export function answerItems(
-  { items, isBatch }: Items,
+  { items, isBatch, warnings = [] }: Items,
   options: BatchOptions,
   process: (item: Item) => Result,
 ): LogicalResponse | Promise<LogicalResponse> {
-  return isBatch ? answerBatch(items, options, process) : { kind: "data", data: process(items[0] as Item) };
+  if (!isBatch) return { kind: "data", data: process(items[0] as Item) };
+  return answerBatch(items, options, process).then((response) => withWarnings(response, warnings));
 }
 
 async function answerBatch(

@@ -1,6 +1,6 @@
 /** Fields that several endpoints declare. */
 
-import type { Meaning } from "@strongroom/logical";
+import { type FieldSchema, type Meaning, noEffect } from "@strongroom/logical";
 import { canonicalBase64 } from "./base64.ts";
 
 export { checkName, nameOf } from "../common/name-field.ts";
@@ -28,3 +28,10 @@ export const ASSOCIATED_DATA = {
 } as const;
 
 export const HASH_IN_PATH = { type: "string", description: "The name of the hash function." } as const;
+
+const MANAGED_KEY = noEffect("string", "Only keys of the type managed_key use it, which is refused.");
+
+export const MANAGED_KEY_FIELDS: Readonly<Record<"managed_key_id" | "managed_key_name", FieldSchema>> = {
+  managed_key_id: MANAGED_KEY,
+  managed_key_name: MANAGED_KEY,
+};

@@ -5,6 +5,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  noEffect,
   type PathDefinition,
   parseInteger,
   type RequestContext,
@@ -18,6 +19,7 @@ const FIELDS = {
     description: "The encoding of the result: base64 or hex.",
     default: "base64",
   },
+  drbg: noEffect("string", "The bytes always come from a DRBG."),
 } as const satisfies FieldSchemas;
 
 const URL_BYTES = { type: "string", aliases: ["bytes"], description: "The number of bytes, in the path." } as const;

@@ -77,7 +77,8 @@ export function auditDevicePath({
       },
       local: {
         type: "bool",
-        description: "This setting is stored and returned, but has no effect: there is only one cluster.",
+        lacking: "no-effect",
+        description: "There is only one cluster.",
         default: false,
       },
     },

@@ -11,7 +11,11 @@ export const SCHEDULE_FIELDS = {
   storage_type: { type: "string", choices: ["local", "aws-s3"], description: "local or aws-s3." },
   path_prefix: { type: "string", description: "The folder of the backups: an absolute path, or one in the bucket." },
   file_prefix: { type: "string", description: "The start of each file's name (default vault-snapshot)." },
-  autoload_enabled: { type: "bool", description: "Must be false: a backup is loaded only on request." },
+  autoload_enabled: {
+    type: "bool",
+    lacking: "refused",
+    description: "Load a backup with snapshot-auto/snapshot-load/NAME.",
+  },
   local_max_space: { type: "int", description: "The bytes that the schedule's files may take; 0 for no limit." },
   aws_s3_bucket: { type: "string", description: "The bucket." },
   aws_s3_region: {
@@ -83,9 +87,6 @@ export function changedSettings(before: ScheduleSettings | undefined, fields: Sc
   if (retain < 1) throw invalid("retain must be 1 or more");
   if (!/^\w[\w.-]{0,127}$/.test(filePrefix)) {
     throw invalid("file_prefix has at most 128 letters, digits, dots, hyphens and underscores, and no slash");
-  }
-  if (fields.get("autoload_enabled") === true) {
-    throw invalid("autoload_enabled is not supported: load a backup with snapshot-auto/snapshot-load/NAME");
   }
   return { intervalSeconds, retain, filePrefix, destination: changedDestination(before?.destination, fields) };
 }

@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
-import { invalidField } from "@strongroom/logical";
+import { invalidField, noEffect } from "@strongroom/logical";
 import { canonicalHeaderName } from "./header-name.ts";
 
 const MAX_ENTRIES = 256;
@@ -23,6 +23,8 @@ const VAULT_HEADERS = [
 ];
 /** The headers that are always allowed. A stored list begins with them, and continues with those that were written. */
 const API_HEADERS = [...VAULT_HEADERS, "X-Vault-Namespace", "X-Vault-Request", "Idempotency-Key"];
+
+const BY_METHOD = "A write enables CORS, and a delete disables it.";
 
 export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
@@ -48,7 +50,8 @@ export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "depe
         description: "Let scripts send client certificates and Kerberos tickets.",
         default: false,
       },
-      enabled: { type: "bool", description: "Ignored: a write enables CORS, and a delete disables it." },
+      enabled: { type: "bool", lacking: "no-effect", description: BY_METHOD },
+      enable: noEffect("bool", BY_METHOD),
     },
     operations: {
       read: {

@@ -58,6 +58,7 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
       ...CONSUMER_FIELDS,
       secrets: {
         type: "json",
+        members: SECRET_FIELDS,
         description: "The secrets in use: objects with path, and version and time, or digest and username.",
       },
       released: { type: "string-slice", description: "The paths of secrets that the consumer no longer uses." },

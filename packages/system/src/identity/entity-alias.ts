@@ -13,6 +13,7 @@ import {
   type Fields,
   type LogicalResponse,
   NEW_NAME,
+  noEffect,
   type OperationEffect,
   refused,
   withWarnings,
@@ -63,6 +64,8 @@ export function entityAliasPaths(services: Services): readonly SystemPath[] {
 
 function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
   const { entities } = services.identities;
+  const metadata = noEffect("kv-pairs", "Logins set the metadata of an alias: use custom_metadata.");
+  const declared: typeof WITH_ID = { ...WITH_ID, ...(pattern === "persona" && { metadata }) };
   return [
     defineSystemPath({
       pattern,
@@ -70,7 +73,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: WITH_ID,
+      fields: declared,
       operations: {
         update: {
           summary: "Create or change an alias.",
@@ -122,7 +125,7 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: WITH_ID,
+      fields: declared,
       operations: {
         read: {
           summary: "Show an alias.",

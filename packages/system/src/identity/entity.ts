@@ -3,7 +3,14 @@
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
-import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type LogicalResponse,
+  noEffect,
+  refused,
+} from "@strongroom/logical";
 import { entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
@@ -15,6 +22,8 @@ const SETTINGS = {
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all tokens of the entity." },
   disabled: { type: "bool", description: "Refuse all tokens of the entity." },
   cas: { type: "int", description: "Write only if the entity still has this settings_digest; 0 only creates it." },
+  scim_client_id: noEffect("string", "There is no SCIM."),
+  external_id: noEffect("string", "There is no SCIM."),
 } as const satisfies FieldSchemas;
 
 const NAME = { type: "string", meaning: "lower-case", description: "The entity's name (default: random)." } as const;

@@ -3,7 +3,14 @@
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { Group, GroupStore } from "@strongroom/core/identity";
-import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type LogicalResponse,
+  noEffect,
+  refused,
+} from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { requireCas } from "./check-and-set.ts";
@@ -29,6 +36,7 @@ const SETTINGS = {
   },
   ...ACCESS_FIELDS,
   cas: { type: "int", description: "Write only if the group still has this modify_index; 0 only creates it." },
+  scim_client_id: noEffect("string", "There is no SCIM."),
 } as const satisfies FieldSchemas;
 
 const NAME = { type: "string", meaning: "lower-case", description: "The group's name (default: random)." } as const;
@@ -178,7 +186,11 @@ export function groupPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, name: { type: "string", description: "The group's name, in any case." } },
+      fields: {
+        ...SETTINGS,
+        name: { type: "string", description: "The group's name, in any case." },
+        id: { ...noEffect("string", "The path names the group."), secret: false },
+      },
       operations: {
         read: {
           summary: "Show a group.",

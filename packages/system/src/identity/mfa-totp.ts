@@ -6,6 +6,7 @@ import {
   type FieldSchemas,
   type Fields,
   type LogicalResponse,
+  noEffect,
   ONE_TIME_CODE_ALGORITHMS,
   qrImage,
   refused,
@@ -38,6 +39,7 @@ const SETTINGS = {
     description: "0 or 1 (default): accept the codes before and after the current one.",
   },
   max_validation_attempts: { type: "int", description: "Wrong codes in a row before a pause (default: 5)." },
+  enable_self_enrollment: noEffect("bool", "A user with a token enrols at identity/mfa/method/totp/generate."),
 } as const satisfies FieldSchemas;
 
 const DEFAULTS: Omit<TotpMethod, "id" | "name"> = {

@@ -69,6 +69,7 @@ function settings(entry: MountEntry): JsonMembers {
     ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)),
     ...(entry.listingVisibility === "" ? {} : { listing_visibility: entry.listingVisibility }),
     ...(isAuthMount(entry) ? { token_type: entry.tokenType } : {}),
+    ...entry.unusedSettings,
   };
 }
 

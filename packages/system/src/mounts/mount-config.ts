@@ -3,14 +3,18 @@
 import { isAuthMount, type MountEntry, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import {
   type FieldElement,
+  type FieldSchema,
   type FieldSchemas,
   type Fields,
   type JsonNode,
   LogicalError,
   type Meaning,
+  noEffect,
   objectFields,
   parseDuration,
   type UserLockout,
+  unsupported,
+  unusedSettings,
 } from "@strongroom/logical";
 
 const LOCKOUT_FIELDS = {
@@ -31,6 +35,8 @@ const LOCKOUT_FIELDS = {
 /** "system" is 0, and the empty text changes nothing. */
 const leaseSeconds = (text: string): FieldElement => (text === "system" ? 0 : (parseDuration(text) ?? text));
 
+export const PLUGIN_VERSION: FieldSchema = unsupported("string", "Engines are built in.");
+
 /** Tuning reads these from the body itself, mounting from its member `config`. */
 export const CONFIG_FIELDS = {
   default_lease_ttl: {
@@ -45,7 +51,8 @@ export const CONFIG_FIELDS = {
   },
   force_no_cache: {
     type: "bool",
-    description: "This setting is stored and returned, but has no effect: there is no cache to disable.",
+    lacking: "no-effect",
+    description: "There is no cache to disable.",
   },
   listing_visibility: {
     type: "string",
@@ -81,7 +88,18 @@ export const CONFIG_FIELDS = {
     description:
       "The lockout settings of an auth method: lockout_threshold, lockout_duration, lockout_counter_reset (or lockout_counter_reset_duration), lockout_disable.",
   },
+  allowed_managed_keys: noEffect("comma-string-slice", "There are no managed keys.") as FieldSchema,
+  delegated_auth_accessors: noEffect(
+    "comma-string-slice",
+    "No engine passes a login on to an auth method.",
+  ) as FieldSchema,
+  identity_token_key: noEffect("string", "Only workload identity federation uses it.") as FieldSchema,
 } as const;
+
+/** The mount's entry keeps their values, so that they read back. */
+const UNUSED_FIELDS = Object.fromEntries(
+  Object.entries<FieldSchema>(CONFIG_FIELDS).filter(([, field]) => field.lenient),
+);
 
 const VISIBILITIES: readonly MountEntry["listingVisibility"][] = ["", "hidden", "unauth"];
 const MAX_LIST = 100;
@@ -112,6 +130,7 @@ export function withConfig(entry: MountEntry, config: ConfigFields): MountEntry 
     allowedResponseHeaders: headerNames(config, "allowed_response_headers") ?? entry.allowedResponseHeaders,
     auditNonHmacRequestKeys: list(config, "audit_non_hmac_request_keys") ?? entry.auditNonHmacRequestKeys,
     auditNonHmacResponseKeys: list(config, "audit_non_hmac_response_keys") ?? entry.auditNonHmacResponseKeys,
+    unusedSettings: unusedSettings(UNUSED_FIELDS, entry.unusedSettings, config),
     ...authConfig(entry, config),
   };
   if (changed.maxLeaseTtlSeconds !== 0 && changed.defaultLeaseTtlSeconds > changed.maxLeaseTtlSeconds) {

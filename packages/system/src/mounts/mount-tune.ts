@@ -2,17 +2,17 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { MountEntry, Mounts, MountTable, MountView } from "@strongroom/core/mounts";
-import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { tuneBody } from "./mount-body.ts";
 import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
-import { CONFIG_FIELDS, withConfig } from "./mount-config.ts";
+import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
 const FIELDS = {
   path: { type: "string", description: "The mount's description." },
   description: { type: "string", size: "medium", description: "A description for operators." },
   options: { type: "kv-pairs", description: 'Options to change; "" removes one, the others are kept.' },
-  plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
+  plugin_version: PLUGIN_VERSION,
   ...CONFIG_FIELDS,
 } as const satisfies FieldSchemas;
 
@@ -64,9 +64,6 @@ function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategor
 }
 
 function tune(mounts: Mounts, tx: Transaction, entry: MountEntry, fields: Fields<typeof FIELDS>): void {
-  if (fields.get("plugin_version") !== "") {
-    throw new LogicalError("invalid_request", "engines are built in and have no plugin_version");
-  }
   const options = new Map(Object.entries(entry.options));
   for (const [name, value] of fields.get("options") ?? []) {
     if (value === "") options.delete(name);

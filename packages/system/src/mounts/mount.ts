@@ -13,7 +13,7 @@ import {
   type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
-import { type FieldSchemas, LogicalError, refused } from "@strongroom/logical";
+import { type FieldSchemas, LogicalError, noEffect, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { disableMount } from "./disable-mount.ts";
@@ -27,33 +27,42 @@ import {
   otherSpelling,
   withMount,
 } from "./mount-change.ts";
-import { CONFIG_FIELDS, configOf, withConfig } from "./mount-config.ts";
+import { CONFIG_FIELDS, configOf, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "namespaces" | "tokens">;
+
+const CONFIG_MEMBERS = {
+  ...CONFIG_FIELDS,
+  plugin_name: noEffect("string", "Engines are built in: type names one."),
+  plugin_version: noEffect("string", "Engines are built in."),
+} as const;
 
 const FIELDS = {
   path: { type: "string", description: "The mount's path, such as secret." },
   type: { type: "string", description: 'The engine or method, such as "kv" or "userpass".' },
   description: { type: "string", size: "medium", description: "A description for operators.", default: "" },
-  config: { type: "object", members: CONFIG_FIELDS, description: "The settings of sys/mounts/:path/tune." },
+  config: { type: "object", members: CONFIG_MEMBERS, description: "The settings of sys/mounts/:path/tune." },
   options: { type: "kv-pairs", description: 'Options of the engine, such as version "2".' },
   local: {
     type: "bool",
-    description: "This setting is stored and returned, but has no effect: there is only one cluster.",
+    lacking: "no-effect",
+    description: "There is only one cluster.",
     default: false,
   },
   seal_wrap: {
     type: "bool",
-    description: "This setting is stored and returned, but has no effect: everything is encrypted the same way.",
+    lacking: "no-effect",
+    description: "Everything is encrypted the same way.",
     default: false,
   },
   external_entropy_access: {
     type: "bool",
-    description: "This setting is stored and returned, but has no effect: there is only one source.",
+    lacking: "no-effect",
+    description: "There is only one source.",
     default: false,
   },
   plugin_name: { type: "string", aliases: ["type"], description: "The type of the mount, if `type` is missing." },
-  plugin_version: { type: "string", description: "Must be empty: engines are built in.", default: "" },
+  plugin_version: PLUGIN_VERSION,
 } as const satisfies FieldSchemas;
 
 export function mountPath(services: Services): SystemPath {
@@ -116,9 +125,6 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
           checkOutsideChildren(namespaces, transaction, at);
           const type = fields.get("type") || fields.get("plugin_name") || "";
           if (type === "") throw new LogicalError("invalid_request", "backend type must be specified as a string");
-          if (fields.get("plugin_version") !== "") {
-            throw new LogicalError("invalid_request", "engines are built in and have no plugin_version");
-          }
           const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
           const needed = dependencies.backends.find(
             (each) => each.category === category && each.type === resolved.type,

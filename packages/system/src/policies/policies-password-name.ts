@@ -1,6 +1,7 @@
 /** `sys/policies/password/:name`: one password policy. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { unsupported } from "@strongroom/logical";
 import { requirePlainPolicyName } from "@strongroom/policy";
 import { policyTextOf } from "./policy-body.ts";
 
@@ -22,6 +23,11 @@ export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices
         description: "The policy's text in HCL or JSON, plain or in base64.",
         default: "",
       },
+      entropy_source: unsupported(
+        "string",
+        "Passwords come from the system's generator, not from the seal.",
+        "platform",
+      ),
     },
     operations: {
       read: {

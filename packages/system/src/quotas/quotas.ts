@@ -2,8 +2,10 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { RateLimit } from "@strongroom/core/quotas";
-import { type JsonNode, type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { type JsonNode, type LogicalResponse, listResponse, readBack, refused, unsupported } from "@strongroom/logical";
 import { quotaNamed, SCOPE_FIELDS, scopeIn } from "./quota-scope.ts";
+
+const BY_ADDRESS = "A limit counts the requests of each client address.";
 
 export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): SystemPath {
   return defineSystemPath({
@@ -95,6 +97,10 @@ export function rateLimitPath(
       },
       interval: { type: "duration", description: "The interval (default: 1s)." },
       block_interval: { type: "duration", description: "Refuse a client for this time after it exceeded the rate." },
+      ...readBack({
+        group_by: unsupported("string", BY_ADDRESS, "ip"),
+        secondary_rate: unsupported("int", BY_ADDRESS),
+      }),
     },
     operations: {
       read: {

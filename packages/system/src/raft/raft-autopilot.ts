@@ -11,10 +11,19 @@ import {
   writeAutopilotSettings,
 } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type FieldSchemas, type Fields, formatDuration, LogicalError } from "@strongroom/logical";
+import {
+  type FieldSchema,
+  type FieldSchemas,
+  type Fields,
+  formatDuration,
+  LogicalError,
+  noEffect,
+} from "@strongroom/logical";
 
 /** Minimum time of silence before a member counts as dead. */
 const LEAST_DEAD_SECONDS = 60;
+
+export const DR_OPERATION_TOKEN: FieldSchema = { ...noEffect("string", "There is no replication."), secret: true };
 
 const FIELDS = {
   cleanup_dead_servers: { type: "bool", description: "Remove members that were silent for too long." },
@@ -29,7 +38,8 @@ const FIELDS = {
     type: "duration",
     description: "Time that a learner must be healthy before it is promoted.",
   },
-  disable_upgrade_migration: { type: "bool", description: "This parameter is ignored." },
+  disable_upgrade_migration: { type: "bool", lacking: "no-effect", description: "Members are upgraded in place." },
+  dr_operation_token: DR_OPERATION_TOKEN,
 } as const satisfies FieldSchemas;
 
 export function raftAutopilotConfigurationPath({

@@ -4,7 +4,9 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, noEffect } from "@strongroom/logical";
+
+const OF_VAULT = "Only the nodes of Vault send it, and they cannot join.";
 
 export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "dependencies">): readonly SystemPath[] {
   const { joinVoucher } = dependencies.cluster;
@@ -14,7 +16,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
     access: "open",
     run: "effect",
     reply: "envelope",
-    fields: {},
+    fields: { server_id: noEffect("string", OF_VAULT) },
     operations: {
       update: {
         summary: "Request the secret that a joining node must decrypt.",
@@ -48,6 +50,12 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
         description: "X25519 key to encrypt the join token to, in base64.",
       },
       mac: { type: "string", secret: true, description: "Proof that the node has decrypted the secret, in base64." },
+      answer: { ...noEffect("string", OF_VAULT), secret: true },
+      cluster_addr: noEffect("string", OF_VAULT),
+      non_voter: noEffect("bool", OF_VAULT),
+      sdk_version: noEffect("string", OF_VAULT),
+      server_id: noEffect("string", OF_VAULT),
+      upgrade_version: noEffect("string", OF_VAULT),
     },
     operations: {
       update: {

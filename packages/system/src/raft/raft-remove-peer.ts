@@ -2,6 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { LogicalError } from "@strongroom/logical";
+import { DR_OPERATION_TOKEN } from "./raft-autopilot.ts";
 
 export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   return defineSystemPath({
@@ -10,7 +11,10 @@ export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "depende
     access: "sudo",
     run: "effect",
     reply: "envelope",
-    fields: { server_id: { type: "string", description: "The node's name or ID." } },
+    fields: {
+      server_id: { type: "string", description: "The node's name or ID." },
+      dr_operation_token: DR_OPERATION_TOKEN,
+    },
     operations: {
       update: {
         summary: "Remove a node.",

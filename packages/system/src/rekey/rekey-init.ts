@@ -1,7 +1,7 @@
 /** `sys/rekey/init` and its other names: starts, shows and cancels a rekey. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, noEffect } from "@strongroom/logical";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
 import { checkTarget, firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
@@ -18,7 +18,11 @@ export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencie
       ceremony: { kind: "rekey", listenerMayOpen: family.listenerMayOpen },
       run: "effect",
       reply: family.reply,
-      fields: NEW_SEAL_FIELDS,
+      fields: {
+        ...NEW_SEAL_FIELDS,
+        nonce: noEffect("string", "The server chooses the nonce, and a cancellation needs none."),
+        stored_shares: noEffect("int", "A key service wraps the key itself, not shares."),
+      },
       operations: {
         read: {
           summary: "Show the current rekey.",

@@ -46,7 +46,11 @@ export function initPath({ dependencies }: Pick<CoreServices, "dependencies">): 
         description:
           "With auto-unseal: recovery keys needed to authorise an operation; at least 2 if there are several.",
       },
-      stored_shares: { type: "json", description: "This parameter is ignored." },
+      stored_shares: {
+        type: "json",
+        lacking: "no-effect",
+        description: "A key service wraps the key itself, not shares.",
+      },
       pgp_keys: {
         type: "json",
         size: "large",

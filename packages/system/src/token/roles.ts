@@ -2,7 +2,14 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, type JsonValue, LogicalError, listResponse } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  type JsonValue,
+  LogicalError,
+  listResponse,
+  unsupported,
+} from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { durationField } from "./duration-field.ts";
 
@@ -57,10 +64,7 @@ const FIELDS = {
   },
   token_no_default_policy: { type: "bool", description: 'Omit the policy "default".' },
   token_num_uses: { type: "int", description: "Number of requests that a token can be used for (0: unlimited)." },
-  token_strictly_bind_ip: {
-    type: "bool",
-    description: "Must be false: a role's tokens are created for other clients.",
-  },
+  token_strictly_bind_ip: unsupported("bool", "A role's tokens are created for other clients: set token_bound_cidrs."),
   token_type: {
     type: "string",
     choices: ["service", "batch", "default-service", "default-batch"],
@@ -167,10 +171,6 @@ function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
   const boundCidrs = fields.get(fields.nameUsed("token_bound_cidrs", "bound_cidrs")) ?? role.boundCidrs;
   if (Networks.parse(boundCidrs) === undefined) {
     throw new LogicalError("invalid_request", "token_bound_cidrs must be addresses, or networks such as 10.0.0.0/8");
-  }
-  if (fields.get("token_strictly_bind_ip") === true) {
-    const instead = "token_strictly_bind_ip is not supported for token roles; set token_bound_cidrs";
-    throw new LogicalError("invalid_field", instead);
   }
   const next: TokenRole = {
     allowedPolicies: fields.get("allowed_policies") ?? role.allowedPolicies,

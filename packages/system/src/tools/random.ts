@@ -2,7 +2,7 @@
 
 import { base64Json, hexJson } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type FieldSchemas, type Fields, LogicalError, type RawJson } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, LogicalError, noEffect, type RawJson } from "@strongroom/logical";
 
 const DEFAULT_BYTES = 32;
 const MAX_BYTES = 128 * 1024;
@@ -16,6 +16,7 @@ const BODY = {
     description: "The encoding of the result: base64 or hex.",
     default: "base64",
   },
+  drbg: noEffect("string", "The bytes always come from a DRBG."),
 } as const satisfies FieldSchemas;
 
 const URL_BYTES = { type: "string", aliases: ["bytes"], description: "Number of bytes, or the source." } as const;

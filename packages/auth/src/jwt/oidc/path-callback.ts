@@ -8,6 +8,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
+  noEffect,
   type OperationDefinition,
   type PathDefinition,
   type RequestContext,
@@ -38,6 +39,7 @@ const FIELDS = {
   error: { type: "string", description: "The provider's error code.", default: "" },
   client_nonce: { type: "string", secret: true, description: "The client_nonce of oidc/auth_url.", default: "" },
   confirmed: { type: "bool", description: "The confirmation page sets this when the user agrees.", default: false },
+  id_token: { ...noEffect("string", "There is no implicit flow."), secret: true, size: "medium" },
 } as const;
 
 export function pathCallback(providers: ProviderCache): PathDefinition {

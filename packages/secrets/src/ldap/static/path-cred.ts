@@ -1,5 +1,5 @@
 /** `static-cred/NAME` and `rotate-role/NAME`: the password of a static role. */
-import { definePath, type PathDefinition } from "@strongroom/logical";
+import { definePath, noEffect, type PathDefinition } from "@strongroom/logical";
 import { PAUSED_TTL_S, pausedError } from "../../common/paused-role.ts";
 import { requireAccount } from "../account-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
@@ -36,7 +36,11 @@ export const pathRotateRole: PathDefinition = definePath({
   pattern: "rotate-role/*name",
   effect: { class: "rotation", also: "static-role/*name" },
   caseless: true,
-  fields: NAME_FIELD,
+  fields: {
+    ...NAME_FIELD,
+    dn: noEffect("string", "The role names the entry."),
+    username: noEffect("string", "The role names the entry."),
+  },
   operations: {
     update: {
       summary: "Rotate the password now.",

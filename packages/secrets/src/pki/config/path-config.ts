@@ -1,5 +1,5 @@
 /** `config/urls`, `config/cluster` and `config/crl`. Each affects the contents of CRLs, so a change publishes new ones. */
-import { invalid, type PathDefinition } from "@strongroom/logical";
+import { invalid, noEffect, type PathDefinition, unsupported } from "@strongroom/logical";
 import { allAuthorities } from "../issuers/issuer-row.ts";
 import { logEnd } from "../revocation/crl-log.ts";
 import { publish } from "../revocation/crl-state.ts";
@@ -27,6 +27,11 @@ export const configPaths: readonly PathDefinition[] = [
   }),
   CRL_CONFIG.definePath({
     noun: "the settings of CRLs and OCSP",
+    lacking: {
+      unified_crl: unsupported("bool", "There is only one cluster, so crl and ocsp have all revocations."),
+      unified_crl_on_existing_paths: noEffect("bool", "There is only one cluster."),
+      cross_cluster_revocation: noEffect("bool", "There is only one cluster."),
+    },
     description: "By default a revocation is on the CRL at once. In every mode, CRLs are replaced before they expire.",
     onChange(after, context) {
       checkCrlConfig(after);

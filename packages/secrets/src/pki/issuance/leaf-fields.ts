@@ -1,6 +1,14 @@
 /** The fields that `issue`, `sign` and `sign-verbatim` share. */
 
-import type { Fields, LogicalRequest, ObjectName, RequestContext, RowReader } from "@strongroom/logical";
+import {
+  type FieldSchema,
+  type Fields,
+  type LogicalRequest,
+  noEffect,
+  type ObjectName,
+  type RequestContext,
+  type RowReader,
+} from "@strongroom/logical";
 import { ISSUERS } from "../issuers/directory.ts";
 import { requireIssuer } from "../issuers/issuer-row.ts";
 import type { Role } from "../roles/role-row.ts";
@@ -20,10 +28,13 @@ const OWN_FIELDS = {
   remove_roots_from_chain: { type: "bool", description: "Omit self-signed roots from ca_chain.", default: false },
 } as const;
 
-export const LEAF_FIELDS: typeof OWN_FIELDS & typeof REQUEST_FIELDS & typeof FORMAT_FIELDS = {
+export const LEAF_FIELDS: typeof OWN_FIELDS &
+  typeof REQUEST_FIELDS &
+  typeof FORMAT_FIELDS & { cert_metadata: FieldSchema } = {
   ...OWN_FIELDS,
   ...REQUEST_FIELDS,
   ...FORMAT_FIELDS,
+  cert_metadata: { ...noEffect("string", "Certificates have no metadata."), size: "large" },
 };
 
 type Given = Fields<typeof LEAF_FIELDS>;

@@ -1,10 +1,12 @@
 /** The key of a new CA: generated and stored, or one that the mount has. */
-import { type Fields, invalid, type RequestContext } from "@strongroom/logical";
+import { type FieldSchema, type Fields, invalid, noEffect, type RequestContext } from "@strongroom/logical";
 import { KEY_TYPES, type KeyPair, keySpecOf, privateKeyOf } from "@strongroom/x509";
 import { newKey, prepareKey } from "../issuance/new-key.ts";
 import { KEYS } from "./directory.ts";
 import { importKey } from "./import.ts";
 import { readKey, type StoredKey } from "./key-row.ts";
+
+const MANAGED_KEY = noEffect("string", "Only keys of the type kms use it, which is refused.");
 
 export const CA_KEY_FIELDS = {
   key_type: {
@@ -16,6 +18,8 @@ export const CA_KEY_FIELDS = {
   key_bits: { type: "int", description: "The size of the key; 0 for 2048 (rsa) or 256 (ec).", default: 0 },
   key_name: { type: "string", description: "A name that can be used in place of the key's id.", default: "" },
   key_ref: { type: "string", description: "The id or name of an existing key.", default: "default" },
+  managed_key_id: MANAGED_KEY as FieldSchema,
+  managed_key_name: MANAGED_KEY as FieldSchema,
 } as const;
 
 export const KEY_SOURCE_FIELD = {

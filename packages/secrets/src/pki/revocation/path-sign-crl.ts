@@ -45,9 +45,16 @@ const FIELDS = {
   },
 } as const;
 
+const EXTENSION_MEMBERS = {
+  id: { type: "string", description: "The object identifier.", default: "" },
+  critical: { type: "bool", description: "Verifiers must understand the extension.", default: false },
+  value: { type: "string", size: "medium", description: "DER in base64.", default: "" },
+} as const;
+
 const EXTENSIONS = {
   type: "json",
   size: "medium",
+  members: EXTENSION_MEMBERS,
   description: "A list of objects with id, critical and value (DER in base64).",
 } as const;
 
@@ -55,12 +62,6 @@ const ENTRY_MEMBERS = {
   serial_number: { type: "string", description: "Decimal, or hexadecimal with colons or hyphens.", default: "" },
   revocation_time: { type: "string", description: "The time of the revocation in RFC 3339.", default: "" },
   extensions: EXTENSIONS,
-} as const;
-
-const EXTENSION_MEMBERS = {
-  id: { type: "string", description: "The object identifier.", default: "" },
-  critical: { type: "bool", description: "Verifiers must understand the extension.", default: false },
-  value: { type: "string", size: "medium", description: "DER in base64.", default: "" },
 } as const;
 
 const GENERATED: readonly string[] = [EXTENSION.authorityKeyId, EXTENSION.crlNumber, EXTENSION.deltaCrlIndicator];
@@ -111,6 +112,7 @@ const pathSignList = definePath({
     revoked_certs: {
       type: "json",
       size: "body",
+      members: ENTRY_MEMBERS,
       description: "A list of objects with serial_number, revocation_time and extensions.",
     },
     extensions: EXTENSIONS,

@@ -2,10 +2,12 @@
 import {
   definePath,
   type Fields,
+  IgnoredInput,
   invalid,
   isChoice,
   type LogicalRequest,
   type LogicalResponse,
+  noEffect,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
@@ -26,7 +28,11 @@ import { certificatePolicies, splitPolicies } from "../x509/policies.ts";
 import { ROLE_FIELDS } from "./role-fields.ts";
 import { DEFAULT_ROLE, ROLES, type Role } from "./role-row.ts";
 
-const FIELDS = { name: { type: "string", description: "The name of the role." }, ...ROLE_FIELDS } as const;
+const FIELDS = {
+  name: { type: "string", description: "The name of the role." },
+  ...ROLE_FIELDS,
+  backend: noEffect("string", "The path names the mount."),
+} as const;
 
 /** Clients expect these members. Neither can be switched on. */
 const FIXED = { allow_token_displayname: false, allow_globs_in_identity_templates: false };
@@ -63,7 +69,9 @@ function write(
   const given = withGiven(before, fields, DEFAULT_ROLE);
   // The size of the previous key type does not fit the new one.
   const keepsBits = fields.has("key_bits") || given.key_type === before.key_type;
-  const role = normalized(keepsBits ? given : { ...given, key_bits: 0 });
+  const ignored = new IgnoredInput();
+  const policy_identifiers = splitPolicies(given.policy_identifiers, ignored);
+  const role = normalized({ ...given, policy_identifiers, key_bits: keepsBits ? given.key_bits : 0 });
   checkValidity(role);
   checkContents(role);
   const warnings = unknownUsages(role.key_usage, role.ext_key_usage).map(
@@ -73,7 +81,7 @@ function write(
   if (ISSUERS.find(storage, role.issuer_ref) === undefined)
     warnings.push(`The issuer "${role.issuer_ref}" does not exist yet.`);
   ROLES.write(storage, name, role);
-  return { kind: "data", data: { ...role, ...FIXED }, warnings };
+  return { kind: "data", data: { ...role, ...FIXED }, warnings: [...warnings, ...ignored.warnings()] };
 }
 
 function normalized(role: Role): Role {
@@ -85,7 +93,6 @@ function normalized(role: Role): Role {
     signature_bits: role.signature_bits || (role.key_type === "rsa" ? 256 : 0),
     generate_lease: role.generate_lease && !role.no_store,
     cn_validations: validations.length === 0 ? DEFAULT_ROLE.cn_validations : validations,
-    policy_identifiers: splitPolicies(role.policy_identifiers),
   };
 }
 

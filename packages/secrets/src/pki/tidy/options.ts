@@ -1,6 +1,6 @@
 /** The options of a tidy operation, and those of automatic ones. */
 
-import { invalid, type SettingsOf } from "@strongroom/logical";
+import { type FieldSchemas, invalid, noEffect, type SettingsOf } from "@strongroom/logical";
 import { parseDurationMs } from "@strongroom/runtime";
 import { SettingsRow } from "../settings.ts";
 
@@ -15,8 +15,8 @@ export const TIDY_FIELDS = {
   tidy_revoked_cert_issuer_associations: { type: "bool", description: "Count revocations whose issuer is missing." },
   tidy_expired_issuers: { type: "bool", description: "Delete expired issuers other than the default." },
   tidy_acme: { type: "bool", description: "Delete unused ACME accounts." },
-  tidy_invalid_certs: { type: "bool", description: "Has no effect: only valid certificates are stored." },
-  tidy_move_legacy_ca_bundle: { type: "bool", description: "Has no effect: there is no legacy bundle." },
+  tidy_invalid_certs: { type: "bool", lacking: "no-effect", description: "Only valid certificates are stored." },
+  tidy_move_legacy_ca_bundle: { type: "bool", lacking: "no-effect", description: "There is no legacy bundle." },
   safety_buffer: { type: "duration", description: "How long expired certificates are kept.", default: 259_200 },
   revoked_safety_buffer: { type: "duration", description: "The same for revoked ones; 0 for safety_buffer." },
   issuer_safety_buffer: { type: "duration", description: "How long expired issuers are kept.", default: 31_536_000 },
@@ -34,6 +34,17 @@ export const TIDY_FIELDS = {
   page_size: { type: "int", description: "Certificates in one step; at most 256 are used.", default: 1000 },
 } as const;
 
+const ONE_CLUSTER = "There is only one cluster.";
+
+/** Vault's options for data that no mount has here. */
+export const LACKING_TIDY_FIELDS: FieldSchemas = {
+  tidy_cert_metadata: noEffect("bool", "Certificates have no metadata."),
+  tidy_cmpv2_nonce_store: noEffect("bool", "There is no CMPv2."),
+  tidy_cross_cluster_revoked_certs: noEffect("bool", ONE_CLUSTER),
+  tidy_revocation_queue: noEffect("bool", ONE_CLUSTER),
+  revocation_queue_safety_buffer: noEffect("duration", ONE_CLUSTER, 172_800),
+};
+
 const SCHEDULE_FIELDS = {
   enabled: { type: "bool", description: "Tidy automatically." },
   interval_duration: { type: "duration", description: "The time between tidy operations.", default: 43_200 },
@@ -41,7 +52,11 @@ const SCHEDULE_FIELDS = {
     type: "bool",
     description: "Show in tidy-status how many certificates the last operation kept.",
   },
-  publish_stored_certificate_count_metrics: { type: "bool", description: "Has no effect." },
+  publish_stored_certificate_count_metrics: {
+    type: "bool",
+    lacking: "no-effect",
+    description: "The counts are in tidy-status.",
+  },
 } as const;
 
 export type TidyOptions = SettingsOf<typeof TIDY_FIELDS>;

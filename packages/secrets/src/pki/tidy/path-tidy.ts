@@ -5,12 +5,13 @@ import {
   formatTimestamp,
   invalid,
   type LogicalResponse,
+  noEffect,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
 import { withGiven } from "../settings.ts";
 import { cancelTidy, continueTidy, readOperation, startTidy } from "./operation.ts";
-import { AUTO_TIDY, effectiveOptions, hasTargets, TIDY_FIELDS } from "./options.ts";
+import { AUTO_TIDY, effectiveOptions, hasTargets, LACKING_TIDY_FIELDS, TIDY_FIELDS } from "./options.ts";
 import { NO_COUNTS } from "./phases.ts";
 
 /** The request takes the first steps itself, so a small mount is tidy when the response arrives. */
@@ -23,7 +24,7 @@ export const tidyPaths: readonly PathDefinition[] = [
     effect: "session",
     form: { common: ["tidy_cert_store", "tidy_revoked_certs", "safety_buffer"] },
     emptyIsAbsent: true,
-    fields: TIDY_FIELDS,
+    fields: { ...TIDY_FIELDS, ...LACKING_TIDY_FIELDS },
     operations: {
       update: {
         summary: "Start a tidy operation.",
@@ -76,6 +77,11 @@ export const tidyPaths: readonly PathDefinition[] = [
   AUTO_TIDY.definePath({
     noun: "the schedule of tidy operations",
     description: "The leader starts an operation with these options interval_duration after the last one ended.",
+    lacking: {
+      ...LACKING_TIDY_FIELDS,
+      min_startup_backoff_duration: noEffect("duration", "A start does not change the schedule.", 300),
+      max_startup_backoff_duration: noEffect("duration", "A start does not change the schedule.", 900),
+    },
     onChange(after) {
       if (after.enabled && !hasTargets(after)) throw invalid(NO_TARGETS);
       effectiveOptions(after);

@@ -1,5 +1,5 @@
 /** The policies of a role. Each is an object identifier, or JSON with `oid`, `cps` and `notice`. */
-import { invalid, type JsonNode, objectFields, parseJson } from "@strongroom/logical";
+import { type IgnoredInput, invalid, type JsonNode, objectFields, parseJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { checkOid, type Extension, type Policy, policiesExtension } from "@strongroom/x509";
 
@@ -10,10 +10,11 @@ const MEMBERS = {
 } as const;
 
 /** One text for each policy, from lists with commas and from JSON. Throws `LogicalError`. */
-export function splitPolicies(given: readonly string[]): string[] {
+export function splitPolicies(given: readonly string[], ignored: IgnoredInput): string[] {
   return given.flatMap((item) => {
     if (!/^\s*[[{]/.test(item)) return item.split(",").map((id) => checkOid(id.trim()));
     const { root } = parseJson(utf8(item));
+    ignored.members(MEMBERS, "policy_identifiers", root);
     return (root.kind === "array" ? root.elements() : [root]).map(policyText);
   });
 }

@@ -7,6 +7,7 @@ import {
   LogicalError,
   type LogicalResponse,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type RequestContext,
   refused,
@@ -31,6 +32,7 @@ const FIELDS = {
   plaintext: { type: "string", secret: true, size: "body", description: "The plaintext in base64; may be empty." },
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
+  iv: noEffect("string", "Only AES-CBC uses it, and there are no such keys."),
   nonce: { type: "string", description: "Refused: nonces are made here. Keys with convergent encryption ignore it." },
   key_version: KEY_VERSION,
   type: {

@@ -1,6 +1,6 @@
 /** `keys/:name/rotate`: makes the next version of a key. */
 import { definePath, NEEDS_PREPARE, type PathDefinition, refused } from "@strongroom/logical";
-import { NAME, nameOf } from "../fields.ts";
+import { MANAGED_KEY_FIELDS, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { requireSettings } from "./key-rows.ts";
 import { mayRotate, prepareRotation, refuseSoftDeleted, rotateKey } from "./rotation.ts";
@@ -8,7 +8,7 @@ import { mayRotate, prepareRotation, refuseSoftDeleted, rotateKey } from "./rota
 export const pathKeyRotate: PathDefinition = definePath({
   pattern: "keys/:name/rotate",
   effect: { class: "key", also: "keys/:name" },
-  fields: { name: NAME },
+  fields: { name: NAME, ...MANAGED_KEY_FIELDS },
   operations: {
     update: {
       summary: "Make a new version, which encrypts and signs from now on.",

@@ -7,12 +7,13 @@ import {
   type LogicalResponse,
   listPath,
   NEEDS_PREPARE,
+  noEffect,
   type PathDefinition,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
-import { CONTEXT, NAME, nameOf } from "../fields.ts";
+import { CONTEXT, MANAGED_KEY_FIELDS, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { createKey, deleteKey, readSettings } from "./key-rows.ts";
 import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "./key-types.ts";
@@ -44,6 +45,10 @@ const FIELDS = {
   key_size: { type: "int", description: "The length of an HMAC key in bytes, from 32 to 512.", default: 0 },
   auto_rotate_period: AUTO_ROTATE_PERIOD,
   context: CONTEXT,
+  ...MANAGED_KEY_FIELDS,
+  hybrid_key_type_ec: noEffect("string", "Only keys of the type hybrid use it, which is refused."),
+  hybrid_key_type_pqc: noEffect("string", "Only keys of the type hybrid use it, which is refused."),
+  parameter_set: noEffect("string", "The type of an ML-DSA key names its parameters."),
 } as const satisfies FieldSchemas;
 
 const MIN_HMAC_BYTES = 32;

@@ -5,8 +5,10 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  noEffect,
   type PathDefinition,
   type RequestContext,
+  unsupported,
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf } from "../batch.ts";
@@ -25,6 +27,8 @@ const FIELDS = {
   context: CONTEXT,
   batch_input: BATCH_INPUT,
   ...SIGNATURE_FIELDS,
+  cmac: { ...unsupported("string", "There are no CMAC keys: use hmac."), secret: true },
+  mac_length: noEffect("int", "Only a CMAC uses it."),
 } as const satisfies FieldSchemas;
 
 const DESCRIPTION = {

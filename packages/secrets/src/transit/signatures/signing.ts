@@ -44,6 +44,11 @@ export const SIGNATURE_FIELDS = {
       "The salt length of PSS: auto, hash or a number of bytes. With auto, signatures have the longest salt, and verify with any.",
     default: "auto",
   },
+  signature_context: {
+    type: "string",
+    lacking: "refused",
+    description: "There is no Ed25519ctx or Ed25519ph: put the context into the input.",
+  },
 } as const;
 
 interface Options {

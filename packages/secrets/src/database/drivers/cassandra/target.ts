@@ -39,13 +39,17 @@ export const CASSANDRA_FIELDS: FieldSchemas = {
     description: "The same as pem_bundle, as the JSON with which the PKI engine issues a certificate.",
   },
   tls_min_version: { type: "string", description: "The oldest TLS for Cassandra: tls12 (default) or tls13." },
-  protocol_version: { type: "int", description: "Has no effect: the version of Cassandra's protocol is negotiated." },
+  protocol_version: {
+    type: "int",
+    lacking: "no-effect",
+    description: "The version of Cassandra's protocol is negotiated.",
+  },
   // Terraform's provider expects the text that it has sent.
   socket_keep_alive: {
     type: "string",
     description: "The idle time before TCP probes a host of Cassandra, such as 30s.",
   },
-  skip_verification: { type: "bool", description: "Has no effect: a login to Cassandra checks no permissions." },
+  skip_verification: { type: "bool", lacking: "no-effect", description: "A login to Cassandra checks no permissions." },
 };
 
 /** The levels by their names in CQL, with the names of the library. */
