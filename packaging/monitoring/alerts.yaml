@@ -173,7 +173,7 @@ groups:
         annotations:
           summary: "A scheduled job is paused, because its last runs ended with their leaders: the log of {{ $labels.instance }} names it"
       - alert: StrongroomNeedsAttention
-        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|old_secret|failed_rotation|broken_reference|stopped_access|stopped_rollout",within="0h"}) > 0
+        expr: max by (job, kind) (strongroom_expiring{kind=~"due_secret|old_secret|failed_rotation|broken_reference|stopped_access|left_access|stopped_rollout",within="0h"}) > 0
         for: 15m
         labels: { severity: warning }
         annotations:

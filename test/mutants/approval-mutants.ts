@@ -5,6 +5,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 const APPROVALS = "packages/system/src/approvals/approvals.test.ts";
 const ACCESS = "packages/system/src/approvals/access.test.ts";
 const SHARED = "packages/system/src/approvals/shared-gates.test.ts";
+const ORIGINS = "packages/system/src/approvals/origins.test.ts";
 const HELD_WRITE = "packages/system/src/approvals/held-write.test.ts";
 const unit = (name: string, test = APPROVALS) => ({ file: `packages/system/src/approvals/${name}.ts`, test });
 
@@ -71,7 +72,8 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     [
       "merged-approver-counts",
       "a requester counts as an approver after a merge",
-      "approvers.delete(this.identityOf(requesterId)?.entity?.id);",
+      "const counted = this.requestersOf(request);",
+      "const counted = [];",
     ],
     [
       "former-member-counts",
@@ -82,8 +84,8 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     ["requests-unbounded", "one entity stores any number of requests", "own.length >= MAX_OF_AN_ENTITY", "false"],
   ]),
   ...mutantsOf(unit("decisions"), [
-    ["requester-decides", "a requester may decide", "if (requests.isOwn(request, approver))", "if (false)"],
-    ["outsider-decides", "any entity may decide", "if (!mayApprove(request, approver))", "if (false)"],
+    ["requester-decides", "a requester may decide", "if (isRequester)", "if (false)"],
+    ["outsider-decides", "any entity may decide", "if (!mayApprove(request, identity))", "if (false)"],
     ["outsider-runs", "another entity runs a request", "if (!requests.isOwn(request, identity))", "if (false)"],
     [
       "request-shown-to-all",
@@ -147,8 +149,22 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
       '? fields[name] : { type: "json" };',
     ],
   ]),
-  ...mutantsOf({ file: "packages/system/src/token/issue-bound.ts", test: ACCESS }, [
-    ["token-outlasts-membership", "a token outlasts its creator's membership", "if (bound === undefined)", "if (true)"],
+  ...mutantsOf({ file: "packages/core/src/pipeline/origin.ts", test: ORIGINS }, [
+    ["token-outlasts-membership", "a token outlasts its creator's membership", "bounds.length === 0 ?", "true ?"],
+    ["orphan-sheds-bound", "a bound token's orphan has no bound", "entry.origin?.bounds ?? []", "[]"],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/identity/bounds.ts", test: ORIGINS }, [
+    ["new-grant-revives", "a new membership revives what an earlier one allowed", "return isSame && ", "return "],
+    ["merge-ends-bound", "a merge ends what a membership allows", "entities.surviving(", "entities.get("],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/policies/policy-store.ts", test: ORIGINS }, [
+    ["later-gate-shed", "a child does not meet its creator's gates", "gated = gated.withGatesOf(theirs);"],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/leases/leases-renew.ts", test: ORIGINS }, [
+    ["renewal-passes-bound", "a renewal passes the end of a membership", "entry.origin?.bounds ?? []", "[]"],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/identity/membership-end.ts", test: ORIGINS }, [
+    ["lock-delays-end", "a lock keeps the leases of an ended membership", "endsAccess: true,"],
   ]),
   ...mutantsOf(unit("access", ACCESS), [
     ["access-unbounded", "a membership outlasts the group's limit", "ttlSeconds > maxTtlSeconds", "false"],
@@ -157,6 +173,6 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     ["cached-membership-stays", "a cached identity outlasts its membership", " && !hasEnded"],
   ]),
   ...mutantsOf({ file: "packages/system/src/identity/membership-end.ts", test: ACCESS }, [
-    ["lease-outlasts-membership", "a lease outlasts its membership", 'state === "ended");', "false);"],
+    ["lease-outlasts-membership", "a lease outlasts its membership", "membership === undefined ?", "false ?"],
   ]),
 ];

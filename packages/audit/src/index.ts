@@ -21,7 +21,6 @@ export type {
   AuditRequest,
   AuditResponse,
   AuditWrap,
-  TokenLineage,
 } from "./record/types.ts";
 export type { SaltSource } from "./salt.ts";
 export { AuditSalt } from "./salt.ts";

@@ -1,6 +1,6 @@
 /** Connects the scheduler to the mounts and identity stores whose jobs it does. */
 
-import type { JobContext, JobKind } from "@strongroom/logical";
+import { type JobContext, type JobKind, jobAt } from "@strongroom/logical";
 import type { BackgroundTask } from "./background/background-work.ts";
 import type { LeaderStore } from "./background/leader-store.ts";
 import { backupJobs } from "./backup/backup-job.ts";
@@ -32,6 +32,7 @@ export interface SchedulerServices
     | "namespaceKeys"
     | "mounts"
     | "identities"
+    | "bounds"
     | "policies"
     | "passwordPolicies"
     | "tokens"
@@ -72,13 +73,16 @@ export function ownersOf(services: SchedulerServices): JobOwners {
   const { namespaces, namespaceKeys, mounts } = services;
   const system = systemOwner(services);
   return {
-    find(tx, ref) {
+    find(tx, ref, pathOfJob) {
       if (ref.uuid === SYSTEM_MOUNT.uuid && ref.namespaceId === undefined) return system;
       const namespace = namespaces.tree(tx, "read").ownerOf(ref);
       if (namespace === undefined || namespace.closing) return "gone";
       const all = mounts.all(tx, "read");
       if (ref.uuid !== IDENTITY_MOUNT_UUID && all.entries.enabled(ref.uuid) === undefined) return "gone";
       if (isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) return "waits";
+      const mayBeExempt = ref.uuid === IDENTITY_MOUNT_UUID && lockedBy(namespace) !== undefined;
+      const job = mayBeExempt && pathOfJob ? jobAt(services.identityJobs, pathOfJob()) : undefined;
+      if (job?.kind.endsAccess) return identityOwner(services, namespace);
       if (lockedBy(namespace) !== undefined) return "waits";
       if (ref.uuid === IDENTITY_MOUNT_UUID) return identityOwner(services, namespace);
       const mount = all.enabled(ref.uuid);

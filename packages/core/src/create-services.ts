@@ -17,17 +17,20 @@ import { ExpiringCounter } from "./expiring/expiring-metrics.ts";
 import { jobSource } from "./expiring/job-source.ts";
 import { ageSource } from "./expiring/mount-sources.ts";
 import { standingSource } from "./expiring/standing-source.ts";
+import { timedChangeSource } from "./expiring/timed-change-source.ts";
 import { tokenSource } from "./expiring/token-source.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import { FeedSweeper } from "./feed/feed-sweeper.ts";
 import { Idempotency } from "./idempotency/idempotency.ts";
 import { IdempotencySweeper } from "./idempotency/idempotency-sweeper.ts";
 import { aliasIndexJob } from "./identity/alias-indexer.ts";
+import { Bounds } from "./identity/bounds.ts";
 import { EXPIRY_JOBS } from "./identity/expiring-rows.ts";
 import { groupSweepJobs } from "./identity/group-sweeper.ts";
 import { Identities } from "./identity/identities.ts";
 import { IdentityRows } from "./identity/identity-rows.ts";
 import { keyRotationJobs } from "./identity/oidc/key-rotation.ts";
+import { TIMED_CHANGE_JOBS } from "./identity/timed-changes.ts";
 import type { CoreJobKind } from "./jobs/job-owner.ts";
 import { JobPlanner } from "./jobs/job-planner.ts";
 import { JobRows } from "./jobs/job-rows.ts";
@@ -80,6 +83,7 @@ export function createServices(
   const mounts = new Mounts(barrier, backends, dependencies.leaseTtls, dependencies.userLockout, keys, planner);
   const identityRows = new IdentityRows(keys, (tx, scope) => planner.watcher(tx, scope, identityJobs));
   const identities = new Identities(identityRows, () => store.logTimeMs());
+  const bounds = new Bounds(identities, namespaces, () => store.logTimeMs());
   const identityJobs: readonly CoreJobKind[] = [
     EXPIRY_JOBS,
     aliasIndexJob(identities),
@@ -87,6 +91,7 @@ export function createServices(
     keyRotationJobs(identities.oidc, entropy),
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
+    TIMED_CHANGE_JOBS,
     ...endpoints.identityJobs(() => services),
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
@@ -100,6 +105,7 @@ export function createServices(
     namespaces,
     keys,
     leaseQuotas,
+    bounds,
     // Leases end tokens, and tokens have leases, so one of them gets its reference to the other later.
     tokens: {
       expire: (leader, hashes) => tokenSweeper.expire(leader, hashes),
@@ -121,6 +127,7 @@ export function createServices(
     identities,
     namespaces,
     leases: leases.manager,
+    bounds,
     entropy,
   });
   const mountSweeper = new MountSweeper({ mounts, jobs, leases: leases.tasks, logger, metrics });
@@ -135,6 +142,7 @@ export function createServices(
     namespaceKeys: keys,
     mounts,
     identities,
+    bounds,
     policies,
     passwordPolicies,
     tokens,
@@ -146,10 +154,11 @@ export function createServices(
     planner,
     identityJobs,
   };
-  const standing: StandingService = new StandingService(scheduled);
+  const standing: StandingService = new StandingService({ ...scheduled, systemStanding: endpoints.standing });
   const expiring = [
     jobSource(jobs, ownersOf(scheduled)),
     standingSource(standing, namespaces, keys),
+    timedChangeSource(scheduled),
     ageSource({ ...scheduled, backends }),
     authoritySource({ ...scheduled, backends }),
     listenerSource(dependencies.process),
@@ -204,6 +213,7 @@ export function createServices(
     keyKeeper: new KeyKeeper({ ...sealParts, onKeysWiped }),
     mounts,
     identities,
+    bounds,
     quotas: new QuotaStore({ store, barrier }),
     leaseQuotas,
     clusterVersion,

@@ -11,6 +11,7 @@ import type { ExposureHooks } from "./exposure.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import type { FormHints } from "./form.ts";
 import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
+import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
@@ -216,6 +217,8 @@ export interface Backend {
   rolesOfLogin?(storage: LogicalStorage, login: PastLogin): Promise<readonly string[]>;
   /** The links and webhooks of a mount. */
   readonly standing?: StandingHooks;
+  /** Set by an auth method whose credentials are made by tokens. */
+  readonly credentials?: CredentialHooks;
   /** Set by a backend whose credentials an import leaves at the old server. */
   readonly bridge?: BridgeHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */

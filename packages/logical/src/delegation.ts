@@ -1,5 +1,6 @@
 /** The permissions that a token hands to a link or a webhook: as they are stored, and as the core evaluates them (ADR 34). */
 import type { Operation } from "./operation.ts";
+import type { Origin } from "./origin.ts";
 
 /**
  * `always`: policies grant it. `sometimes`: only for certain parameters or wrapped responses, which the handler cannot
@@ -14,13 +15,13 @@ export interface Delegation {
   /** The token's own policies and identity. They apply too, so that leaving out a policy with a deny gains nothing. */
   readonly grantor: { readonly namespaceId?: string; readonly policies: readonly string[]; readonly entityId: string };
   /** Absent before cluster version 9. */
-  readonly origin?: DelegationOrigin;
+  readonly origin?: Origin & DelegatingLogin;
   /** The reason why an operator has stopped the work. Absent before cluster version 9. */
   readonly stopped?: string;
 }
 
 /** The token that has made a delegation, and the login behind it. */
-export interface DelegationOrigin {
+export interface DelegatingLogin {
   readonly displayName: string;
   readonly sinceMs: number;
   /** The token, then its ancestors. */
@@ -29,17 +30,8 @@ export interface DelegationOrigin {
   readonly mountUuid: string;
   /** The roles of that mount which may have given the last of `tokens` its policies; see `Backend.rolesOfLogin`. */
   readonly roles: readonly string[];
-  readonly creator?: TokenCreators | undefined;
   /** The `generation` of the first role. */
   readonly generation?: string | undefined;
-}
-
-/** The tokens behind a token or a delegation, the nearest first, even through orphans. The names are those of the last. */
-export interface TokenCreators {
-  readonly accessors: readonly string[];
-  readonly roles: readonly string[];
-  readonly entityId: string;
-  readonly displayName: string;
 }
 
 export interface DelegatingToken {
@@ -56,7 +48,7 @@ export interface DelegatingToken {
 }
 
 /** The owner of a delegation, under today's names. */
-export interface StandingOwner {
+export interface StandingOwner extends Pick<Origin, "creator"> {
   /** Empty without an entity. The id follows merges. */
   readonly entityId: string;
   readonly entityName: string;
@@ -72,7 +64,6 @@ export interface StandingOwner {
   readonly paths: readonly string[];
   /** Undefined for a link from before cluster version 9, of which only the entity is known. */
   readonly sinceMs: number | undefined;
-  readonly creator?: TokenCreators | undefined;
 }
 
 /** A delegation as one transaction evaluates it. A stopped one has no permission. */

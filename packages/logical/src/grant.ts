@@ -15,6 +15,8 @@ export interface TokenGrant {
   readonly role?: string;
   /** The path of the role or user below the mount, as `LoginRole` has it. The audit trail names it. */
   readonly rolePath?: string;
+  /** The accessor of the `IssuedCredential` that admitted the login. */
+  readonly credential?: string | undefined;
   readonly displayName: string;
   readonly policies: readonly string[];
   readonly metadata: ReadonlyMap<string, string>;

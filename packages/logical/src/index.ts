@@ -58,12 +58,11 @@ export {
   stateOfReport,
 } from "./consumers.ts";
 export type {
+  DelegatingLogin,
   DelegatingToken,
   Delegation,
-  DelegationOrigin,
   Mandate,
   StandingOwner,
-  TokenCreators,
 } from "./delegation.ts";
 export { UNBOUND_MANDATE } from "./delegation.ts";
 export type { Call } from "./dispatch.ts";
@@ -109,6 +108,7 @@ export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGr
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
 export { IgnoredInput } from "./ignored-input.ts";
+export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
@@ -129,6 +129,8 @@ export type {
   TouchContext,
 } from "./operation-effect.ts";
 export { effectOf, NEW_NAME, pathOfName, relatedRoutes, staticEffectOf } from "./operation-effect.ts";
+export type { GatedCreator, MembershipBound, Origin, TokenCreators } from "./origin.ts";
+export { creatorEntities } from "./origin.ts";
 export { flatMapPaced } from "./paced.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";

@@ -5,6 +5,7 @@ import type { ClientCertificates } from "./client-certificates.ts";
 import type { Delegation, Mandate, Permission } from "./delegation.ts";
 import type { TokenType } from "./grant.ts";
 import type { Operation } from "./operation.ts";
+import type { Origin } from "./origin.ts";
 import type { LogicalStorage } from "./storage.ts";
 
 /** The mount that serves a request. */
@@ -97,9 +98,11 @@ export interface RequestContext {
   readonly others?: OtherPaths;
   /** Names the credential in the audit record of the response, so that its end can be repeated after a restore. */
   readonly recordEnd?: ((ended: Ended) => void) | undefined;
+  /** Returns the origin to store with a credential that the request makes. Undefined before cluster version 10. */
+  readonly origin?: () => Origin | undefined;
   /**
-   * Delegates these policies of the request's token, or all of its permissions. Call it before the handler writes. Throws
-   * `LogicalError` for a policy that the token does not hold.
+   * Delegates these policies of the request's token, or all of its permissions. Call it after the handler's questions to
+   * `others`, and before it writes. Throws `LogicalError` for a policy that the token does not hold.
    */
   readonly delegate?: (policies?: readonly string[]) => Promise<Delegation>;
   /** Evaluates a stored delegation in the request's transaction. */

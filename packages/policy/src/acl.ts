@@ -94,21 +94,45 @@ export class CompiledAcl implements Acl {
   readonly root: boolean;
   /** All rules, one per pattern. */
   readonly rules: readonly MergedRule[];
-  /** The rules that have a gate. */
+  /** The rules that have a gate, with those of `withGatesOf`. */
   readonly gated: readonly MergedRule[];
   readonly #rules: RuleSet;
   readonly #narrowing: NarrowingRules | undefined;
   readonly #prefix: string;
   /** Cached decisions that depend only on the rule and the capability, which is nearly all of them. */
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
+  /** The ACLs whose gates apply too. */
+  readonly #creators: readonly CompiledAcl[];
+  readonly #derived = new WeakMap<CompiledAcl, CompiledAcl>();
 
-  constructor(rules: readonly MergedRule[] | "root", prefix = "", narrowing?: NarrowingRules) {
+  /** `base` is for `withGatesOf`: an ACL with the same rules, and the one whose gates are added. */
+  constructor(
+    rules: readonly MergedRule[] | "root",
+    prefix = "",
+    narrowing?: NarrowingRules,
+    base?: { readonly acl: CompiledAcl; readonly creator: CompiledAcl },
+  ) {
     this.#prefix = prefix;
     this.root = rules === "root";
     this.rules = rules === "root" ? [] : rules;
-    this.#rules = new RuleSet(this.rules);
+    this.#rules = base === undefined ? new RuleSet(this.rules) : base.acl.#rules;
     this.#narrowing = narrowing;
-    this.gated = [...this.rules, ...(narrowing?.rules ?? [])].filter(({ gates }) => gates !== undefined);
+    this.#creators = base === undefined ? [] : [...base.acl.#creators, base.creator];
+    this.gated =
+      base === undefined
+        ? [...this.rules, ...(narrowing?.rules ?? [])].filter(({ gates }) => gates !== undefined)
+        : [...base.acl.gated, ...base.creator.gated];
+  }
+
+  /** Returns an ACL that grants the same, and needs an approval also where `creator` needs one. No own rule lifts that. */
+  withGatesOf(creator: CompiledAcl): CompiledAcl {
+    if (creator.gated.length === 0 || creator === this || this.root) return this;
+    let derived = this.#derived.get(creator);
+    if (derived === undefined) {
+      derived = new CompiledAcl(this.rules, this.#prefix, this.#narrowing, { acl: this, creator });
+      this.#derived.set(creator, derived);
+    }
+    return derived;
   }
 
   /** The rules that a request must satisfy besides `rules`; see `NarrowingRules`. */
@@ -148,7 +172,8 @@ export class CompiledAcl implements Acl {
           JSON.stringify([pattern.key, mask, parameters.required.toSorted(), min, max, ...gates]),
         )
         .sort();
-    return JSON.stringify([this.root, lines(this.rules), lines(this.narrowingRules)]);
+    const creators = this.#creators.map((creator) => creator.describe());
+    return JSON.stringify([this.root, lines(this.rules), lines(this.narrowingRules), ...creators]);
   }
 
   reaches(mountPath: string): boolean {
@@ -207,7 +232,7 @@ export class CompiledAcl implements Acl {
         return gateOf(rules, needed);
       });
     });
-    return joinedGate(gates);
+    return joinedGate([...gates, ...this.#creators.map((creator) => creator.gateOn(effect))]);
   }
 
   /** All matching rules, including those that do not apply. */
@@ -232,8 +257,16 @@ export class CompiledAcl implements Acl {
     return [asked, ...paths.map((path) => ({ path, spelling, operation }))];
   }
 
-  #withShared(gate: Gate, { effect }: AclQuery): Gate {
-    return joinedGate([gate, effect && this.gateOn(effect)]) ?? gate;
+  #withShared(gate: Gate, query: AclQuery, needed: Capability): Gate {
+    return joinedGate([gate, this.#gateOfCreators(query, needed), query.effect && this.gateOn(query.effect)]) ?? gate;
+  }
+
+  #gateOfCreators(query: AclQuery, needed: Capability): Gate | undefined {
+    const rules = this.#creators.flatMap((creator) => creator.deciding(query));
+    return gateOf(
+      rules.filter((rule) => rule.grants(needed)),
+      needed,
+    );
   }
 
   /** The paths as the policies name them. If the rules are respelled too, only a trailing slash tells the two apart. */
@@ -262,8 +295,10 @@ export class CompiledAcl implements Acl {
     if (decision.outcome !== "denied" && query.pastGates !== true) {
       for (const rule of rules) {
         const gate = rule.gates && gateOf(rules, needed);
-        if (gate !== undefined) return denied(decision, { type: "approval", gate: this.#withShared(gate, query) });
+        if (gate) return denied(decision, { type: "approval", gate: this.#withShared(gate, query, needed) });
       }
+      const inherited = this.#creators.length > 0 && this.#gateOfCreators(query, needed);
+      if (inherited) return denied(decision, { type: "approval", gate: this.#withShared(inherited, query, needed) });
       const gate = query.effect && this.gateOn(query.effect);
       if (gate !== undefined) return denied(decision, { type: "approval", gate, isShared: true });
     }

@@ -1,7 +1,7 @@
 /** The endpoints of `sys/`, `auth/token/` and `identity/`. `Core.open` takes them. */
 import type { Endpoints } from "@strongroom/core/endpoint";
 import { GATEKEEPER } from "./approvals/gatekeeper.ts";
-import { noticeJobs } from "./approvals/notices.ts";
+import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
 import { REQUEST_JOBS } from "./approvals/request-rows.ts";
 import { membershipJobs } from "./identity/membership-end.ts";
 import { metricsResponse } from "./node/metrics.ts";
@@ -20,6 +20,7 @@ export const ENDPOINTS: Endpoints = {
     policyEndJobs(services),
   ],
   gatekeeper: GATEKEEPER,
+  standing: WEBHOOK_STANDING,
   expiring: (services) => [stoppedRolloutSource(services), expiringPolicySource(services)],
   metrics: metricsResponse,
 };

@@ -24,7 +24,12 @@ export interface HeldRequest {
   readonly request_operation?: string;
   readonly request_data: Readonly<Record<string, unknown>> | null;
   readonly group?: { readonly name: string };
-  readonly request_entity: { readonly id: string; readonly name: string; readonly alias_names: readonly string[] };
+  readonly request_entity: {
+    readonly id: string;
+    readonly name: string;
+    readonly alias_names: readonly string[];
+    readonly created_by?: readonly string[];
+  };
   readonly reason: string;
   readonly expire_time: string;
   readonly needs: string;

@@ -41,7 +41,12 @@ export interface HeldRequest {
   readonly change?: Change | null;
   /** The group, if the request is for a membership. */
   readonly group?: { readonly name: string };
-  readonly request_entity: { readonly id: string; readonly name: string; readonly alias_names: readonly string[] };
+  readonly request_entity: {
+    readonly id: string;
+    readonly name: string;
+    readonly alias_names: readonly string[];
+    readonly created_by?: readonly string[];
+  };
   readonly reason: string;
   readonly creation_time: string;
   readonly expire_time: string;
@@ -78,6 +83,7 @@ export function subjectOf({ group, request_operation: operation = "", request_pa
   return group ? `Join ${group.name}` : `${operation.charAt(0).toUpperCase()}${operation.slice(1)} ${path}`;
 }
 
-export function requesterOf({ request_entity: { name, alias_names: logins } }: HeldRequest): string {
-  return shownName(name, logins[0]) || "a deleted or disabled person";
+export function requesterOf({ request_entity: { name, alias_names: logins, created_by } }: HeldRequest): string {
+  const requester = shownName(name, logins[0]) || "a deleted or disabled person";
+  return created_by ? `${requester} (with a token from ${created_by.join(", ")})` : requester;
 }

@@ -9,15 +9,7 @@ import type { AuditSalt } from "../salt.ts";
 import { hashedData } from "./leaf-hasher.ts";
 import { quote, quoteAll } from "./quote.ts";
 import { tokenIdOf } from "./token-id.ts";
-import type {
-  AuditAuth,
-  AuditDecision,
-  AuditMount,
-  AuditRequest,
-  AuditResponse,
-  AuditWrap,
-  TokenLineage,
-} from "./types.ts";
+import type { AuditAuth, AuditDecision, AuditMount, AuditRequest, AuditResponse, AuditWrap } from "./types.ts";
 
 /** For longer lists only the length is recorded, whatever a device requests. */
 const MAX_LIST_KEYS = 1000;
@@ -75,7 +67,7 @@ export function encodeAuth(auth: AuditAuth, options: EncodeOptions): EncodedAuth
 }
 
 /** Names tokens by their ids even if accessors are recorded in clear, so no device needs it rewritten. */
-function lineageJson({ role, creator }: TokenLineage, hmac: string, salt: AuditSalt): string {
+function lineageJson({ role, creator }: NonNullable<AuditAuth["lineage"]>, hmac: string, salt: AuditSalt): string {
   return new Members()
     .text("token", tokenIdOf(hmac))
     .text("role", role)

@@ -1,5 +1,5 @@
 /** The content of a record in clear. HMACs are computed when it is written. */
-import type { Ended, JsonValue, TokenCreators } from "@strongroom/logical";
+import type { Ended, JsonValue, Origin } from "@strongroom/logical";
 
 /** The caller, or the identity created by a login. Empty and absent members are left out of the record. */
 export interface AuditAuth {
@@ -20,15 +20,7 @@ export interface AuditAuth {
   readonly tokenType?: string;
   readonly tokenTtlSeconds?: number;
   readonly tokenIssueTimeMs?: number;
-  readonly lineage?: TokenLineage | undefined;
-}
-
-/** Where a token comes from. The token carries it, so it outlasts its creators. Roles are paths from the root namespace. */
-export interface TokenLineage {
-  /** The role or user of its login, or its token role; empty if it has none. */
-  readonly role: string;
-  /** Missing for the token of a login. */
-  readonly creator?: TokenCreators;
+  readonly lineage?: Pick<Origin, "role" | "creator"> | undefined;
 }
 
 /** How a request ended, as the server knows it. */

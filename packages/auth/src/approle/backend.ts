@@ -13,6 +13,7 @@ import { lockedNames, unlock } from "../common/lockout.ts";
 import { roleHooks } from "../common/login-roles.ts";
 import { grantOf } from "../common/token-settings.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
+import { SECRET_IDS } from "./issued-secret-ids.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
 import { pathLocalSecretIds, rolesSettings } from "./path-role-setting.ts";
@@ -50,6 +51,7 @@ const approle: Backend = defineBackend({
     }),
   ),
   ...bridged(APPROLE_BRIDGE),
+  credentials: SECRET_IDS,
   renewLogin,
   roleOfLogin: (storage, body) => findRole(storage, body.get("role_id")?.asString()?.trim() ?? "")?.name,
   lockedNames: lockedRoleIds,

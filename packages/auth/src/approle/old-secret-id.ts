@@ -129,7 +129,7 @@ function rowOf(data: Readonly<Record<string, unknown>>): SecretIdRow | undefined
   // Go writes the year 1 for "never".
   const expirationMs = Math.max(0, expiryMs);
   const times = { creationMs, lastUpdatedMs: creationMs, expirationMs, ttlSeconds };
-  return { accessor, ...times, numUses, metadata, cidrList, tokenBoundCidrs };
+  return { accessor, ...times, numUses, metadata, cidrList, tokenBoundCidrs, origin: undefined };
 }
 
 function textsOf(value: unknown): readonly string[] | undefined {

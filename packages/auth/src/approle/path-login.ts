@@ -122,7 +122,7 @@ function grant(
   });
   const own = secret?.tokenBoundCidrs ?? [];
   const cidrs = boundCidrs(role.token, remoteAddress, own.length === 0 ? role.token.boundCidrs : own);
-  return { kind: "auth", grant: { ...granted, boundCidrs: cidrs } };
+  return { kind: "auth", grant: { ...granted, boundCidrs: cidrs, credential: secret?.accessor } };
 }
 
 function admits(cidrs: readonly string[], { remoteAddress }: LogicalRequest): boolean {

@@ -99,7 +99,7 @@ function create(
   context: RequestContext,
   fields: Fields<typeof FIELDS>,
   secretId: string,
-  origin: "chosen" | "random",
+  source: "chosen" | "random",
 ): LogicalResponse {
   const { storage, nowMs, entropy } = context;
   const name = roleName(fields);
@@ -123,10 +123,11 @@ function create(
     metadata: metadataOf(fields.get("metadata")),
     cidrList: blocksWithin(fields.get("cidr_list"), role.secretIdBoundCidrs, "cidr_list"),
     tokenBoundCidrs: blocksWithin(fields.get("token_bound_cidrs"), role.token.boundCidrs, "token_bound_cidrs"),
+    origin: context.origin?.(),
   };
   writeSecretId(storage, role, hash, row);
   // The old server may have the same one, whose uses must not follow these.
-  if (origin === "chosen") settle(storage, role, hash);
+  if (source === "chosen") settle(storage, role, hash);
   return {
     kind: "data",
     data: {

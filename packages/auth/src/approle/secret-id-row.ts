@@ -3,7 +3,7 @@
  * stored. Operators refer to it by its accessor.
  */
 import { createHmac } from "node:crypto";
-import { JsonRow, type LogicalStorage, type RequestContext } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type Origin, type RequestContext } from "@strongroom/logical";
 import { assert, fromHex, toHex } from "@strongroom/runtime";
 import type { RoleRow } from "./role-row.ts";
 
@@ -19,6 +19,8 @@ export interface SecretIdRow {
   readonly metadata: { readonly [key: string]: string };
   readonly cidrList: readonly string[];
   readonly tokenBoundCidrs: readonly string[];
+  /** Names its owner, and ends nothing. Undefined if it was made before cluster version 10, or by another server. */
+  readonly origin: Origin | undefined;
 }
 
 const KEY_PATH = "hmac-key";
@@ -57,7 +59,7 @@ export function writeSecretId(storage: LogicalStorage, role: RoleRow, hash: stri
   ACCESSOR_ROW.write(storage, accessorPath(role, row.accessor), { hash });
 }
 
-/** Called after a use. */
+/** Called after a use or an adoption. */
 export function rewriteSecretId(storage: LogicalStorage, role: RoleRow, hash: string, row: SecretIdRow): void {
   SECRET_ID.write(storage, secretIdPath(role, hash), row);
 }

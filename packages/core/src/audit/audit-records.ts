@@ -44,7 +44,7 @@ export function auditAuth(entry: TokenEntry, identity: Identity, token: Uint8Arr
     namespaceId: ownerId(entry),
     tokenType: entry.type,
     tokenTtlSeconds: entry.ttlSeconds,
-    lineage: entry.lineage,
+    lineage: entry.origin,
     tokenIssueTimeMs: entry.issueTimeMs === 0 ? entry.creationTimeMs : entry.issueTimeMs,
   };
 }

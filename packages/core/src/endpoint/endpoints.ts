@@ -3,6 +3,7 @@ import type { DataResponse } from "@strongroom/logical";
 import type { Source } from "../expiring/entry.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { CoreRequest } from "../request/request.ts";
+import type { SystemStanding } from "../standing/standing-service.ts";
 import type { CoreDependencies } from "./dependencies.ts";
 import type { Gatekeeper } from "./gatekeeper.ts";
 import type { CoreServices } from "./services.ts";
@@ -14,6 +15,7 @@ export interface Endpoints {
   /** The jobs of the rows that endpoints keep in the identity store. `services` works once a job runs. */
   identityJobs(services: () => CoreServices): readonly CoreJobKind[];
   readonly gatekeeper: Gatekeeper<CoreServices>;
+  readonly standing: SystemStanding;
   /** Creates the endpoints' own sources of `sys/expiring`. */
   expiring(services: Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces">): readonly Source[];
   /** Builds the response of `sys/metrics` for a listener that serves it without a token. */

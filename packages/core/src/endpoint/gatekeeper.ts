@@ -1,6 +1,6 @@
-/** What the pipeline asks about approvals and about memberships with an end. `@strongroom/system` implements it. */
+/** What the pipeline asks about approvals. `@strongroom/system` implements it. */
 import type { LogicalRequest } from "@strongroom/logical";
-import type { AclQuery, Gate } from "@strongroom/policy";
+import type { Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { Bearer } from "../token/authenticator.ts";
@@ -23,14 +23,6 @@ export interface GatedRequest<Services> extends Requester<Services> {
   readonly asked: LogicalRequest;
 }
 
-/** The membership without which a lease would not have been granted. */
-export interface LeaseBound {
-  readonly endMs: number;
-  readonly warning: string;
-  /** Makes the lease end with the membership. */
-  bind(leaseId: string): void;
-}
-
 /** The methods refuse by throwing `LogicalError`. */
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
@@ -44,6 +36,4 @@ export interface Gatekeeper<Services> {
   ): Promise<void>;
   /** Ends the held request in the transaction that runs it. */
   finish(requester: Requester<Services>, id: string): void;
-  /** Undefined if the requester may make the request without its memberships that have an end. */
-  boundOf(requester: Requester<Services>, query: AclQuery): LeaseBound | undefined;
 }

@@ -8,6 +8,7 @@ import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import type { Source } from "../expiring/entry.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { Idempotency } from "../idempotency/idempotency.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { Leases } from "../lease/leases.ts";
@@ -54,6 +55,7 @@ export interface CoreServices {
   readonly passwordPolicies: PasswordPolicyStore;
   readonly leases: Leases;
   readonly jobs: JobRows;
+  readonly bounds: Bounds;
   readonly standing: StandingService;
   readonly wrapper: ResponseWrapper;
   readonly gatekeeper: Gatekeeper<CoreServices>;

@@ -1,5 +1,12 @@
 /** The context of the server's own endpoints: an engine's, with the transaction, the token and the request itself. */
-import type { JsonObject, LogicalStorage, MountInfo, PrepareContext, RequestContext } from "@strongroom/logical";
+import type {
+  JsonObject,
+  LogicalStorage,
+  MountInfo,
+  Origin,
+  PrepareContext,
+  RequestContext,
+} from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import type { Revision, Transaction, TransactionPacer } from "@strongroom/storage";
 import { accountOfToken } from "../budgets/budgets.ts";
@@ -39,6 +46,8 @@ export class SystemContext implements RequestContext {
   /** Audits that the request takes the value of another path, as a read of that path. */
   readonly recordRead: (path: string, namespace: Namespace) => void;
   readonly recordEnd: RequestContext["recordEnd"];
+  /** Derives the origin of what the request creates. `uses` says that the handler has relied on `sudo`. Call it before any write. */
+  readonly origin: (uses?: "sudo") => Origin;
   /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
   writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
@@ -66,6 +75,7 @@ export class SystemContext implements RequestContext {
     readonly approvals?: Approvals | undefined;
     readonly recordRead?: SystemContext["recordRead"];
     readonly recordEnd?: RequestContext["recordEnd"];
+    readonly origin?: SystemContext["origin"];
   }) {
     this.nowMs = parts.nowMs;
     this.mount = parts.mount;
@@ -77,6 +87,7 @@ export class SystemContext implements RequestContext {
     this.approvals = parts.approvals;
     this.recordRead = parts.recordRead ?? noTrail;
     this.recordEnd = parts.recordEnd;
+    this.origin = parts.origin ?? noOrigin;
     this.#transaction = parts.transaction;
     this.#bearer = parts.bearer;
   }
@@ -170,6 +181,9 @@ export type AfterCommit = (commands: Commands, revision: Revision | undefined) =
 
 const noTrail = (): never => {
   assert(false, "a path that needs no unsealed node reads no secret");
+};
+const noOrigin = (): never => {
+  assert(false, "only a request in a transaction creates what has an origin");
 };
 const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");

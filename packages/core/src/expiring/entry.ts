@@ -12,6 +12,7 @@ export type EntryKind =
   | "stopped_access"
   | "stopped_rollout"
   | "unowned_access"
+  | "left_access"
   | "policy"
   | "ca"
   | "listener_certificate"
@@ -54,7 +55,7 @@ export interface Source {
 }
 
 /** The path from the survey's namespace to `inner`. Undefined if a request from there cannot reach it. */
-export function pathTo({ namespace }: Survey, inner: Namespace | undefined): string | undefined {
+export function pathTo({ namespace }: Pick<Survey, "namespace">, inner: Namespace | undefined): string | undefined {
   if (inner === undefined || inner.closing || !isWithin(inner, namespace) || lockedBy(inner)) return undefined;
   return inner.path.slice(namespace.path.length);
 }

@@ -5,14 +5,15 @@
 
 import type { BarrierView } from "@strongroom/barrier";
 import { type LogicalError, refused } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { ORIGINS } from "../node/cluster-view.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
 import type { Alias, Entity } from "./entity.ts";
 import { EntityWalks } from "./entity-walks.ts";
 import { type IdentityRows, readJson, readJsonOnce, readText, writeJson, writeText } from "./identity-rows.ts";
 import { checkName, NameIndex } from "./names.ts";
 
-/** Has the time at which a job clears up after a membership with an end: that end, or 0 once it is withdrawn or lifted. */
+/** Has the time at which a job next looks at a membership with an end: that end, or 0 once it is withdrawn, lifted or merged. */
 export const MEMBER_ENDS = "member-end/";
 const COUNT_PAGE = 512;
 const names = new NameIndex("entity-name");
@@ -39,6 +40,13 @@ export class EntityStore {
   /** The id of the entity that `id` was merged into, or undefined. */
   mergedInto(tx: Transaction, id: string): string | undefined {
     return id === "" || id.includes("/") ? undefined : readText(this.#rows.view(tx), mergedPath(id));
+  }
+
+  /** Works like `get`, and follows a merge. */
+  surviving(tx: Transaction, id: string): Entity | undefined {
+    const entity = this.get(tx, id);
+    const target = entity === undefined ? this.mergedInto(tx, id) : undefined;
+    return target === undefined ? entity : this.surviving(tx, target);
   }
 
   byName(tx: Transaction, name: string): Entity | undefined {
@@ -107,7 +115,11 @@ export class EntityStore {
     for (const group of groups.added) view.put(memberPath(group, id), NOTHING);
     for (const group of Object.keys({ ...before?.groupEndsMs, ...after?.groupEndsMs })) {
       const endMs = after?.groupEndsMs?.[group];
-      if (endMs !== before?.groupEndsMs?.[group]) writeText(view, `${MEMBER_ENDS}${group}/${id}`, String(endMs ?? 0));
+      if (endMs === before?.groupEndsMs?.[group]) continue;
+      const path = `${MEMBER_ENDS}${group}/${id}`;
+      // A new membership must not put off the job of the one before.
+      const dueMs = clusterVersionOf(tx) >= ORIGINS ? readText(view, path) : undefined;
+      writeText(view, path, String(Math.min(endMs ?? 0, Number(dueMs ?? endMs ?? 0))));
     }
     const merged = difference(before?.mergedIds ?? [], after?.mergedIds ?? []);
     for (const other of merged.removed) view.delete(mergedPath(other));

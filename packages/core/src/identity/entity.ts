@@ -14,6 +14,8 @@ export interface Entity {
   readonly groupIds: readonly string[];
   /** The ends of the memberships that have one, by the id of the group. */
   readonly groupEndsMs?: Readonly<Record<string, number>> | undefined;
+  /** Identifies the memberships that have or had an end, by the id of the group; see `grantsOf`. */
+  readonly groupGrants?: Readonly<Record<string, readonly string[]>> | undefined;
   /** Entities that were merged into this one, and whose tokens are now its own. */
   readonly mergedIds: readonly string[];
   /** The time of creation, in log time, like all times here. */
@@ -35,4 +37,14 @@ export interface Alias {
   readonly mergedFromIds: readonly string[];
   readonly creationTimeMs: number;
   readonly lastUpdateTimeMs: number;
+}
+
+/**
+ * Returns the grants that a direct membership continues: one, or several after a merge. They outlast an extension, but not
+ * an end. None for a membership that has never had an end. One from before cluster version 10 has the entity's id.
+ */
+export function grantsOf(entity: Entity, groupId: string, nowMs: number): readonly string[] {
+  const endMs = entity.groupEndsMs?.[groupId];
+  if (!entity.groupIds.includes(groupId) || (endMs !== undefined && endMs <= nowMs)) return [];
+  return entity.groupGrants?.[groupId] ?? (endMs === undefined ? [] : [entity.id]);
 }

@@ -6,11 +6,12 @@
 
 import type { BarrierView } from "@strongroom/barrier";
 import { refused } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { groupsEpoch, hasNarrowEpochs, raiseEpochs } from "../common/epochs.ts";
 import { namespaceOf } from "../common/namespace.ts";
+import { ORIGINS } from "../node/cluster-view.ts";
 import { AliasNames, type BindingCheck, checkBinding, type ReportedName } from "./alias-names.ts";
-import type { Entity } from "./entity.ts";
+import { type Entity, grantsOf } from "./entity.ts";
 import { difference, type EntityStore, MEMBER_ENDS, membersDirectory } from "./entity-store.ts";
 import type { Group, GroupAlias } from "./group.ts";
 import { GROUPS_KEY, type IdentityRows, readJson, readText, writeJson, writeText } from "./identity-rows.ts";
@@ -87,11 +88,36 @@ export class GroupStore {
     const { [groupId]: _, ...others } = entity.groupEndsMs ?? {};
     const ends = typeof until === "number" ? { ...others, [groupId]: until } : others;
     const groupIds = [...entity.groupIds.filter((id) => id !== groupId), ...(until === "none" ? [] : [groupId])];
+    const running = until === "none" ? [] : grantsOf(entity, groupId, this.#nowMs());
+    // A later command that changes the entity has seen this one, and so has a higher index.
+    const grants = running.length === 0 && typeof until === "number" ? [`${entity.id}@${tx.appliedIndex}`] : running;
     this.#entities.save(tx, entity, {
       ...entity,
       groupIds,
       groupEndsMs: Object.keys(ends).length > 0 ? ends : undefined,
+      groupGrants: storedGrants(tx, { ...entity.groupGrants, [groupId]: grants }),
     });
+  }
+
+  /** Returns the memberships that entities have together. Each ends with the last of theirs, and never if one has no end. */
+  joinedMemberships(
+    tx: Transaction,
+    entities: readonly Entity[],
+  ): Pick<Entity, "groupIds" | "groupEndsMs" | "groupGrants"> {
+    const ends = new Map<string, number>();
+    const grants: Record<string, readonly string[]> = {};
+    for (const entity of entities) {
+      for (const id of entity.groupIds) {
+        ends.set(id, Math.max(ends.get(id) ?? 0, entity.groupEndsMs?.[id] ?? Number.POSITIVE_INFINITY));
+        grants[id] = [...(grants[id] ?? []), ...grantsOf(entity, id, this.#nowMs())];
+      }
+    }
+    const limited = [...ends].filter(([, endMs]) => Number.isFinite(endMs));
+    return {
+      groupIds: [...ends.keys()],
+      groupEndsMs: limited.length === 0 ? undefined : Object.fromEntries(limited),
+      groupGrants: storedGrants(tx, grants),
+    };
   }
 
   /** Returns at most `limit` of the members, in no particular order. */
@@ -234,6 +260,11 @@ export class GroupStore {
 }
 
 const NOTHING = new Uint8Array(0);
+
+function storedGrants(tx: Transaction, grants: NonNullable<Entity["groupGrants"]>): Entity["groupGrants"] {
+  const given = Object.entries(grants).filter(([, { length }]) => length > 0);
+  return given.length > 0 && clusterVersionOf(tx) >= ORIGINS ? Object.fromEntries(given) : undefined;
+}
 
 function groupPath(id: string): string {
   return `group/${id}`;

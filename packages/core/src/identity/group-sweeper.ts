@@ -7,6 +7,7 @@ const ENTITIES_PER_COMMAND = 256;
 export function groupSweepJobs(groups: GroupStore): CoreJobKind {
   return {
     rows: DELETED,
+    endsAccess: true,
     plan: (storage, groupId) => storage.get(DELETED + groupId) && { dueMs: 0, lane: "groups" },
     async run({ store, signal }, groupId) {
       while (!signal.aborted) {

@@ -52,24 +52,24 @@ export class Identities {
 
   /**
    * The identity of a token with this entity id, which may be that of an entity that was merged into another one.
-   * Undefined if its tokens are refused: the entity was disabled or deleted.
+   * Undefined if its tokens are refused: the entity was deleted, or disabled unless `even` says so.
    */
-  of(tx: Transaction, entityId: string): Identity | undefined {
+  of(tx: Transaction, entityId: string, even?: "disabled"): Identity | undefined {
     if (entityId === "") return EMPTY_IDENTITY;
     const identity = this.#find(tx, entityId);
-    if (identity !== undefined) return identity.entity?.disabled === true ? undefined : identity;
+    if (identity !== undefined) return !even && identity.entity?.disabled === true ? undefined : identity;
     const target = this.entities.mergedInto(tx, entityId);
-    return target === undefined ? undefined : this.of(tx, target);
+    return target === undefined ? undefined : this.of(tx, target, even);
   }
 
   /**
    * Works like `of`, from the token's own namespace. Also undefined if the token is not valid in the transaction's
    * namespace: its own does not enclose that one, or is being deleted.
    */
-  ofToken(tx: Transaction, token: Owned & { readonly entityId: string }): Identity | undefined {
+  ofToken(tx: Transaction, token: Owned & { readonly entityId: string }, even?: "disabled"): Identity | undefined {
     const home = enclosingOwner(namespaceOf(tx), token);
     if (home === undefined || home.closing) return undefined;
-    return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId));
+    return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId, even));
   }
 
   onInvalidation(event: Invalidation): void {

@@ -18,7 +18,10 @@ interface JobRun {
   readonly signal: AbortSignal;
 }
 
-export type CoreJobKind = JobKind<JobRun>;
+export type CoreJobKind = JobKind<JobRun> & {
+  /** A job of the identity store that only takes access away. It runs also while its namespace is locked. */
+  readonly endsAccess?: true;
+};
 
 export interface JobOwner {
   readonly namespace: Namespace;
@@ -32,8 +35,11 @@ export interface JobOwner {
 export type MountRef = Owned & { readonly uuid: string };
 
 export interface JobOwners {
-  /** `waits`: this node cannot do the mount's jobs, because its namespace is sealed or locked, or this release lacks its engine. */
-  find(tx: Transaction, mount: MountRef): JobOwner | "gone" | "waits";
+  /**
+   * `waits`: this node cannot do the mount's jobs, because its namespace is sealed or locked, or this release lacks its engine.
+   * `pathOfJob` asks about the one job of that row, which may be exempt from a lock.
+   */
+  find(tx: Transaction, mount: MountRef, pathOfJob?: () => string): JobOwner | "gone" | "waits";
   all(tx: Transaction): readonly MountRef[];
 }
 

@@ -116,11 +116,13 @@ export class JobRunner {
     const { rows, owners } = this.#parts;
     const { id } = due;
     const state = rows.get(tx, id);
-    const owner = state === undefined && "key" in due ? "gone" : owners.find(tx, mountOfJob(id));
+    const path = (): string => ("path" in due ? due.path : rows.pathOf(tx, id));
+    const isGone = state === undefined && "key" in due;
+    const owner = isGone ? "gone" : owners.find(tx, mountOfJob(id), isBackfill(id) ? undefined : path);
     if (typeof owner === "string") return owner;
     enterNamespace(tx, owner.namespace);
     if (isBackfill(id)) return owner.kinds.length === 0 ? "gone" : { id, owner, state, job: undefined };
-    const job = jobAt(owner.kinds, "path" in due ? due.path : rows.pathOf(tx, id));
+    const job = jobAt(owner.kinds, path());
     return job === undefined ? "gone" : { id, owner, state, job };
   }
 

@@ -1,5 +1,5 @@
 /** The stored form of a lease: JSON with a version, encrypted by the barrier. It does not contain the leased secret. */
-import { type Internal, JsonRow } from "@strongroom/logical";
+import { type Internal, JsonRow, type Origin } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
 import type { Provenance } from "./lease-store.ts";
 
@@ -39,6 +39,8 @@ export interface LeaseEntry {
   readonly loginRole?: string | undefined;
   /** Set for the secret of a batch token. */
   readonly batch?: Provenance | undefined;
+  /** Set for a secret that has needed a membership with an end, from cluster version 10 on. */
+  readonly origin?: Pick<Origin, "bounds"> | undefined;
 }
 
 type Stored = Omit<LeaseEntry, "tokenHash"> & { readonly token: string };

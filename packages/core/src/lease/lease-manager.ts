@@ -4,12 +4,14 @@
  */
 import { type Internal, type LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runtime";
-import { keyAfter, type Transaction } from "@strongroom/storage";
+import { clusterVersionOf, keyAfter, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
+import { ORIGINS } from "../node/cluster-view.ts";
 import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { LeaseEntry } from "./lease-entry.ts";
 import type { LeaseInternals } from "./lease-internals.ts";
@@ -35,6 +37,7 @@ export interface LeaseManagerParts {
   readonly internals: LeaseInternals;
   readonly mounts: Mounts;
   readonly leaseQuotas: LeaseQuotas;
+  readonly bounds: Bounds;
   readonly entropy: Entropy;
   readonly metrics: LeaseMetrics;
   /** The log time. */
@@ -54,6 +57,7 @@ export class LeaseManager implements LeaseStore {
     const table = mounts.table(tx, "read");
     const mountPath = mountPathOf(table, lease.mountUuid);
     const { kind, tokenHash, loginRole, batch } = lease;
+    const { bounds } = lease.origin;
     const path = lease.path.replace(/\/$/, "");
     // A lease that has ended already is registered only to be revoked, which no quota may prevent.
     const quotaId = lease.expireTimeMs > nowMs() ? leaseQuotas.admit(tx, table, path, loginRole) : undefined;
@@ -87,7 +91,9 @@ export class LeaseManager implements LeaseStore {
       quotaId,
       loginRole,
       batch,
+      origin: bounds !== undefined && kind === "secret" && clusterVersionOf(tx) >= ORIGINS ? { bounds } : undefined,
     });
+    if (bounds !== undefined) this.#parts.bounds.bind(tx, bounds, leaseId);
     return leaseId;
   }
 

@@ -2,7 +2,7 @@
  * The leases' interface for the request path: one on-disk index ordered by expiry, by token and by path. All calls
  * except `revokeOf` take part in the caller's transaction, so that a secret and its lease are one command.
  */
-import type { HeldLease, Internal } from "@strongroom/logical";
+import type { HeldLease, Internal, Origin } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { Owned } from "../common/namespace.ts";
@@ -33,9 +33,11 @@ export interface NewLease {
   readonly loginRole?: string | undefined;
   /** Set for the secret of a batch token, from cluster version 9 on. */
   readonly batch?: Provenance | undefined;
+  /** It is revoked with the first of the bounds. Its token names its creators. */
+  readonly origin: Pick<Origin, "bounds">;
 }
 
-export interface Lease extends NewLease, Omit<HeldLease, "path" | "incrementSeconds"> {}
+export interface Lease extends Omit<NewLease, "origin">, Omit<HeldLease, "path" | "incrementSeconds"> {}
 
 export interface LeaseStore {
   /**

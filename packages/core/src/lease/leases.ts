@@ -3,6 +3,7 @@ import type { Barrier } from "@strongroom/barrier";
 import type { Clock, Entropy, Logger, Metrics, Timers } from "@strongroom/runtime";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
@@ -26,6 +27,7 @@ export interface LeasesParts extends Pick<LeaseRevokerParts, "tokens" | "context
   readonly namespaces: NamespaceStore;
   readonly keys: NamespaceKeys;
   readonly leaseQuotas: LeaseQuotas;
+  readonly bounds: Bounds;
   readonly entropy: Entropy;
   readonly clock: Clock;
   readonly timers: Timers;

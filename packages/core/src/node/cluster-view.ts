@@ -81,6 +81,8 @@ export const TOKEN_LINEAGE = 9;
 export const APPROVALS = 9;
 /** Revisions of a watch that end in a digest of the token's rights. */
 export const RIGHTS_IN_REVISIONS = 9;
+/** The cluster version from which on all members respect the gates and bounds of an origin. */
+export const ORIGINS = 10;
 
 export interface ClusterSummary {
   readonly nodeId: number;

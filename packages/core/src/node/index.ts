@@ -23,6 +23,7 @@ export {
   memberName,
   memberProgress,
   NAMESPACES,
+  ORIGINS,
   QUOTAS,
   RIGHTS_IN_REVISIONS,
   type SnapshotForm,

@@ -1,50 +1,44 @@
 /** The stages after the handler: they store the token or lease that it grants, and wrap the response. */
-import {
-  type AuthResponse,
-  type EffectResponse,
-  LogicalError,
-  type LogicalRequest,
-  type LogicalResponse,
-} from "@strongroom/logical";
+import { type AuthResponse, type EffectResponse, LogicalError, type LogicalResponse } from "@strongroom/logical";
 import { SystemContext } from "../endpoint/system-context.ts";
-import { aclPathOf, declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
+import { declaredOf, type EngineTarget, type SystemTarget, type Target } from "../endpoint/target.ts";
 import { MfaQuestion } from "../identity/mfa/approvals.ts";
 import { engineDeadlineMs } from "../mounts/engine-deadline.ts";
 import type { CoreResult } from "../request/request.ts";
 import { engineResult, systemResult } from "../request/result.ts";
 import type { Admitted } from "./admit.ts";
 import { claimUntilMs } from "./engine-effect.ts";
-import { requesterOf } from "./gate.ts";
 import { type Grantee, grantLease, loginResult } from "./grants.ts";
 import { answeredHeaders, credentialHeaders, MFA_HEADER } from "./mount-headers.ts";
+import { originOf } from "./origin.ts";
 import { MUST_WRITE, type Outcome, restartFor } from "./outcome.ts";
 import { checkRoleRate } from "./rate-limit.ts";
 import type { Attempt } from "./request-state.ts";
 
 /** Stores what the handler's response grants. Throws `LogicalError`. */
-export function grant(attempt: Attempt, { target, context, asked }: Admitted, response: LogicalResponse): Outcome {
+export function grant(attempt: Attempt, { target, context }: Admitted, response: LogicalResponse): Outcome {
   if (response.kind === "refusal") return { kind: "refusal", error: response.error };
   if (response.kind === "need") return restartFor(response);
-  if (response.kind === "effect") return beginEffect(attempt, target, asked, response);
+  if (response.kind === "effect") return beginEffect(attempt, target, response);
   const { services, tx, mode } = attempt;
   // A list response depends only on the listed rows, not on the token use or the wrapping.
   if (mode === "write" && !attempt.state.changes) services.dependencies.barrier.answeredList(tx);
   if (target.kind === "system")
     return { kind: "answer", result: systemAnswer(response, target, SystemContext.of(context)) };
-  return response.kind === "auth"
-    ? loginAnswer(attempt, target, response)
-    : engineAnswer(attempt, target, asked, response);
+  return response.kind === "auth" ? loginAnswer(attempt, target, response) : engineAnswer(attempt, target, response);
 }
 
 /** Puts the result into a new token's cubbyhole, for a request that asks for wrapping. */
-export function wrap({ services: { wrapper }, state, tx, nowMs }: Attempt, result: CoreResult): CoreResult {
+export function wrap(attempt: Attempt, result: CoreResult): CoreResult {
+  const { services, state, tx, nowMs } = attempt;
+  const { wrapper } = services;
   if (!wrapper.wraps(result)) return result;
   state.unwrapped = result;
-  return wrapper.wrap(tx, result, { request: state.request, nowMs });
+  return wrapper.wrap(tx, result, { request: state.request, origin: originOf(attempt), nowMs });
 }
 
 /** The lease is committed with the handler's writes, claimed until the effect is over. */
-function beginEffect(attempt: Attempt, target: Target, asked: LogicalRequest, response: EffectResponse): Outcome {
+function beginEffect(attempt: Attempt, target: Target, response: EffectResponse): Outcome {
   const { services, state, tx, mode } = attempt;
   if (mode === "read") return MUST_WRITE;
   const nowMs = services.dependencies.clock.monotonicMs();
@@ -52,8 +46,9 @@ function beginEffect(attempt: Attempt, target: Target, asked: LogicalRequest, re
   const claimedUntilMs = claimUntilMs(attempt.nowMs, deadlineMs - nowMs);
   const granted =
     response.lease &&
-    grantLease(tx, granteeOf(attempt, target, asked), response.lease, services.tokens, { claimedUntilMs });
-  return { kind: "engine-effect", mount: target.mount, response, granted, deadlineMs };
+    grantLease(tx, leaseholderOf(attempt, target), response.lease, services.tokens, { claimedUntilMs });
+  const origin = state.request.wrapTtlSeconds === undefined ? undefined : originOf(attempt);
+  return { kind: "engine-effect", mount: target.mount, response, granted, origin, deadlineMs };
 }
 
 function loginAnswer(attempt: Attempt, target: EngineTarget, response: AuthResponse): Outcome {
@@ -67,12 +62,7 @@ function loginAnswer(attempt: Attempt, target: EngineTarget, response: AuthRespo
   return result instanceof LogicalError ? { kind: "refusal", error: result } : { kind: "answer", result };
 }
 
-function engineAnswer(
-  attempt: Attempt,
-  target: EngineTarget,
-  asked: LogicalRequest,
-  response: LogicalResponse,
-): Outcome {
+function engineAnswer(attempt: Attempt, target: EngineTarget, response: LogicalResponse): Outcome {
   const plain = engineResult(response, target.mount.type);
   if (response.kind !== "data" || plain.kind !== "data") return { kind: "answer", result: plain };
   const headers = answeredHeaders(target.engine.entry, response.headers);
@@ -84,7 +74,7 @@ function engineAnswer(
   }
   // The credential was only read, but its lease must be written.
   if (attempt.mode === "read") return MUST_WRITE;
-  const granted = grantLease(attempt.tx, granteeOf(attempt, target, asked), lease, attempt.services.tokens);
+  const granted = grantLease(attempt.tx, leaseholderOf(attempt, target), lease, attempt.services.tokens);
   const warnings = [...(plain.warnings ?? []), ...granted.warnings];
   return { kind: "answer", result: { ...result, lease: granted.info, ...(warnings.length > 0 && { warnings }) } };
 }
@@ -100,17 +90,10 @@ function systemAnswer(response: LogicalResponse, target: SystemTarget, context: 
     : { kind: "data", status: 200, data: null, mountType: mount.type, ...beside };
 }
 
-/** `asked` is given for a lease, which ends with a membership that its request depends on. */
-function granteeOf(attempt: Attempt, target: Target, asked?: LogicalRequest): Grantee {
-  const { services, state, tx, bearer, nowMs } = attempt;
-  const { path, remoteAddress, wrapTtlSeconds } = state.request;
-  const grantee = { mount: target.mount, path: target.path, remoteAddress, bearer, nowMs };
-  if (asked === undefined || bearer?.identity.endMs === undefined) return grantee;
-  const bound = services.gatekeeper.boundOf(requesterOf(attempt), {
-    ...aclPathOf(target, path, (mount) => services.mounts.storage(tx, mount)),
-    operation: asked.operation,
-    parameters: asked.body ?? asked.query,
-    ...(wrapTtlSeconds !== undefined && { wrapTtlSeconds }),
-  });
-  return { ...grantee, bound };
+function granteeOf({ state, bearer, nowMs }: Attempt, target: Target): Grantee {
+  return { mount: target.mount, path: target.path, remoteAddress: state.request.remoteAddress, bearer, nowMs };
+}
+
+function leaseholderOf(attempt: Attempt, target: Target): Parameters<typeof grantLease>[1] {
+  return { ...granteeOf(attempt, target), origin: originOf(attempt) };
 }

@@ -23,11 +23,13 @@ import { atGate, finishApproved, requireUnchanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { credentialHeaders } from "./mount-headers.ts";
+import { originOf } from "./origin.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
 import { authorize } from "./permit.ts";
 import type { Attempt, RequestState, Run } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { enterRoute } from "./route.ts";
+import { changeRecorder } from "./timed-change.ts";
 
 export function runAttempt({ services, systems, state, tx, mode, preparing }: Run): Outcome | Promise<Outcome> {
   const place = enterRoute(services, tx, state);
@@ -77,7 +79,9 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   if (state.request.approved !== undefined) await requireUnchanged(attempt, target, state.request.approved);
   if (target.kind === "system" && target.declared?.run === "effect") {
     if (admitted.showsKey !== undefined) throw unfilterable();
-    return { kind: "effect", target, asked, context: SystemContext.of(context) };
+    const origin = state.request.wrapTtlSeconds === undefined ? undefined : originOf(attempt);
+    const record = changeRecorder(attempt, admitted);
+    return { kind: "effect", target, asked, context: SystemContext.of(context), origin, record };
   }
   if (target.kind === "system" && target.declared?.batch === "writes")
     SystemContext.of(context).writeAll = (writes) => writeAll(attempt, writes);
@@ -99,6 +103,7 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   await NEXT_STAGE;
   const turn = meter.pacer.startStage("handler");
   if (turn !== undefined) await turn;
+  const record = changeRecorder(attempt, admitted);
   let response: ReturnType<typeof callHandler>;
   try {
     state.request.batch?.requireRoom();
@@ -106,11 +111,9 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   } finally {
     meter.pacer.endStage();
   }
-  const outcome = grant(
-    attempt,
-    admitted,
-    response instanceof Promise ? await meter.pacer.timed(() => response) : response,
-  );
+  const handled = response instanceof Promise ? await meter.pacer.timed(() => response) : response;
+  const outcome = grant(attempt, admitted, handled);
+  if (attempt.mode === "write") record?.(tx, handled);
   if (outcome.kind !== "answer") return outcome;
   if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };
   // A refusal would spend a use of a limited token.

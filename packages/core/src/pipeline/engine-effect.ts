@@ -38,7 +38,7 @@ export async function runEngineEffect(
   state: RequestState,
   effect: EngineEffect,
 ): Promise<CoreResult> {
-  const { mount, response, granted } = effect;
+  const { mount, response, granted, origin } = effect;
   let outcome: EffectResult;
   try {
     outcome = await perform(services, state, effect);
@@ -50,12 +50,12 @@ export async function runEngineEffect(
   const answered = engineResult({ ...outcome, ...(warnings.length > 0 && { warnings }) }, mount.type);
   const result = granted === undefined || answered.kind !== "data" ? answered : { ...answered, lease: granted.info };
   const { request } = state;
-  const wraps = request.wrapTtlSeconds !== undefined && services.wrapper.wraps(result);
+  const wraps = origin !== undefined && services.wrapper.wraps(result);
   if (granted === undefined && !wraps) return result;
   const { store } = services.dependencies;
   const settled = await settlingCommands(services, state).write((tx): CoreResult | undefined => {
     if (granted !== undefined && !confirm(tx, services, state, effect)) return undefined;
-    return wraps ? services.wrapper.wrap(tx, result, { request, nowMs: store.logTimeMs() }) : result;
+    return wraps ? services.wrapper.wrap(tx, result, { request, origin, nowMs: store.logTimeMs() }) : result;
   });
   if (settled === undefined) {
     throw refused("the token or the mount was revoked while the credential was created");
@@ -109,7 +109,7 @@ function confirm(
   if (granted === undefined) return false;
   if (tokens.leases.settle(tx, granted.info.leaseId, valid ? "live" : "revoke")) return true;
   // The leader may have revoked the lease before the effect was complete, so it is revoked once more.
-  tokens.leases.register(tx, { ...granted.registered, tokenHash: undefined, expireTimeMs: nowMs });
+  tokens.leases.register(tx, { ...granted.registered, tokenHash: undefined, expireTimeMs: nowMs, origin: {} });
   return false;
 }
 

@@ -74,6 +74,6 @@ export function finishApproved(attempt: Attempt, id: string, outcome: Outcome): 
   return outcome;
 }
 
-export function requesterOf({ services, tx, nowMs, bearer }: Attempt): Requester<CoreServices> {
+function requesterOf({ services, tx, nowMs, bearer }: Attempt): Requester<CoreServices> {
   return { services, tx, nowMs, bearer: present(bearer, "policies have decided about a token") };
 }

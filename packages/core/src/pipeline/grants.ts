@@ -6,12 +6,13 @@ import {
   type LeaseGrant,
   LogicalError,
   type MountInfo,
+  type Origin,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { calculateTtl } from "../common/ttl.ts";
-import type { LeaseBound } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
+import { boundWarning } from "../identity/bounds.ts";
 import type { MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { NewLease } from "../lease/lease-store.ts";
 import type { CoreResult, LeaseInfo } from "../request/request.ts";
@@ -29,7 +30,6 @@ export interface Grantee {
   readonly bearer: Bearer | undefined;
   /** The log time. */
   readonly nowMs: number;
-  readonly bound?: LeaseBound | undefined;
 }
 
 export interface GrantedLease {
@@ -60,7 +60,7 @@ export function loginResult(
  */
 export function grantLease(
   tx: Transaction,
-  { mount, path, bearer, nowMs, bound }: Grantee,
+  { mount, path, bearer, nowMs, origin }: Grantee & { readonly origin: Origin },
   lease: LeaseGrant,
   { leases, cutoffs }: TokenServices,
   options?: { readonly claimedUntilMs: number },
@@ -86,7 +86,8 @@ export function grantLease(
   const issueTimeMs = Math.floor(nowMs);
   // The expiry of a batch token revokes nothing, so its lease expires no later than the token.
   const latestMs = entry.type === "batch" && entry.expireTimeMs !== 0 ? entry.expireTimeMs : Number.POSITIVE_INFINITY;
-  const expireTimeMs = Math.min(issueTimeMs + granted.ttlSeconds * 1000, latestMs, bound?.endMs ?? latestMs);
+  const boundMs = Math.min(...(origin.bounds ?? []).map(({ endMs }) => endMs));
+  const expireTimeMs = Math.max(issueTimeMs, Math.min(issueTimeMs + granted.ttlSeconds * 1000, latestMs, boundMs));
   const renewable = lease.renewable && entry.type !== "batch";
   const registered = {
     kind: "secret",
@@ -100,14 +101,14 @@ export function grantLease(
     internal,
     ttlSeconds,
     maxTtlSeconds,
+    origin,
   } as const;
   const leaseId = leases.register(tx, registered, options);
-  bound?.bind(leaseId);
   const below = path.slice(mount.path.length);
   return {
     info: { leaseId, renewable, ttlSeconds: Math.floor((expireTimeMs - issueTimeMs) / 1000) },
     held: { leaseId, path: below, issueTimeMs, expireTimeMs, incrementSeconds: 0, internal },
     registered,
-    warnings: bound?.endMs === expireTimeMs ? [...granted.warnings, bound.warning] : granted.warnings,
+    warnings: boundMs === expireTimeMs ? [...granted.warnings, boundWarning(boundMs)] : granted.warnings,
   };
 }

@@ -14,7 +14,9 @@ export function otherPaths(
   tx: Transaction,
   mode: Mode,
   loadAcl: () => CompiledAcl,
-  state: Pick<RequestState, "approval" | "isRehearsal"> & { readonly trail: Pick<RequestState["trail"], "read"> },
+  state: Pick<RequestState, "approval" | "isRehearsal" | "grounds"> & {
+    readonly trail: Pick<RequestState["trail"], "read">;
+  },
 ): OtherPaths {
   let loaded: CompiledAcl | undefined;
   const acl = (): CompiledAcl => {
@@ -24,7 +26,11 @@ export function otherPaths(
   return {
     recordRead: (path) => (state.isRehearsal ? undefined : state.trail.read(path)),
     mountWith: (uuid) => mounts.finder(tx)(uuid),
-    permission: (path, capability) => permissionIn(acl(), path, capability, state.approval),
+    permission(path, capability) {
+      const permission = permissionIn(acl(), path, capability, state.approval);
+      if (permission === "always") state.grounds?.permissions.push([path, capability]);
+      return permission;
+    },
     shows: (folder, entry) => shows(acl(), folder, entry),
     mountAt(path) {
       const mount = findMount(mounts.table(tx, mode), path);

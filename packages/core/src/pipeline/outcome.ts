@@ -1,11 +1,12 @@
 /** How one attempt at a request ends, unless it throws a refusal. */
-import type { EffectResponse, LogicalRequest, MountInfo, NeedResponse } from "@strongroom/logical";
+import type { EffectResponse, LogicalRequest, MountInfo, NeedResponse, Origin } from "@strongroom/logical";
 import type { AfterCommit, SystemContext } from "../endpoint/system-context.ts";
 import type { SystemTarget } from "../endpoint/target.ts";
 import { MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { NamespacedPath } from "../namespaces/namespace-tree.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
 import type { GrantedLease } from "./grants.ts";
+import type { ChangeRecorder } from "./timed-change.ts";
 
 export interface Answer {
   readonly kind: "answer";
@@ -25,6 +26,9 @@ export interface SystemEffect {
   readonly target: SystemTarget;
   readonly asked: LogicalRequest;
   readonly context: SystemContext;
+  /** Set if the request asks for wrapping. */
+  readonly origin: Origin | undefined;
+  readonly record: ChangeRecorder | undefined;
 }
 
 /** An engine's change to another system, which begins when the handler's writes and the lease are committed. */
@@ -33,6 +37,8 @@ export interface EngineEffect {
   readonly mount: MountInfo;
   readonly response: EffectResponse;
   readonly granted: GrantedLease | undefined;
+  /** Set if the request asks for wrapping. */
+  readonly origin: Origin | undefined;
   /** The deadline, in monotonic milliseconds. */
   readonly deadlineMs: number;
 }

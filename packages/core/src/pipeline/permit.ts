@@ -1,15 +1,28 @@
 /** The stage that checks a request against its token's policies: the path, and then the parameters. */
-import { DEFAULT_JSON_LIMITS, type LogicalRequest, UNAUTHENTICATED_JSON_LIMITS } from "@strongroom/logical";
-import { describeFactors, joinedGate } from "@strongroom/policy";
+import {
+  DEFAULT_JSON_LIMITS,
+  type LogicalRequest,
+  type Operation,
+  UNAUTHENTICATED_JSON_LIMITS,
+} from "@strongroom/logical";
+import { describeFactors, includesGate, joinedGate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { enclosingOwner } from "../common/namespace.ts";
 import { effectPathsOf } from "../endpoint/effect-paths.ts";
 import { aclPathOf, type Target, takesPolicy, targetOf } from "../endpoint/target.ts";
-import type { Approval } from "../policies/permission.ts";
+import { type Approval, permissionIn } from "../policies/permission.ts";
 import { PermissionDeniedError } from "../request/errors.ts";
+import type { Bearer } from "../token/authenticator.ts";
 import { Authorization } from "./authorize.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
-import type { Resolved } from "./resolve.ts";
+import type { SnapshotUse } from "./snapshot-request.ts";
+
+/** The part of a resolved request that the policies judge. */
+interface Question {
+  readonly asked: LogicalRequest;
+  readonly operation: Operation;
+  readonly snapshotUse: SnapshotUse | undefined;
+}
 
 interface Allowed {
   /** The request with its body. */
@@ -27,7 +40,7 @@ export interface Gated extends Allowed, Approval {
 export type Permit = Gated | (Allowed & { readonly kind: "permitted" });
 
 /** Throws `PermissionDeniedError`, and `LogicalError` if the body is not a JSON object. */
-export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Resolved): Permit {
+export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: Question): Permit {
   const { services, state, tx, target, bearer, mode } = attempt;
   const { request, trail } = state;
   const recovers = snapshotUse?.recovers === true;
@@ -52,12 +65,38 @@ export function authorize(attempt: Attempt, { asked, operation, snapshotUse }: R
   if (target?.kind !== "system" || target.declared?.batch !== "writes") trail.body = body;
   trail.grantedBy = authorization?.grantedBy ?? [];
   const allowed = { ...asked, operation, body };
+  const isTimed = authorization !== undefined && (bearer?.identity.endMs ?? bearer?.entry.origin?.gates) !== undefined;
+  state.grounds = isTimed
+    ? { asked: allowed, operation: recovers ? "recover" : operation, permissions: [] }
+    : undefined;
   const sudo = authorization?.sudo ?? false;
   const hasGates = authorization !== undefined && authorization.acl.gated.length > 0;
   const needed = hasGates ? neededApproval(attempt, authorization, allowed) : undefined;
   return needed === undefined
     ? { kind: "permitted", asked: allowed, sudo, showsKey }
     : { kind: "gated", asked: allowed, sudo, showsKey, ...needed };
+}
+
+/** True if `bearer` could have done all that the request has done so far, without further approvals. */
+export function isPermittedAs(attempt: Attempt, bearer: Bearer, uses: "sudo" | undefined): boolean {
+  const { services, state, tx, target, mode } = attempt;
+  const { request, grounds, approval } = state;
+  if (grounds === undefined) return true;
+  const { asked, operation, permissions } = grounds;
+  try {
+    const authorization = Authorization.byPath(services, tx, { bearer, request, operation, target, mode });
+    authorization.checkParameters(state.changes ? asked.body : request.query);
+    const { acl, sudo } = authorization;
+    const needed = acl.gated.length > 0 ? neededApproval(attempt, authorization, asked) : undefined;
+    return (
+      (needed === undefined || includesGate(approval?.gate, needed.gate)) &&
+      (uses === undefined || sudo) &&
+      permissions.every(([path, capability]) => permissionIn(acl, path, capability, approval) === "always")
+    );
+  } catch (error) {
+    if (error instanceof PermissionDeniedError) return false;
+    throw error;
+  }
 }
 
 /** Joins the gates on all paths with the request's effect. Throws `PermissionDeniedError` if no approval would help. */

@@ -1,6 +1,6 @@
 /** The state of one request, and of each run of its transaction. */
 
-import type { Operation } from "@strongroom/logical";
+import type { LogicalRequest, Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Revision, Transaction } from "@strongroom/storage";
 import type { Meter } from "../budgets/meter.ts";
@@ -37,6 +37,8 @@ export interface RequestState extends RoutedRequest {
   approval?: Approval | undefined;
   /** True while the handler of a request runs that is not approved yet, and false afterwards; see `asksPolicies`. */
   isRehearsal?: boolean;
+  /** Set if a membership with an end may have mattered: one of the token, or of a creator whose gates it meets. */
+  grounds?: Grounds | undefined;
   /** The last rate limit that has counted the request. */
   charged?: { readonly limitName: string; refusal?: Error };
   /** The writes of a batch that any run has reached. */
@@ -51,6 +53,14 @@ export interface RequestState extends RoutedRequest {
   tookEffect: boolean;
   /** Revision of the commit, once there is one. */
   revision: Revision | undefined;
+}
+
+/** What the policies have allowed a request, so that they can be asked again without a membership. */
+interface Grounds {
+  readonly asked: LogicalRequest;
+  readonly operation: Operation | "recover";
+  /** The questions of its handler that were granted. */
+  readonly permissions: (readonly [path: string, capability: Operation | "sudo"])[];
 }
 
 /** One run of a request's transaction. */

@@ -11,11 +11,13 @@ import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
+import { ORIGINS } from "../node/cluster-view.ts";
 import { delegate } from "../standing/delegate.ts";
 import { mandateOf } from "../standing/mandate.ts";
 import { callerOf } from "../token/authenticator.ts";
 import { cubbyholeOf } from "../token/cubbyhole.ts";
 import { declaredHeaders, givenHeaders } from "./mount-headers.ts";
+import { originOf } from "./origin.ts";
 import { otherPaths } from "./other-paths.ts";
 import { type Attempt, takesBody } from "./request-state.ts";
 import { type SnapshotUse, snapshotUseOf } from "./snapshot-request.ts";
@@ -69,7 +71,8 @@ function logicalRequest(
   return bearer === undefined ? asked : { ...asked, caller: callerOf(bearer) };
 }
 
-function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, target: EngineTarget): RequestContext {
+function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
+  const { services, state, tx, mode, bearer, nowMs } = attempt;
   const { dependencies, identities, mounts, passwordPolicies, policies } = services;
   const { entropy } = dependencies;
   const entry = bearer?.entry;
@@ -90,14 +93,18 @@ function engineContext({ services, state, tx, mode, bearer, nowMs }: Attempt, ta
     ),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),
     client: entry && { displayName: entry.displayName, entityId: entry.entityId },
-    delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), names),
+    origin: () => (services.clusterVersion.of(tx) < ORIGINS ? undefined : originOf(attempt)),
+    delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => services.clusterVersion.of(tx),
   };
   return state.prepared === undefined ? context : { ...context, prepared: state.prepared.value };
 }
 
-function systemContext({ services, state, tx, bearer, nowMs }: Attempt, target: SystemTarget): SystemContext {
+function systemContext(attempt: Attempt, target: SystemTarget): SystemContext {
+  const { services, state, tx, bearer, nowMs } = attempt;
+  // An effect runs after the transaction.
+  const isEffect = target.declared?.run === "effect";
   return new SystemContext({
     namespace: state.namespace,
     nowMs,
@@ -105,8 +112,8 @@ function systemContext({ services, state, tx, bearer, nowMs }: Attempt, target: 
     entropy: services.dependencies.entropy,
     pacer: tx.pacer,
     request: state.request,
-    // An effect runs after the transaction.
-    transaction: target.declared?.run === "effect" ? undefined : tx,
+    transaction: isEffect ? undefined : tx,
+    ...(!isEffect && { origin: (uses) => originOf(attempt, uses) }),
     bearer,
     prepared: state.prepared?.value,
     approvals: state.approvals,

@@ -10,14 +10,15 @@ import { pacerOf, type RequestState } from "./request-state.ts";
 
 export async function runEffect(
   state: RequestState,
-  { target, asked, context }: SystemEffect,
+  { target, asked, context, origin, record }: SystemEffect,
   commands: Commands,
   wrapper: ResponseWrapper,
 ): Promise<CoreResult> {
   const response = await pacerOf(state).timed(() => dispatch(target.backend, context, asked));
+  if (record !== undefined) await commands.write((tx) => record(tx, response));
   const result = systemResult(response, target.mount.type, declaredOf(target).reply);
   const { request } = state;
-  if (request.wrapTtlSeconds === undefined || !wrapper.wraps(result)) return result;
+  if (origin === undefined || !wrapper.wraps(result)) return result;
   state.unwrapped = result;
-  return commands.write((tx) => wrapper.wrap(tx, result, { request, nowMs: context.nowMs }));
+  return commands.write((tx) => wrapper.wrap(tx, result, { request, origin, nowMs: context.nowMs }));
 }

@@ -4,7 +4,7 @@
  * epoch, which outdates the sets that name it on every node. A set is also outdated when one of its policies expires.
  */
 import type { BarrierView } from "@strongroom/barrier";
-import { JsonRow, LogicalError, policyNameOf } from "@strongroom/logical";
+import { type GatedCreator, JsonRow, LogicalError, policyNameOf } from "@strongroom/logical";
 import {
   BUILT_IN_POLICIES,
   type CompiledAcl,
@@ -35,12 +35,13 @@ import {
   type Namespace,
   namespaceOf,
   type Owned,
+  ownedBy,
   ROOT_NAMESPACE,
 } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
-import type { Identity } from "../identity/identity.ts";
+import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
 import { isOversized, OVERSIZED_ACL, weightOfAcl, weightOfPolicies } from "./policy-size.ts";
 
@@ -81,7 +82,11 @@ export interface PolicyHolder extends Owned {
   readonly policies: readonly string[];
   /** Empty if it has no entity. */
   readonly entityId: string;
+  readonly origin?: { readonly gates?: readonly Creator[] | undefined } | undefined;
 }
+
+/** `identity` replaces that of its entity, for the question what a token could do without a membership. */
+type Creator = GatedCreator & { readonly identity?: Identity };
 
 export class PolicyStore {
   readonly #barrier: BarrierViews;
@@ -119,7 +124,28 @@ export class PolicyStore {
   ): CompiledAcl {
     const home = enclosingOwner(namespaceOf(tx), token);
     if (home === undefined) return this.acl(tx, [], NO_IDENTITY, mode);
-    return this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
+    const acl = this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
+    const creators = token.origin?.gates;
+    return creators === undefined ? acl : this.underGates(tx, acl, creators, mode, home);
+  }
+
+  /** Adds the gates that creators of `home` meet now. Disabling the entity of one lifts none of them. */
+  underGates(
+    tx: Transaction,
+    acl: CompiledAcl,
+    creators: readonly Creator[],
+    mode: "read" | "write",
+    home: Namespace,
+  ): CompiledAcl {
+    let gated = acl;
+    for (const { policies, entityId, identity: assumed } of creators) {
+      const identity =
+        assumed ?? this.#identities.ofToken(tx, { ...ownedBy(home), entityId }, "disabled") ?? EMPTY_IDENTITY;
+      const theirs = this.acl(tx, allPolicies(policies, identity), identity.templates, mode, home);
+      if (theirs === OVERSIZED_ACL || acl === OVERSIZED_ACL) return OVERSIZED_ACL;
+      gated = gated.withGatesOf(theirs);
+    }
+    return gated;
   }
 
   /** The names of the policies that `aclOf` combines. */

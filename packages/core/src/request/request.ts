@@ -1,5 +1,5 @@
 /** The interface between listeners and core: requests and results. The HTTP and the gRPC listener both use it. */
-import type { TokenLineage } from "@strongroom/audit";
+import type { AuditAuth } from "@strongroom/audit";
 import type { ClientCertificates, JsonValue, Operation, RawJson } from "@strongroom/logical";
 import type { SnapshotReader } from "@strongroom/storage";
 import type { ResponseHold } from "../budgets/meter.ts";
@@ -114,7 +114,7 @@ export interface AuthInfo {
   /** The token's display name, which only the audit uses. It is missing in a response that an older server stored. */
   readonly displayName?: string;
   /** Only the audit uses it. */
-  readonly lineage?: TokenLineage;
+  readonly lineage?: AuditAuth["lineage"];
   /** The policies of the token and of its identity. */
   readonly policies: readonly string[];
   readonly tokenPolicies: readonly string[];

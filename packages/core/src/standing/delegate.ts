@@ -1,16 +1,17 @@
 /** Makes the delegation with which a token hands its permissions to a link or a webhook. */
 import {
   canonicalPolicyName,
+  type DelegatingLogin,
   type Delegation,
-  type DelegationOrigin,
   LogicalError,
+  type Origin,
   refused,
 } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
-import { creatorsWith } from "../token/token-lineage.ts";
+import { storedOrigin } from "../token/token-origin.ts";
 import { choosesFreely, type MandateParts } from "./mandate.ts";
 import { checkOwner, loginMountOf } from "./owner-check.ts";
 
@@ -21,6 +22,7 @@ export async function delegate(
   parts: MandateParts,
   tx: Transaction,
   token: TokenEntry,
+  origin: Origin,
   names: readonly string[] = [],
 ): Promise<Delegation> {
   const policies = [...new Set(names.map(canonicalPolicyName))].sort();
@@ -36,14 +38,16 @@ export async function delegate(
     }
   }
   const grantor = { ...homeOf(token), policies: token.policies, entityId: token.entityId };
-  if (parts.clusterVersion.of(tx) < 9) return { policies, grantor };
-  const delegation = { policies, grantor, origin: await originOf(parts, tx, token) };
+  const version = parts.clusterVersion.of(tx);
+  if (version < 9) return { policies, grantor };
+  const login = await loginOf(parts, tx, token);
+  const delegation = { policies, grantor, origin: { ...login, ...storedOrigin(origin, version) } };
   const { gone } = checkOwner(parts, tx, delegation);
   if (gone !== undefined) throw refused(`this token cannot own a link, a webhook or a reference: ${gone}`);
   return delegation;
 }
 
-async function originOf(parts: MandateParts, tx: Transaction, token: TokenEntry): Promise<DelegationOrigin> {
+async function loginOf(parts: MandateParts, tx: Transaction, token: TokenEntry): Promise<DelegatingLogin> {
   const lineage = [token];
   let oldest = token;
   while (oldest.parentHash !== undefined) {
@@ -67,8 +71,7 @@ async function originOf(parts: MandateParts, tx: Transaction, token: TokenEntry)
       role,
       seenMs: parts.tokens.cutoffs.latestMs(tx, rest),
     })),
-    creator: creatorsWith(token),
-    mountUuid: token.origin,
+    mountUuid: token.loginMountUuid,
     ...(await rolesOf(parts, tx, oldest)),
   };
 }
@@ -78,8 +81,8 @@ async function rolesOf(
   parts: MandateParts,
   tx: Transaction,
   token: TokenEntry,
-): Promise<Pick<DelegationOrigin, "roles" | "generation">> {
-  const login = loginMountOf(parts, tx, token.origin);
+): Promise<Pick<DelegatingLogin, "roles" | "generation">> {
+  const login = loginMountOf(parts, tx, token.loginMountUuid);
   const home = enclosingOwner(namespaceOf(tx), token);
   if (login === undefined || home === undefined || !token.path.startsWith(login.mount.entry.path)) return { roles: [] };
   const { mount, storage } = login;

@@ -1,3 +1,3 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export type { Standing } from "./standing-service.ts";
+export type { Standing, SystemStanding } from "./standing-service.ts";

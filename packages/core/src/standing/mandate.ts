@@ -67,7 +67,9 @@ export function mandateOf(
   const owned = [allPolicies(grantor.policies, identity), held].map((names) => ({ home, policies: names, templates }));
   const narrowing = chosen.length === 0 ? [] : [{ home: namespace, policies: chosen, templates }];
   const compile = (bound: Bound) => parts.policies.acl(tx, bound.policies, templates, mode, bound.home);
-  const [ownAcls, chosenAcls] = [owned.map(compile), narrowing.map(compile)];
+  const creators = delegation.origin?.gates ?? [];
+  const ownAcls = owned.map((bound) => parts.policies.underGates(tx, compile(bound), creators, mode, home));
+  const chosenAcls = narrowing.map(compile);
   return {
     stopped: undefined,
     bounds: [...owned, ...narrowing],

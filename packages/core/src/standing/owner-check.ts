@@ -34,6 +34,8 @@ export function checkOwner(parts: OwnerParts, tx: Transaction, delegation: Deleg
   const gone = (reason: string): OwnerState => ({ gone: reason, policies: [] });
   // This reason comes first, because it never ends and `stopEnded` must see it.
   if (isCutOff(parts, tx, delegation)) return gone(CUT_OFF);
+  if (parts.tokens.bounds.endOf(tx, delegation.origin?.bounds ?? []) === 0)
+    return gone("the group membership with which its owner set it up has ended");
   let { policies } = delegation.grantor;
   for (const token of tokensOf(delegation)) {
     if (parts.identities.ofToken(tx, token) === undefined) return gone("its owner's entity is disabled or deleted");
@@ -66,13 +68,7 @@ export function ownerOf(parts: OwnerParts, tx: Transaction, delegation: Delegati
   const person = tokens.find(({ entityId }) => entityId !== "");
   if (origin === undefined && person === undefined) return undefined;
   const { entities } = parts.identities;
-  const entity =
-    person &&
-    atHome(tx, person, () => {
-      let id: string | undefined = person.entityId;
-      while (id !== undefined && entities.get(tx, id) === undefined) id = entities.mergedInto(tx, id);
-      return id === undefined ? undefined : entities.get(tx, id);
-    });
+  const entity = person && atHome(tx, person, () => entities.surviving(tx, person.entityId));
   const mount = loginMountOf(parts, tx, origin?.mountUuid ?? "")?.mount.entry.path ?? "";
   const logins = mount === "" ? [] : (origin?.roles.slice(0, 1) ?? []).map((path) => mount + path);
   return {
@@ -100,10 +96,14 @@ export function loginMountOf(
 }
 
 function isCutOff({ tokens, mounts }: OwnerParts, tx: Transaction, delegation: Delegation): boolean {
-  const origin = delegation.origin?.mountUuid ?? "";
+  const { origin } = delegation;
   return tokensOf(delegation).some(({ seenMs = 0, ...token }) => {
     if (seenMs >= tokens.cutoffs.latestMs(tx, token)) return false;
-    const subjects = loginSubjects(mounts.all(tx, "read"), { ...token, origin });
+    const subjects = loginSubjects(mounts.all(tx, "read"), {
+      ...token,
+      loginMountUuid: origin?.mountUuid ?? "",
+      origin,
+    });
     return tokens.cutoffs.hasEnded(tx, { ...token, seenMs, subjects });
   });
 }

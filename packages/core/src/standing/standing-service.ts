@@ -1,8 +1,10 @@
-/** Lists, stops and deletes the standing access of a namespace: the links, webhooks and references of its mounts. */
+/** Lists, stops and deletes the standing access of a namespace: the links, webhooks and references of its mounts, and of `sys/`. */
 import { NamespaceSealedError } from "@strongroom/barrier";
 import {
   type Delegation,
+  type Mandate,
   type Operation,
+  type Origin,
   refused,
   type StandingAccess,
   type StandingContext,
@@ -14,9 +16,13 @@ import type { Transaction } from "@strongroom/storage";
 import { isHeld } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "../common/namespace.ts";
+import { SYSTEM_MOUNT } from "../mounts/mount-entry.ts";
 import type { Mount } from "../mounts/mount-table.ts";
 import { findMount } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import { ORIGINS } from "../node/cluster-view.ts";
+import type { TokenEntry } from "../token/token-entry.ts";
+import { delegate } from "./delegate.ts";
 import { type Bound, type MandateParts, mandateOf } from "./mandate.ts";
 import { CUT_OFF } from "./owner-check.ts";
 
@@ -38,8 +44,12 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
   permission(path: string, capability: Operation): "always" | "never";
 }
 
+/** The standing access of `sys/`. Its storage is the identity store, and its rows have a delegation from cluster version 10 on. */
+export type SystemStanding = Omit<StandingHooks, "followers">;
+
 interface StandingParts extends MandateParts {
   readonly namespaces: NamespaceStore;
+  readonly systemStanding: SystemStanding;
 }
 
 export class StandingService {
@@ -71,12 +81,25 @@ export class StandingService {
       }
       await tx.pacer.step();
     }
+    if (!selects(SYSTEM_MOUNT.path)) return;
+    for (const access of await this.#parts.systemStanding.list(inNamespace(tx, namespace, () => this.#ownContext(tx))))
+      yield inNamespace(tx, namespace, () => this.#evaluate(tx, namespace, access));
+  }
+
+  /** Delegates all permissions of a token to standing access of `sys/`. Undefined before cluster version 10. */
+  async delegate(tx: Transaction, token: TokenEntry, origin: Origin): Promise<Delegation | undefined> {
+    return this.#parts.clusterVersion.of(tx) < ORIGINS ? undefined : await delegate(this.#parts, tx, token, origin);
+  }
+
+  mandateOf(tx: Transaction, delegation: Delegation | undefined): Mandate {
+    return mandateOf(this.#parts, tx, delegation, "read");
   }
 
   /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */
   stop(tx: Transaction, namespace: Namespace, path: string, reason: string): boolean {
-    if (this.#parts.clusterVersion.of(tx) < 9) {
-      throw refused("stopping a link or a webhook needs cluster version 9: upgrade all members, or delete it");
+    const needed = path.startsWith(SYSTEM_MOUNT.path) ? ORIGINS : 9;
+    if (this.#parts.clusterVersion.of(tx) < needed) {
+      throw refused(`stopping this link or webhook needs cluster version ${needed}: upgrade all members, or delete it`);
     }
     return this.#change(tx, namespace, path, (hooks, context, below) =>
       hooks.rebind(context, below, (before = NOBODY) => ({ ...before, stopped: reason })),
@@ -120,10 +143,12 @@ export class StandingService {
     tx: Transaction,
     namespace: Namespace,
     path: string,
-    change: (hooks: StandingHooks, context: StandingContext, below: string) => boolean,
+    change: (hooks: SystemStanding, context: StandingContext, below: string) => boolean,
   ): boolean {
     if (isBehindSeal(namespace)) throw new NamespaceSealedError();
     return inNamespace(tx, namespace, () => {
+      if (path.startsWith(SYSTEM_MOUNT.path))
+        return change(this.#parts.systemStanding, this.#ownContext(tx), path.slice(SYSTEM_MOUNT.path.length));
       const mount = findMount(this.#parts.mounts.table(tx, "read"), path);
       if (mount?.backend.standing === undefined) return false;
       return change(mount.backend.standing, this.#contextOf(tx, mount), path.slice(mount.entry.path.length));
@@ -134,6 +159,13 @@ export class StandingService {
     const { mounts, dependencies } = this.#parts;
     const nowMs = dependencies.store.logTimeMs();
     return { storage: mounts.storage(tx, mount), mount: mount.info, nowMs, mountWith: mounts.finder(tx) };
+  }
+
+  #ownContext(tx: Transaction): StandingScope {
+    const { mounts, identities, dependencies } = this.#parts;
+    const mount = mounts.table(tx, "read").system.info;
+    const nowMs = dependencies.store.logTimeMs();
+    return { storage: identities.rows.view(tx), mount, nowMs, mountWith: mounts.finder(tx) };
   }
 
   #evaluate(tx: Transaction, namespace: Namespace, access: StandingAccess): Standing {

@@ -87,13 +87,14 @@ export class Authenticator {
   find(tx: Transaction, presented: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     const entry = this.#find(tx, presented, mode, nowMs);
     // Disabling an auth method invalidates its tokens at once, batch tokens included; the sweep follows.
-    if (entry === undefined || entry.origin === "") return entry;
-    return this.#mounts.isEnabled(tx, entry.origin) ? entry : undefined;
+    if (entry === undefined || entry.loginMountUuid === "") return entry;
+    return this.#mounts.isEnabled(tx, entry.loginMountUuid) ? entry : undefined;
   }
 
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
     if (batch === undefined) return this.#tokens.live(tx, hash, mode, nowMs);
     if (hasExpired(batch, nowMs)) return undefined;
+    if (this.#tokens.isPastBound(tx, batch, nowMs)) return undefined;
     if (this.#cutoffs.endsBatch(tx, batch)) return undefined;
     const { parentHash } = batch;
     if (parentHash !== undefined && this.#tokens.live(tx, parentHash, mode, nowMs) === undefined) return undefined;

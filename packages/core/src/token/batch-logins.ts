@@ -1,6 +1,6 @@
 /**
- * Records which batch tokens may still be valid, for reviews of access. Tokens that differ only in their times, metadata
- * and display name share a record. It expires somewhat later than they do, so most logins write nothing.
+ * Records which batch tokens may still be valid, for reviews of access. Tokens that differ only in their times, metadata,
+ * secret ID and display name share a record. It expires somewhat later than they do, so most logins write nothing.
  */
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
@@ -52,7 +52,8 @@ export class BatchLogins implements BackgroundTask {
   /** Returns the new batch token with a reference to its record, which is written if it does not cover the token. */
   record(tx: Transaction, token: TokenEntry): TokenEntry {
     if (!hasCutoffs(tx)) return token;
-    const shared = encodeTokenEntry({ ...token, ...UNSHARED });
+    const origin = token.origin && { ...token.origin, credential: undefined };
+    const shared = encodeTokenEntry({ ...token, ...UNSHARED, origin });
     const id = createHash("sha256").update(shared).digest("base64url").slice(0, ID_CHARACTERS);
     const recorded = { ...token, record: { id, seenMs: this.#parts.cutoffs.latestMs(tx, token) } };
     const view = this.#parts.rows.view(tx);
@@ -60,7 +61,7 @@ export class BatchLogins implements BackgroundTask {
     if (known?.record?.seenMs === recorded.record.seenMs && known.expireTimeMs >= token.expireTimeMs) return recorded;
     const slackMs = Math.ceil(Math.max(MIN_SLACK_MS, token.ttlSeconds * 1000 * SLACK_SHARE));
     const expireTimeMs = Math.max(known?.expireTimeMs ?? 0, token.expireTimeMs + slackMs);
-    view.put(DIRECTORY + id, encodeTokenEntry({ ...recorded, meta: {}, expireTimeMs }));
+    view.put(DIRECTORY + id, encodeTokenEntry({ ...recorded, origin, meta: {}, expireTimeMs }));
     return recorded;
   }
 

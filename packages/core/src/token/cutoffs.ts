@@ -7,6 +7,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
+import { creatorEntities } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -20,7 +21,7 @@ import { isAuthMount } from "../mounts/mount-entry.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { batchSubjects, clientSubjects } from "./subjects.ts";
+import { batchSubjects, clientSubjects, credentialSubject } from "./subjects.ts";
 import type { TokenEntry } from "./token-entry.ts";
 
 /** The cluster version from which on all members check cutoffs. */
@@ -109,13 +110,14 @@ export class Cutoffs {
    * True if the token, or one that created it, belongs to a client that was offboarded since. Such a token must not create
    * others, or a chain of orphans could outrun its revocation. Guarded.
    */
-  isOffboarded(tx: Transaction, { accessor, entityId, lineage, creationTimeMs }: TokenEntry): boolean {
-    const { accessors = [], roles = [], entityId: person = "" } = lineage?.creator ?? {};
-    const subjects = clientSubjects({
-      tokens: [accessor, ...accessors],
-      entityIds: [entityId, person],
-      roles: [lineage?.role ?? "", ...roles],
+  isOffboarded(tx: Transaction, { accessor, entityId, origin = {}, creationTimeMs }: TokenEntry): boolean {
+    const { role = "", creator, credential } = origin;
+    const client = clientSubjects({
+      tokens: [accessor, ...(creator?.accessors ?? [])],
+      entityIds: [entityId, ...creatorEntities(creator)],
+      roles: [role, ...(creator?.roles ?? [])],
     });
+    const subjects = credential === undefined ? client : [...client, credentialSubject(credential)];
     for (let at: Namespace | undefined = namespaceOf(tx); at !== undefined; at = at.parent) {
       if (this.hasEnded(tx, { ...ownedBy(at), seenMs: creationTimeMs, subjects })) return true;
     }

@@ -7,13 +7,20 @@ export { completeLogin } from "./mfa-login.ts";
 export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.ts";
 export { renewToken } from "./renew-token.ts";
 export { createRootToken, generateRootToken } from "./root-token.ts";
-export { clientSubjects, entitySubjects, pathSubject, recordSubject, roleSubject } from "./subjects.ts";
+export {
+  clientSubjects,
+  credentialSubject,
+  entitySubjects,
+  pathSubject,
+  recordSubject,
+  roleSubject,
+} from "./subjects.ts";
 export type { Closing } from "./token-closing.ts";
 export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export type { NewToken } from "./token-issuer.ts";
 export { ACCESSOR_RANGE } from "./token-keys.ts";
-export { creatorsWith } from "./token-lineage.ts";
+export { creatorsWith, gatesOfChild, ORIGIN_LIST_MAX } from "./token-origin.ts";
 export { grantPolicies, matcher } from "./token-policies.ts";
 export type { Commands } from "./token-revoker.ts";
 export { NEW_ROLE, type TokenRole } from "./token-role.ts";

@@ -66,12 +66,15 @@ export function issueLogin(
       boundCidrs: grant.boundCidrs,
       role: "",
       entityId,
-      origin: mount.uuid,
+      loginMountUuid: mount.uuid,
       noDefaultPolicy: grant.noDefaultPolicy,
       mountUuid: mount.uuid,
       internal: grant.internal,
       loginRole: grant.role,
-      lineage: { role: grant.rolePath === undefined ? "" : namespaceOf(tx).path + mount.path + grant.rolePath },
+      origin: {
+        role: grant.rolePath === undefined ? "" : namespaceOf(tx).path + mount.path + grant.rolePath,
+        credential: grant.credential,
+      },
     },
     nowMs,
   );

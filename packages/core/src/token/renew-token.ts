@@ -6,6 +6,7 @@
 import { type MountInfo, refused, type TokenGrant } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { calculateTtl, leastOf } from "../common/ttl.ts";
+import { boundWarning, secondsUntil } from "../identity/bounds.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { authInfo } from "./token-issuer.ts";
@@ -30,7 +31,7 @@ export interface Renewal {
 /** `entry` is the guarded entry of `hash` in `tx`. Throws `LogicalError` if it cannot be renewed. */
 export function renewToken(
   tx: Transaction,
-  { store, leases }: TokenServices,
+  { store, leases, bounds }: TokenServices,
   { hash, entry }: { readonly hash: Uint8Array; readonly entry: TokenEntry },
   renewal: Renewal,
 ): { readonly auth: AuthInfo; readonly warnings: readonly string[] } {
@@ -40,7 +41,7 @@ export function renewToken(
   }
   const current = grant ?? role;
   const periodSeconds = current?.periodSeconds ?? entry.periodSeconds;
-  const { ttlSeconds, warnings } = calculateTtl({
+  const granted = calculateTtl({
     incrementSeconds,
     ttlSeconds: grant?.ttlSeconds ?? entry.ttlSeconds,
     maxTtlSeconds: grant?.maxTtlSeconds ?? 0,
@@ -50,6 +51,10 @@ export function renewToken(
     issueTimeMs: entry.creationTimeMs,
     nowMs,
   });
+  // The membership may have been shortened since the token got its explicit maximum.
+  const endMs = bounds.endOf(tx, entry.origin?.bounds ?? []);
+  const ttlSeconds = Math.min(granted.ttlSeconds, secondsUntil(endMs, nowMs));
+  const warnings = ttlSeconds < granted.ttlSeconds ? [...granted.warnings, boundWarning(endMs)] : granted.warnings;
   const issueTimeMs = Math.floor(nowMs);
   const expireTimeMs = issueTimeMs + ttlSeconds * 1000;
   const internal = grant === undefined ? undefined : { internal: grant.internal };

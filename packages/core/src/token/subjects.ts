@@ -33,24 +33,32 @@ export function clientSubjects(names: Pick<ClientNames, "tokens" | "entityIds" |
   return [...names.tokens, ...names.entityIds, ...names.roles].flatMap((name) => (name ? `client:${name}` : []));
 }
 
-type Login = Pick<TokenEntry, "entityId" | "path" | "origin" | "namespaceId">;
+/** Stands for what descends from the logins with one secret ID. */
+export function credentialSubject(accessor: string): string {
+  return `credential:${accessor}`;
+}
 
-/** The entity and the paths of a token. The path is empty if an earlier release has not recorded it. */
+type Login = Pick<TokenEntry, "entityId" | "path" | "loginMountUuid" | "namespaceId" | "origin">;
+
+/** The entity, the secret ID and the paths of a token. The path is empty if an earlier release has not recorded it. */
 export function loginSubjects(mounts: ClusterMounts, token: Login): readonly string[] {
   const entity = token.entityId === "" ? [] : entitySubjects({ id: token.entityId, mergedIds: [] });
-  return token.path === "" ? entity : [...entity, ...placesOf(mounts, token).map(pathSubject)];
+  const { credential } = token.origin ?? {};
+  const names = credential === undefined ? entity : [...entity, credentialSubject(credential)];
+  return token.path === "" ? names : [...names, ...placesOf(mounts, token).map(pathSubject)];
 }
 
 /** The subjects whose cutoffs end a batch token. */
 export function batchSubjects(mounts: ClusterMounts, token: TokenEntry): readonly string[] {
-  const { record, origin, displayName, meta } = token;
-  const own = record === undefined ? roleSubject(origin, roleNameOf(displayName, meta)) : recordSubject(record.id);
+  const { record, loginMountUuid, displayName, meta } = token;
+  const own =
+    record === undefined ? roleSubject(loginMountUuid, roleNameOf(displayName, meta)) : recordSubject(record.id);
   return [own, ...loginSubjects(mounts, token)];
 }
 
 /** The directories that enclose the token's path. Earlier releases kept the path in the client's spelling. */
 function placesOf(mounts: ClusterMounts, token: Login): readonly LeasePrefix[] {
-  const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.origin);
+  const method = token.path.startsWith(TOKEN_MOUNT.path) ? undefined : mounts.enabled(token.loginMountUuid);
   const mount = (method ?? mounts.of(ownerId(token)).token).entry;
   const directories = new Set([""]);
   for (const below of pathsBelow(mount, token.path)) {

@@ -3,8 +3,7 @@
  * a version, encrypted by the barrier.
  */
 
-import type { TokenLineage } from "@strongroom/audit";
-import { JsonRow } from "@strongroom/logical";
+import { JsonRow, type Origin } from "@strongroom/logical";
 import { fromHex, toHex } from "@strongroom/runtime";
 import type { Owned } from "../common/namespace.ts";
 
@@ -40,7 +39,7 @@ export interface TokenEntry extends Owned {
   /** Empty if it has no entity. */
   readonly entityId: string;
   /** The UUID of the auth mount that issued it or its ancestor, and with which it ends. Empty if there is none. */
-  readonly origin: string;
+  readonly loginMountUuid: string;
   readonly noDefaultPolicy: boolean;
   /** True if it is rejected everywhere and being deleted with everything that belongs to it. */
   readonly closing: boolean;
@@ -48,8 +47,8 @@ export interface TokenEntry extends Owned {
   readonly leaseHandle: string;
   /** A batch token's record in `BatchLogins`, and the latest cutoff at its issue. Missing before cluster version 9. */
   readonly record?: { readonly id: string; readonly seenMs: number };
-  /** Missing if the token was created before cluster version 9, or by the server itself. */
-  readonly lineage?: TokenLineage | undefined;
+  /** Missing for a first root token, for a token from before cluster version 9, and for a wrapping from before version 10. */
+  readonly origin?: Origin | undefined;
 }
 
 /** Version 1 supported only root tokens. */
@@ -63,7 +62,13 @@ interface StoredV1 {
   readonly orphan: boolean;
 }
 
-type StoredV2 = Omit<TokenEntry, "parentHash"> & { readonly parent: string };
+type StoredV2 = Omit<TokenEntry, "parentHash" | "loginMountUuid" | "origin"> & {
+  readonly parent: string;
+  /** The `loginMountUuid`. */
+  readonly origin: string;
+  /** The `origin`. */
+  readonly lineage?: Origin | undefined;
+};
 
 /** Default fields of a token. */
 export const PLAIN_TOKEN: Omit<TokenEntry, "accessor" | "policies" | "path" | "displayName" | "creationTimeMs"> = {
@@ -81,7 +86,7 @@ export const PLAIN_TOKEN: Omit<TokenEntry, "accessor" | "policies" | "path" | "d
   boundCidrs: [],
   role: "",
   entityId: "",
-  origin: "",
+  loginMountUuid: "",
   noDefaultPolicy: false,
   closing: false,
   leaseHandle: "",
@@ -91,18 +96,19 @@ const ROW = new JsonRow<StoredV2>("a token's row", {
   version: 2,
   older: {
     1: (stored) => {
-      const { parentHash: _none, ...plain } = PLAIN_TOKEN;
+      const { parentHash: _none, loginMountUuid, ...plain } = PLAIN_TOKEN;
       const old = stored as StoredV1;
-      return { ...plain, ...old, issueTimeMs: old.creationTimeMs, parent: "" };
+      return { ...plain, ...old, issueTimeMs: old.creationTimeMs, parent: "", origin: loginMountUuid };
     },
   },
 });
 
-export function encodeTokenEntry({ parentHash, ...entry }: TokenEntry): Uint8Array {
-  return ROW.encode({ ...entry, parent: parentHash === undefined ? "" : toHex(parentHash) });
+export function encodeTokenEntry({ parentHash, loginMountUuid, origin, ...entry }: TokenEntry): Uint8Array {
+  const parent = parentHash === undefined ? "" : toHex(parentHash);
+  return ROW.encode({ ...entry, origin: loginMountUuid, lineage: origin, parent });
 }
 
 export function decodeTokenEntry(bytes: Uint8Array): TokenEntry {
-  const { parent, ...entry } = ROW.decode(bytes);
-  return { ...entry, parentHash: parent === "" ? undefined : fromHex(parent) };
+  const { parent, origin, lineage, ...entry } = ROW.decode(bytes);
+  return { ...entry, loginMountUuid: origin, origin: lineage, parentHash: parent === "" ? undefined : fromHex(parent) };
 }

@@ -2,18 +2,21 @@
  * Creates tokens. The rows, accessor, index entry under the parent and lease are all written in the caller's
  * transaction. The id is only returned, never stored.
  */
-import { type Internal, LogicalError } from "@strongroom/logical";
+import { type Internal, LogicalError, type Origin } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { namespaceOf, ownedBy } from "../common/namespace.ts";
+import { leastOf } from "../common/ttl.ts";
+import { type Bounds, secondsUntil } from "../identity/bounds.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
-import { TOKEN_LINEAGE } from "../node/cluster-view.ts";
+import { ORIGINS, TOKEN_LINEAGE } from "../node/cluster-view.ts";
 import type { AuthInfo } from "../request/request.ts";
 import type { BatchLogins } from "./batch-logins.ts";
 import type { BatchTokens } from "./batch-tokens.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { randomAccessor, randomServiceId } from "./token-id.ts";
+import { storedOrigin } from "./token-origin.ts";
 import type { TokenStore } from "./token-store.ts";
 
 /** Fully checked: policies are normalised, and times are within their limits. */
@@ -28,7 +31,10 @@ export interface NewToken
     | "closing"
     | "leaseHandle"
     | "namespaceId"
+    | "origin"
   > {
+  /** Its bounds shorten the token. Without a `role`, as for a wrapping, it is stored only from cluster version 10 on. */
+  readonly origin: Origin;
   /** The mount that issued it, and the path for its lease there (default: the token's own path). */
   readonly mountUuid: string;
   readonly leasePath?: string;
@@ -45,6 +51,7 @@ export interface TokenIssuerParts {
   readonly batch: BatchTokens;
   readonly batchLogins: BatchLogins;
   readonly leases: LeaseStore;
+  readonly bounds: Bounds;
   readonly entropy: Entropy;
   readonly clusterVersion: CachedClusterVersion;
 }
@@ -56,18 +63,28 @@ export class TokenIssuer {
     this.#parts = parts;
   }
 
-  /** `nowMs` is the log time. Throws `LogicalError` for a batch token that would be too large. */
+  /** `nowMs` is the log time. Throws `LogicalError` for a batch token that would be too large, and for a bound that is over. */
   issue(
     tx: Transaction,
-    { mountUuid, leasePath, internal, loginRole, id, lineage, ...token }: NewToken,
+    { mountUuid, leasePath, internal, loginRole, id, origin, ...token }: NewToken,
     nowMs: number,
   ): AuthInfo {
     const { tokens, batch, batchLogins, leases, entropy } = this.#parts;
     const creationTimeMs = Math.floor(nowMs);
+    const version = this.#parts.clusterVersion.of(tx);
+    if (origin.bounds !== undefined) {
+      const left = secondsUntil(this.#parts.bounds.endOf(tx, origin.bounds), nowMs);
+      if (Number.isFinite(left)) {
+        token.ttlSeconds = leastOf(token.ttlSeconds, left);
+        if (token.type === "service") token.explicitMaxTtlSeconds = leastOf(token.explicitMaxTtlSeconds, left);
+      }
+    }
     const entry: TokenEntry = {
       ...token,
       ...ownedBy(namespaceOf(tx)),
-      ...(lineage !== undefined && this.#parts.clusterVersion.of(tx) >= TOKEN_LINEAGE && { lineage }),
+      ...(version >= (origin.role === undefined ? ORIGINS : TOKEN_LINEAGE) && {
+        origin: storedOrigin(origin, version),
+      }),
       accessor: token.type === "batch" ? "" : randomAccessor(entropy),
       orphan: token.parentHash === undefined,
       creationTimeMs,
@@ -98,6 +115,7 @@ export class TokenIssuer {
             renewable: entry.renewable,
             internal,
             loginRole,
+            origin,
           });
     tokens.create(tx, hash, { ...entry, leaseHandle });
     return authInfo(entry, clientToken);
@@ -110,7 +128,7 @@ export function authInfo(entry: TokenEntry, clientToken: Uint8Array): AuthInfo {
     clientToken,
     accessor: entry.accessor,
     displayName: entry.displayName,
-    ...(entry.lineage && { lineage: entry.lineage }),
+    ...(entry.origin && { lineage: entry.origin }),
     policies: entry.policies,
     tokenPolicies: entry.policies,
     identityPolicies: [],

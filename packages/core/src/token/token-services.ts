@@ -2,6 +2,7 @@
 import type { Barrier } from "@strongroom/barrier";
 import type { Entropy } from "@strongroom/runtime";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { LeaseStore } from "../lease/lease-store.ts";
 import type { Mounts } from "../mounts/mounts.ts";
@@ -23,6 +24,7 @@ export interface TokenServices {
   readonly issuer: TokenIssuer;
   readonly revoker: TokenRevoker;
   readonly leases: LeaseStore;
+  readonly bounds: Bounds;
 }
 
 export function tokenServices(parts: {
@@ -31,11 +33,12 @@ export function tokenServices(parts: {
   readonly identities: Pick<Identities, "ofToken" | "rows">;
   readonly namespaces: NamespaceStore;
   readonly leases: LeaseStore;
+  readonly bounds: Bounds;
   readonly entropy: Entropy;
   readonly clusterVersion: CachedClusterVersion;
 }): TokenServices {
-  const { barrier, mounts, identities, leases, entropy, clusterVersion } = parts;
-  const store = new TokenStore(barrier);
+  const { barrier, mounts, identities, leases, bounds, entropy, clusterVersion } = parts;
+  const store = new TokenStore(barrier, bounds);
   const batch = new BatchTokens(barrier);
   const { rows } = identities;
   const cutoffs = new Cutoffs({ ...parts, rows });
@@ -47,8 +50,9 @@ export function tokenServices(parts: {
     batchLogins,
     cutoffs,
     authenticator,
-    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, entropy, clusterVersion }),
+    issuer: new TokenIssuer({ tokens: store, batch, batchLogins, leases, bounds, entropy, clusterVersion }),
     revoker: new TokenRevoker(store),
     leases,
+    bounds,
   };
 }

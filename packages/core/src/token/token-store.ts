@@ -7,6 +7,7 @@ import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import { closingOf } from "./token-closing.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
 import { childKey, TOKEN_HASH_BYTES } from "./token-keys.ts";
@@ -31,10 +32,13 @@ interface CachedToken {
 
 export class TokenStore {
   readonly #barrier: Barrier;
+  readonly #bounds: Bounds | undefined;
   readonly #cache = new StateCache<CachedToken>(CACHED_TOKENS);
 
-  constructor(barrier: Barrier) {
+  /** Without `bounds`, every token that has one counts as ended. */
+  constructor(barrier: Barrier, bounds?: Bounds) {
     this.#barrier = barrier;
+    this.#bounds = bounds;
   }
 
   /** The hash under which a token or an accessor is stored. Throws `SealedError`. */
@@ -59,11 +63,17 @@ export class TokenStore {
     return entry;
   }
 
-  /** Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with an ancestor. */
+  /** Works like `lookup`, but only for a token that is neither closing nor expired, and has not ended with a bound or an ancestor. */
   live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number, known?: EndedAncestors): TokenEntry | undefined {
     const entry = this.lookup(tx, hash, mode);
     if (entry === undefined || entry.closing || hasExpired(entry, nowMs)) return undefined;
+    if (this.isPastBound(tx, entry, nowMs)) return undefined;
     return this.#endedWithAncestor(tx, entry, mode, nowMs, known) ? undefined : entry;
+  }
+
+  /** True if a membership has ended that the token, or one of its creators, has needed. Guarded. */
+  isPastBound(tx: Transaction, { origin }: TokenEntry, nowMs: number): boolean {
+    return origin?.bounds !== undefined && nowMs >= (this.#bounds?.endOf(tx, origin.bounds) ?? 0);
   }
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */

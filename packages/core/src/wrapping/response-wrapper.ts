@@ -8,6 +8,7 @@ import {
   encodeJson,
   formatTimestamp,
   type LogicalError,
+  type Origin,
   parseJson,
   refused,
   STORED_JSON_LIMITS,
@@ -24,6 +25,7 @@ import type { CoreRequest, CoreResult, WrapInfo } from "../request/request.ts";
 import { WRAPPING_POLICY } from "../token/policy-names.ts";
 import { PLAIN_TOKEN, type TokenEntry } from "../token/token-entry.ts";
 import { cubbyholeScope } from "../token/token-keys.ts";
+import { joinedCreators, ORIGIN_LIST_MAX } from "../token/token-origin.ts";
 import type { TokenServices } from "../token/token-services.ts";
 
 /** Keys in the token's cubbyhole, as in Vault. */
@@ -44,6 +46,12 @@ export interface WrappingToken extends Wrapping {
   readonly hash: Uint8Array;
   readonly entry: TokenEntry;
   readonly namespace: Namespace;
+}
+
+interface WrappedRequest {
+  readonly request: Pick<CoreRequest, "id" | "path" | "wrapTtlSeconds">;
+  readonly origin: Origin;
+  readonly nowMs: number;
 }
 
 export class ResponseWrapper {
@@ -70,20 +78,14 @@ export class ResponseWrapper {
   }
 
   /** Returns the replacement for `result`, for which `wraps` must be true. */
-  wrap(
-    tx: Transaction,
-    result: CoreResult,
-    {
-      request,
-      nowMs,
-    }: { readonly request: Pick<CoreRequest, "id" | "path" | "wrapTtlSeconds">; readonly nowMs: number },
-  ): CoreResult {
+  wrap(tx: Transaction, result: CoreResult, { request, origin, nowMs }: WrappedRequest): CoreResult {
     const wrapped = result as Extract<CoreResult, { readonly kind: "data" }>;
     const ttlSeconds = present(request.wrapTtlSeconds, "a wrapping was asked for");
     const envelope = envelopeJson(wrapped, request.id);
     const wrappedAccessor = wrapped.auth?.accessor ?? wrapped.wrappedAccessor ?? "";
     const creationTimeMs = Math.floor(nowMs);
-    const wrap = this.#store(tx, envelope, { creationPath: request.path, creationTimeMs, ttlSeconds, wrappedAccessor });
+    const wrapping = { creationPath: request.path, creationTimeMs, ttlSeconds, wrappedAccessor };
+    const wrap = this.#store(tx, envelope, wrapping, origin);
     envelope.fill(0);
     // Warnings belong to the response, and are returned when it is unwrapped.
     return { kind: "data", status: 200, data: null, mountType: wrapped.mountType, wrap };
@@ -124,18 +126,26 @@ export class ResponseWrapper {
     return utf8(text);
   }
 
-  /** Creates a new token for the content of `old` with the same TTL, and deletes `old`. */
-  rewrap(tx: Transaction, old: WrappingToken, nowMs: number): WrapInfo {
+  /** Creates a new token for the content of `old` with the same TTL, and deletes `old`. It keeps the old origin beside its own. */
+  rewrap(tx: Transaction, old: WrappingToken, own: Origin, nowMs: number): WrapInfo {
     if (!isWithin(old.namespace, namespaceOf(tx))) throw notAWrappingToken();
     const envelope = this.unwrap(tx, old);
+    const { creator, credential = own.credential, bounds = [] } = old.entry.origin ?? {};
+    const all = new Map([...bounds, ...(own.bounds ?? [])].map((bound) => [bound.groupId + bound.grant, bound]));
+    if (all.size > ORIGIN_LIST_MAX) throw refused(`a wrapping can depend on at most ${ORIGIN_LIST_MAX} memberships`);
+    const origin = {
+      creator: own.creator && joinedCreators(own.creator, creator),
+      credential,
+      bounds: all.size === 0 ? undefined : [...all.values()],
+    };
     return inNamespace(tx, old.namespace, () =>
-      this.#store(tx, envelope, { ...old, creationTimeMs: Math.floor(nowMs) }),
+      this.#store(tx, envelope, { ...old, creationTimeMs: Math.floor(nowMs) }, origin),
     );
   }
 
-  #store(tx: Transaction, envelope: Uint8Array, wrapping: Wrapping): WrapInfo {
+  #store(tx: Transaction, envelope: Uint8Array, wrapping: Wrapping, origin: Origin): WrapInfo {
     const { issuer, store } = this.#tokens;
-    const { creationPath, creationTimeMs, ttlSeconds, wrappedAccessor } = wrapping;
+    const { creationPath, creationTimeMs, wrappedAccessor } = wrapping;
     const auth = issuer.issue(
       tx,
       {
@@ -144,20 +154,23 @@ export class ResponseWrapper {
         path: creationPath,
         displayName: "",
         numUses: 1,
-        ttlSeconds,
-        explicitMaxTtlSeconds: ttlSeconds,
+        ttlSeconds: wrapping.ttlSeconds,
+        explicitMaxTtlSeconds: wrapping.ttlSeconds,
         noDefaultPolicy: true,
         mountUuid: tokenMountOf(ownedBy(namespaceOf(tx))).uuid,
         leasePath: WRAPPING_LEASE_PATH,
         internal: {},
+        // Its content has passed the gates already.
+        origin: { ...origin, gates: undefined },
       },
       creationTimeMs,
     );
+    const ttlSeconds = auth.leaseDurationSeconds;
     const view = this.#view(tx, store.hash(auth.clientToken), ownedBy(namespaceOf(tx)));
     const payload = encodeJson({ response: fromUtf8(envelope) });
     view.put(RESPONSE, payload);
     payload.fill(0);
-    view.put(WRAP_INFO, encodeInfo(wrapping));
+    view.put(WRAP_INFO, encodeInfo({ ...wrapping, ttlSeconds }));
     return {
       token: auth.clientToken,
       accessor: auth.accessor,

@@ -61,7 +61,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           if (group?.access === undefined) throw refused("no group with this name takes requests for access");
           requireGrantable(entity, group.id, group.access, ttlSeconds);
           const requests = new HeldRequests(services, context, context.namespace);
-          const request: HeldRequest = {
+          const asked: HeldRequest = {
             id: fromUtf8(randomBase62(context.entropy, ID_LENGTH)),
             subject: { kind: "access", groupId: group.id, groupName: group.name, ttlSeconds },
             requesterId: entity.id,
@@ -71,7 +71,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
             factors: [factorOf(group.access)],
             approvals: [],
           };
-          requests.add(request);
+          const request = requests.add(asked, context.token);
           notify(requests, request, "requested");
           context.doAfterCommit(counted(services, "request"));
           return { kind: "data", data: requestBody(requests, request) };

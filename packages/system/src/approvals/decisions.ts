@@ -1,12 +1,19 @@
 /** Approves, refuses and withdraws a held request. The functions throw `LogicalError`. */
 import type { Identity } from "@strongroom/core/identity";
-import { refused } from "@strongroom/logical";
+import type { TokenEntry } from "@strongroom/core/token";
+import { creatorEntities, refused } from "@strongroom/logical";
 import { grantAccess } from "./access.ts";
 import { denied, requireEntity, requireOpen } from "./checks.ts";
-import { type FoundRequest, isMember } from "./held-requests.ts";
+import { type FoundRequest, isMember, knownCreators } from "./held-requests.ts";
 import { type HeldWrite, isOutdated, isWrite } from "./held-write.ts";
 import { notify } from "./notices.ts";
 import type { HeldRequest } from "./request-rows.ts";
+
+/** The client that decides. */
+interface Approver {
+  readonly identity: Identity;
+  readonly token: TokenEntry;
+}
 
 /** Bounds the row. It is twice the number that a factor can require. */
 const MAX_APPROVALS = 64;
@@ -34,7 +41,7 @@ export function rebased(found: FoundRequest, write: HeldWrite | undefined, seen:
 }
 
 /** A second approval by one entity adds nothing. The last approval of an access begins the membership. */
-export function approve(found: FoundRequest, approver: Identity): HeldRequest {
+export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   const { requests, request } = found;
   const entityId = requireApprover(found, approver);
   if (requests.identityOf(request.requesterId) === undefined) throw refused("the requester is disabled or deleted");
@@ -44,9 +51,12 @@ export function approve(found: FoundRequest, approver: Identity): HeldRequest {
   const isNew = !requests.approversOf(request).some(({ entity }) => entity?.id === entityId);
   if (isNew && request.approvals.length >= MAX_APPROVALS)
     throw refused(`a request takes at most ${MAX_APPROVALS} approvals`);
-  let approved = isNew
-    ? { ...request, approvals: [...request.approvals, { entityId, timeMs: requests.nowMs }] }
-    : request;
+  const others = creatorEntities(knownCreators(approver.token)).filter((id) => id !== approver.token.entityId);
+  const creatorIds = others.length > 0 && requests.hasOrigins ? others : undefined;
+  const approvals = [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }];
+  let approved = isNew ? { ...request, approvals } : request;
+  if (!requests.approversOf(approved).some(({ entity }) => entity?.id === entityId))
+    throw denied("a creator of this token has already approved the request");
   if (isNew) requests.save(approved);
   if (requests.missing(approved).length > 0) return approved;
   if (approved.subject.kind === "access") {
@@ -58,7 +68,7 @@ export function approve(found: FoundRequest, approver: Identity): HeldRequest {
 }
 
 /** One refusal ends the request, also after enough approvals. */
-export function refuse(found: FoundRequest, approver: Identity, reason: string): HeldRequest {
+export function refuse(found: FoundRequest, approver: Approver, reason: string): HeldRequest {
   const { requests, request } = found;
   const closed = requests.close(request, { state: "refused", entityId: requireApprover(found, approver), reason });
   notify(requests, closed, "refused");
@@ -83,10 +93,15 @@ export function requireInvolved({ requests, request }: FoundRequest, identity: I
   throw denied("only its requester and its approvers see a request");
 }
 
-export function requireApprover({ requests, request }: FoundRequest, approver: Identity): string {
-  const { id } = requireEntity(approver);
-  if (requests.isOwn(request, approver)) throw denied("a requester cannot decide about its own request");
-  if (!mayApprove(request, approver))
+export function requireApprover({ requests, request }: FoundRequest, { identity, token }: Approver): string {
+  const { id } = requireEntity(identity);
+  const requesters = requests.requestersOf(request);
+  const isRequester = requests
+    .peopleOf(creatorEntities(knownCreators(token)))
+    .some((each) => requesters.includes(each));
+  const reason = requests.isOwn(request, identity) ? "" : ", and each creator of a token counts as the requester";
+  if (isRequester) throw denied(`a requester cannot decide about its own request${reason}`);
+  if (!mayApprove(request, identity))
     throw denied("this entity is in none of the groups that decide about the request");
   requireOpen(request);
   return id;

@@ -3,9 +3,9 @@ import { unescape as unescapeQuery } from "node:querystring";
 import { enclosingOwner, namespaceOf, ownedBy } from "@strongroom/core/common";
 import type { CoreServices, GatedRequest, Gatekeeper, Requester } from "@strongroom/core/endpoint";
 import type { CoreRequest, CoreResult } from "@strongroom/core/request";
+import { creatorsWith } from "@strongroom/core/token";
 import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
-import { boundOf } from "../identity/membership-end.ts";
 import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
 import { HeldRequests } from "./held-requests.ts";
@@ -26,7 +26,7 @@ const PLACEHOLDER = {
   warnings: ["this token stood for a request that a gate holds, and only sys/wrapping/unwrap runs that"],
 } as const;
 
-export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish, boundOf };
+export const GATEKEEPER: Gatekeeper<CoreServices> = { hold, pass, requireUnchanged, finish };
 
 function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServices>["hold"]> {
   const { services, tx, nowMs, bearer, gate, request, target, asked } = gated;
@@ -35,9 +35,11 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
   const requests = requestsOf(gated);
   const place = namespaceOf(tx);
   const wrapping = { id: request.id, path: request.path, wrapTtlSeconds: gate.ttlSeconds };
-  const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, nowMs });
+  // It needs no bound: the request runs with the rights of that moment.
+  const origin = { creator: creatorsWith(bearer.entry) };
+  const wrapped = services.wrapper.wrap(tx, PLACEHOLDER, { request: wrapping, origin, nowMs });
   const wrap = present(wrapped.kind === "data" ? wrapped.wrap : undefined, "the placeholder is wrapped");
-  const held: HeldRequest = {
+  const call: HeldRequest = {
     id: wrap.accessor,
     subject: {
       kind: "call",
@@ -53,7 +55,7 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
     factors: gate.factors,
     approvals: [],
   };
-  requests.add(held);
+  const held = requests.add(call, bearer.entry);
   PAYLOAD_ROW.write(services.identities.rows.view(tx), PAYLOADS + held.id, {
     expiresMs: held.expiresMs,
     shown: shownParameters(target, { query: [...request.query], body: asked.body }),

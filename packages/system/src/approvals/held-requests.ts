@@ -3,10 +3,12 @@ import type { BarrierView } from "@strongroom/barrier";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Identity } from "@strongroom/core/identity";
-import { refused } from "@strongroom/logical";
+import { ORIGINS } from "@strongroom/core/node";
+import { creatorsWith, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
+import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import {
   deleteRequest,
   type HeldCall,
@@ -60,6 +62,11 @@ export class HeldRequests {
     return request ? { requests, request } : place.parent && HeldRequests.find(services, moment, place.parent, id);
   }
 
+  /** False while a member would not count the creators of a token. */
+  get hasOrigins(): boolean {
+    return clusterVersionOf(this.tx) >= ORIGINS;
+  }
+
   /** Undefined once it has expired. */
   get(id: string): HeldRequest | undefined {
     const request = /^[A-Za-z0-9]{1,64}$/.test(id) ? REQUEST_ROW.read(this.view, REQUESTS + id) : undefined;
@@ -81,8 +88,12 @@ export class HeldRequests {
     return [...positions].sort();
   }
 
-  /** Forgets the entity's oldest ended request if it needs the room. Throws `LogicalError` if all are open. */
-  add(request: HeldRequest): void {
+  /**
+   * Stores a request of `token`, and returns it with its origin. Forgets the entity's oldest ended request if it needs the
+   * room. Throws `LogicalError` if all are open.
+   */
+  add(asked: Omit<HeldRequest, "origin">, token: TokenEntry): HeldRequest {
+    const request = this.hasOrigins ? { ...asked, origin: { creator: knownCreators(token) } } : asked;
     const { id, requesterId } = request;
     const queueRows = queueRowsOf(request);
     if (queueRows.length > MAX_GROUPS) throw refused(`the gates of a request can name at most ${MAX_GROUPS} groups`);
@@ -101,6 +112,7 @@ export class HeldRequests {
     REQUESTER_ROW.write(this.view, REQUESTERS + requesterId, { requests });
     REQUEST_ROW.write(this.view, REQUESTS + id, request);
     for (const path of queueRows) this.view.put(path, NOTHING);
+    return request;
   }
 
   save(request: HeldRequest): void {
@@ -141,14 +153,27 @@ export class HeldRequests {
     return inNamespace(this.tx, this.home, () => this.services.identities.of(this.tx, entityId));
   }
 
-  /** The entities whose approvals count now: each once, and never the requester's. */
-  approversOf({ approvals, requesterId }: HeldRequest): readonly Identity[] {
-    const approvers = new Map<string | undefined, Identity>();
-    for (const identity of approvals.flatMap(({ entityId }) => this.identityOf(entityId) ?? [])) {
-      approvers.set(identity.entity?.id, identity);
-    }
-    approvers.delete(this.identityOf(requesterId)?.entity?.id);
-    return [...approvers.values()];
+  /** The entities whose approvals count now. No person is behind two of them, or behind one and the request. */
+  approversOf(request: HeldRequest): readonly Identity[] {
+    const counted = this.requestersOf(request);
+    return request.approvals.flatMap(({ entityId, creatorIds = [] }) => {
+      const [identity, people] = [this.identityOf(entityId), this.peopleOf([entityId, ...creatorIds])];
+      if (identity === undefined || people.some((id) => counted.includes(id))) return [];
+      counted.push(...people);
+      return identity;
+    });
+  }
+
+  /** Returns the IDs of the requester and of the creators of its token, after merges. */
+  requestersOf({ requesterId, origin }: HeldRequest): string[] {
+    return this.peopleOf([requesterId, ...creatorEntities(origin?.creator)]);
+  }
+
+  /** Returns the IDs that entities have after merges, whether or not they are disabled. */
+  peopleOf(entityIds: readonly string[]): string[] {
+    const { entities } = this.services.identities;
+    const surviving = (id: string): string => entities.surviving(this.tx, id)?.id ?? id;
+    return inNamespace(this.tx, this.home, () => [...new Set(entityIds.map(surviving))]);
   }
 
   /** The factors that the approvers do not meet with today's memberships, each with the number that it still needs. */
@@ -166,6 +191,11 @@ export class HeldRequests {
 
   isOwn({ requesterId }: HeldRequest, { entity }: Identity): boolean {
     return entity !== undefined && this.identityOf(requesterId)?.entity?.id === entity.id;
+  }
+
+  /** True for the requester, and for a creator of its token. */
+  isFrom(request: HeldRequest, { entity }: Identity): boolean {
+    return entity !== undefined && this.requestersOf(request).includes(entity.id);
   }
 
   /** Returns the factor with the names of its groups in place of their ids. */
@@ -191,6 +221,13 @@ export class HeldRequests {
   #viewOf(namespace: Namespace): BarrierView {
     return inNamespace(this.tx, namespace, () => this.services.identities.rows.view(this.tx));
   }
+}
+
+/** Returns a token with its creators. Throws `LogicalError` if its origin may have left out an entity. */
+export function knownCreators(token: TokenEntry): TokenCreators {
+  const creators = creatorsWith(token);
+  if (creatorEntities(creators).length < ORIGIN_LIST_MAX) return creators;
+  throw refused("this token descends from too many entities to ask for an approval or to give one: log in");
 }
 
 export function isMember({ templates }: Identity, { groupNames, groupIds }: Factor): boolean {

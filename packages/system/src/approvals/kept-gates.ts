@@ -1,4 +1,7 @@
-/** Keeps a token from shedding a gate by creating a child with only some of its policies. */
+/**
+ * Refuses a child whose own policies lack a gate of its creator. From cluster version 10 on the child would meet that gate
+ * anyway, but often could not ask for an approval. Before, nothing else keeps the gate.
+ */
 import { ownedBy } from "@strongroom/core/common";
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import type { TokenEntry } from "@strongroom/core/token";
@@ -15,7 +18,7 @@ export async function requireGatesKept(
 ): Promise<void> {
   const { policies } = services;
   const { transaction, bearer, namespace } = context;
-  const before = policies.aclWith(transaction, bearer.entry, bearer.identity, "write");
+  const before = policies.aclWith(transaction, { ...bearer.entry, origin: undefined }, bearer.identity, "write");
   const gated = before.rules.flatMap(({ gates, pattern }) => (gates === undefined ? [] : [pattern]));
   if (gated.length === 0) return;
   const after = policies.aclOf(transaction, { ...child, ...ownedBy(namespace) }, "write");

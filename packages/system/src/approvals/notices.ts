@@ -1,14 +1,18 @@
 /** Notifies the webhook of a namespace of its held requests. A notice is a row, which a job delivers at least once. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreJobKind } from "@strongroom/core/jobs";
+import type { SystemStanding } from "@strongroom/core/standing";
 import {
   checkWebhookSecret,
   checkWebhookUrl,
+  type Delegation,
   formatTimestamp,
   JsonRow,
   LogicalError,
+  type Mandate,
   newWebhookSecret,
   publicAddress,
+  refused,
   sendWebhook,
   type WebhookReceiver,
 } from "@strongroom/logical";
@@ -17,10 +21,42 @@ import type { HeldRequests } from "./held-requests.ts";
 import { summaryOf } from "./request-body.ts";
 import { type HeldRequest, type NOTICE_EVENTS, NOTICES } from "./request-rows.ts";
 
+interface Webhook extends WebhookReceiver {
+  /** Missing if it was set before cluster version 10. */
+  readonly delegation?: Delegation | undefined;
+}
+
 const WEBHOOK = "approval-webhook";
-const WEBHOOK_ROW = new JsonRow<WebhookReceiver>("the webhook for approvals", { version: 1 });
+const ROUTE = "approvals/webhook";
+const WEBHOOK_ROW = new JsonRow<Webhook>("the webhook for approvals", { version: 1 });
 const NOTICE_ROW = new JsonRow<{ readonly body: object }>("a notice of a held request", { version: 1 });
 const CALL_LIMIT_MS = 15_000;
+
+/** The webhook is standing access: it has an owner, and stops when that loses its access. */
+export const WEBHOOK_STANDING: SystemStanding = {
+  list({ storage }) {
+    const webhook = WEBHOOK_ROW.read(storage, WEBHOOK);
+    if (webhook === undefined) return Promise.resolve([]);
+    const { url, delegation } = webhook;
+    const place = { kind: "webhook", path: `sys/${ROUTE}`, name: ROUTE, destination: new URL(url).origin } as const;
+    return Promise.resolve([{ ...place, uses: [], delegation, obstacle: whyStopped }]);
+  },
+  rebind({ storage }, path, change) {
+    const webhook = path === ROUTE ? WEBHOOK_ROW.read(storage, WEBHOOK) : undefined;
+    if (webhook) WEBHOOK_ROW.write(storage, WEBHOOK, { ...webhook, delegation: change(webhook.delegation) });
+    return webhook !== undefined;
+  },
+  remove({ storage }, path) {
+    const exists = path === ROUTE && storage.get(WEBHOOK) !== undefined;
+    if (exists) storage.delete(WEBHOOK);
+    return exists;
+  },
+};
+
+function whyStopped(mandate: Mandate): string | undefined {
+  const maySet = (["update", "sudo"] as const).every((each) => mandate.permission(`sys/${ROUTE}`, each) !== "never");
+  return maySet ? undefined : (mandate.stopped ?? "its owner may no longer set it");
+}
 
 /** The notice has no parameters of the request. */
 export function notify(requests: HeldRequests, request: HeldRequest, event: (typeof NOTICE_EVENTS)[number]): void {
@@ -31,18 +67,20 @@ export function notify(requests: HeldRequests, request: HeldRequest, event: (typ
   NOTICE_ROW.write(view, `${NOTICES}${request.id}-${event}`, { body });
 }
 
-/** A notice that fails is tried again until its request expires. */
-export function noticeJobs(services: () => Pick<CoreServices, "identities">): CoreJobKind {
+/** A notice that fails is tried again until its request expires. A stopped webhook loses its notices. */
+export function noticeJobs(services: () => Pick<CoreServices, "identities" | "standing">): CoreJobKind {
   return {
     rows: NOTICES,
     limitMs: CALL_LIMIT_MS,
     plan: (storage, id) => storage.get(NOTICES + id) && { dueMs: 0, lane: WEBHOOK },
     async run({ store, signal }, id) {
-      const { rows } = services().identities;
-      const { webhook, notice } = await store.read((tx) => ({
-        webhook: WEBHOOK_ROW.read(rows.view(tx), WEBHOOK),
-        notice: NOTICE_ROW.read(rows.view(tx), NOTICES + id),
-      }));
+      const { identities, standing } = services();
+      const { rows } = identities;
+      const { webhook, notice } = await store.read((tx) => {
+        const stored = WEBHOOK_ROW.read(rows.view(tx), WEBHOOK);
+        const isStopped = whyStopped(standing.mandateOf(tx, stored?.delegation)) !== undefined;
+        return { webhook: isStopped ? undefined : stored, notice: NOTICE_ROW.read(rows.view(tx), NOTICES + id) };
+      });
       const failure =
         webhook && notice && (await sendWebhook(webhook, { id, nowMs: store.presentMs(), ...notice }, { signal }));
       if (failure) throw new LogicalError("external_error", `the webhook for approvals has failed: ${failure.reason}`);
@@ -51,10 +89,10 @@ export function noticeJobs(services: () => Pick<CoreServices, "identities">): Co
   };
 }
 
-export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "identities">): SystemPath {
+export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "identities" | "standing">): SystemPath {
   const { rows } = services.identities;
   return defineSystemPath({
-    pattern: "approvals/webhook",
+    pattern: ROUTE,
     object: {
       noun: "approvals webhook",
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",
@@ -79,6 +117,11 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
         size: "large",
         description: "The CAs of the receiver in PEM (default: the system's).",
       },
+      adopt: {
+        type: "bool",
+        description: "Keep the receiver without a webhook_url, and make this token the owner.",
+        default: false,
+      },
     },
     operations: {
       read: {
@@ -91,15 +134,23 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
       },
       update: {
         summary: "Set the webhook for approvals.",
-        handler: ({ transaction, entropy }, fields) => {
+        handler: async ({ transaction, entropy, token, origin }, fields) => {
           const view = rows.view(transaction);
-          const url = fields.get("webhook_url");
+          const before = WEBHOOK_ROW.read(view, WEBHOOK);
+          const adopts = fields.get("adopt") && fields.get("webhook_url") === "";
+          if (adopts && before === undefined) throw refused("there is no webhook to adopt: set webhook_url");
+          const kept = adopts ? before : undefined;
+          const url = kept?.url ?? fields.get("webhook_url");
           checkWebhookUrl(url);
           requireApprovalsVersion(services, transaction);
-          const known = fields.get("webhook_secret") || WEBHOOK_ROW.read(view, WEBHOOK)?.secret;
+          const known = fields.get("webhook_secret") || before?.secret;
           const secret = known ?? newWebhookSecret(entropy);
           checkWebhookSecret(secret);
-          WEBHOOK_ROW.write(view, WEBHOOK, { url, secret, caCert: fields.get("webhook_ca_cert") || undefined });
+          const delegation = await services.standing.delegate(transaction, token, origin());
+          if (adopts && delegation === undefined)
+            throw refused("an owner needs cluster version 10: upgrade all members");
+          const caCert = fields.get("webhook_ca_cert") || kept?.caCert;
+          WEBHOOK_ROW.write(view, WEBHOOK, { url, secret, caCert, delegation });
           return known === undefined ? { kind: "data", data: { webhook_secret: secret } } : { kind: "empty" };
         },
       },
@@ -113,6 +164,7 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
     },
     synopsis: "The webhook that is notified of requests for approval.",
     description:
-      "Calls are signed as the Standard Webhooks specification says. A generated secret is returned only once.",
+      "Calls are signed as the Standard Webhooks specification says. A generated secret is returned only once. " +
+      "The token that sets the webhook owns it, and it stops when that owner loses its access.",
   });
 }

@@ -26,7 +26,7 @@ import { runHeld } from "./run-held.ts";
 import { shownRequest } from "./shown-request.ts";
 import { approvalsWatchPath } from "./watch.ts";
 
-type Services = RequestServices & InspectorServices & Pick<CoreServices, "budgets" | "streams">;
+type Services = RequestServices & InspectorServices & Pick<CoreServices, "budgets" | "standing" | "streams">;
 
 const OWN = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
@@ -98,13 +98,12 @@ export function approvalPaths(services: Services, systems: () => readonly System
         update: {
           summary: "Approve a request.",
           handler: async (context, fields) => {
-            const { identity } = context;
             const found = find(context, fields.get("accessor"));
-            requireApprover(found, identity);
+            requireApprover(found, context);
             const write = await withHeldWrite(inspector(context), found, (held) => held);
             // The object cannot be read once the transaction has written.
             const { request_data = null, change } = await shownRequest(inspector(context), found);
-            const request = approve(rebased(found, write, fields.get("change_id")), identity);
+            const request = approve(rebased(found, write, fields.get("change_id")), context);
             if (request !== found.request) context.doAfterCommit(counted(services, "approval"));
             const current = change ? { ...(change as JsonMembers), outdated: false } : null;
             return { kind: "data", data: { ...summaryOf(found.requests, request), request_data, change: current } };
@@ -126,7 +125,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
           summary: "Refuse a request.",
           handler: (context, fields) =>
             answer(context, fields.get("accessor"), "refusal", (found) =>
-              refuse(found, context.identity, checkedReason(fields.get("reason"))),
+              refuse(found, context, checkedReason(fields.get("reason"))),
             ),
         },
       },
@@ -212,7 +211,7 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             await pacer.step(STEPS_OF_A_REQUEST);
             last = position;
             const request = requests.get(idAt(position));
-            if (request === undefined || requests.isOwn(request, identity)) continue;
+            if (request === undefined || requests.isFrom(request, identity)) continue;
             if (fields.get("all") || waits(request)) page.push(requestBody(requests, request, systems()));
           }
           return { kind: "data", data: { requests: page, next: "" } };

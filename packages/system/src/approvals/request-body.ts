@@ -37,6 +37,10 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     return { entity_id: entityId, ...names, time: formatTimestamp(timeMs) };
   };
   const requester = requests.identityOf(requesterId)?.entity;
+  const creators = requests
+    .requestersOf(request)
+    .slice(1)
+    .map((each) => requests.identityOf(each)?.entity?.name ?? each);
   const state = requests.stateOf(request);
   const approvers = requests.approversOf(request);
   return {
@@ -51,6 +55,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
       id: requesterId,
       name: requester?.name ?? "",
       alias_names: aliasNamesOf(requests, requester),
+      ...(creators.length > 0 && { created_by: creators }),
     },
     reason,
     creation_time: formatTimestamp(request.createdMs),

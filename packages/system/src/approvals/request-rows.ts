@@ -7,6 +7,7 @@ import {
   type JsonValue,
   type LogicalStorage,
   type Operation,
+  type Origin,
 } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 
@@ -35,13 +36,22 @@ export interface HeldRequest {
   readonly id: string;
   readonly subject: HeldCall | AskedAccess;
   readonly requesterId: string;
+  /** Each of its creators counts as the requester. Missing before cluster version 10. */
+  readonly origin?: Pick<Origin, "creator"> | undefined;
   readonly reason: string;
   readonly createdMs: number;
   readonly expiresMs: number;
   readonly factors: readonly Factor[];
-  readonly approvals: readonly { readonly entityId: string; readonly timeMs: number }[];
+  readonly approvals: readonly GivenApproval[];
   /** Missing while the request is open. */
   readonly end?: RequestEnd;
+}
+
+interface GivenApproval {
+  readonly entityId: string;
+  /** The other entities among the creators of the approver's token, if there are any. */
+  readonly creatorIds?: readonly string[] | undefined;
+  readonly timeMs: number;
 }
 
 export interface RequestEnd {

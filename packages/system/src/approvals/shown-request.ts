@@ -30,7 +30,7 @@ export async function shownRequest(
   const { context, systems } = inspector;
   const { requests, request } = found;
   requireInvolved(found, context.identity);
-  const isApprover = mayApprove(request, context.identity) && !requests.isOwn(request, context.identity);
+  const isApprover = mayApprove(request, context.identity) && !requests.isFrom(request, context.identity);
   const body = { ...requestBody(requests, request, systems), change: null };
   const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
     const { target, comparison, stored, payload } = write;

@@ -102,6 +102,6 @@ function describe(
   systems: readonly SystemBackend[],
 ): JsonMembers | undefined {
   const [request, identity] = [requests.get(idAt(position)), requests.identityOf(entityId)];
-  if (request === undefined || identity === undefined || requests.isOwn(request, identity)) return undefined;
+  if (request === undefined || identity === undefined || requests.isFrom(request, identity)) return undefined;
   return mayApprove(request, identity) ? requestBody(requests, request, systems) : undefined;
 }

@@ -5,6 +5,7 @@ import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { Standing } from "@strongroom/core/standing";
 import type { TokenEntry } from "@strongroom/core/token";
+import { creatorEntities } from "@strongroom/logical";
 import type { Review } from "../policies/review.ts";
 
 export type Client = {
@@ -17,7 +18,7 @@ export type Client = {
   | { readonly kind: "token"; readonly hash: Uint8Array; readonly entry: TokenEntry }
   /** `entity` is set if all logins of the role share one. */
   | { readonly kind: "role"; readonly path: string; readonly entity: Entity | undefined }
-  /** Nothing that is stored has the name. Records and the lineages of tokens may still have it. */
+  /** Nothing that is stored has the name. Records and the origins of tokens may still have it. */
   | { readonly kind: "unknown" }
 );
 
@@ -28,21 +29,21 @@ export function auditIdOf({ dependencies }: Pick<CoreServices, "dependencies">, 
 
 /** True for the client's own tokens, and for all that these have created. */
 export function isTokenOf(services: Pick<CoreServices, "dependencies">, client: Client, entry: TokenEntry): boolean {
-  const { lineage, displayName } = entry;
+  const { origin, displayName } = entry;
   if (
     client.kind === "role" &&
     ownerId(entry) === client.namespace.id &&
     client.path === `auth/token/roles/${entry.role}`
   )
     return true;
-  const accessors = [entry.accessor, ...(lineage?.creator?.accessors ?? [])];
+  const accessors = [entry.accessor, ...(origin?.creator?.accessors ?? [])];
   return isNamed(client.names, {
     tokens:
       client.kind === "unknown" ? [...accessors, ...accessors.map((each) => auditIdOf(services, each))] : accessors,
-    entityIds: [entry.entityId, lineage?.creator?.entityId ?? ""],
-    roles: [lineage?.role ?? "", ...(lineage?.creator?.roles ?? [])],
-    displayNames: [displayName, lineage?.creator?.displayName ?? ""],
-    roleName: lineage === undefined ? roleNameOf(displayName, entry.meta) : "",
+    entityIds: [entry.entityId, ...creatorEntities(origin?.creator)],
+    roles: [origin?.role ?? "", ...(origin?.creator?.roles ?? [])],
+    displayNames: [displayName, origin?.creator?.displayName ?? ""],
+    roleName: origin === undefined ? roleNameOf(displayName, entry.meta) : "",
     namespaceId: ownerId(entry),
   });
 }
@@ -57,7 +58,7 @@ export function isOwnerOf({ services, tx }: Review, client: Client, standing: St
   const accessors = [...owner.accessors, ...(creator?.accessors ?? [])];
   return isNamed(client.names, {
     tokens: [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
-    entityIds: [owner.entityId, creator?.entityId ?? ""],
+    entityIds: [owner.entityId, ...creatorEntities(creator)],
     roles: [...owner.roles.map((role) => (home?.path ?? "") + role), ...(creator?.roles ?? [])],
     displayNames: [owner.displayName, creator?.displayName ?? ""],
     roleName: "",

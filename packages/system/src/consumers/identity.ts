@@ -12,10 +12,10 @@ export interface ClientIdentity {
 
 /** Tokens without an entity are one client if they have the same policies, as for the `client_id` of audit records. */
 export function identityOf(token: TokenEntry): ClientIdentity {
-  const { entityId, displayName, policies, lineage } = token;
+  const { entityId, displayName, policies, origin } = token;
   if (entityId === "") {
     const sorted = policies.toSorted();
     return { key: shortHash(["policies", ownerId(token), ...sorted]), name: `token(${sorted.join(",")})` };
   }
-  return { key: shortHash(["entity", entityId]), name: lineage?.role || displayName };
+  return { key: shortHash(["entity", entityId]), name: origin?.role || displayName };
 }

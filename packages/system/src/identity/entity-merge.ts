@@ -58,7 +58,7 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
           const check = bindingCheck(services, context, "entity");
           const replacesSecrets = fields.get("force");
           mergeEntities(transaction, identities, { to, from, aliasIdsToKeep, replacesSecrets, check, nowMs });
-          requireDeniesKept(services, transaction, { to, from });
+          requireRestrictionsKept(services, transaction, { to, from });
           return { kind: "empty" };
         },
       },
@@ -70,22 +70,23 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
   });
 }
 
-/** The policies of the merged entities end. Throws `LogicalError` if a deny would end with them. */
-function requireDeniesKept(
+/** The policies of the merged entities end. Throws `LogicalError` if a deny or a gate would end with them. */
+function requireRestrictionsKept(
   { identities, policies }: Pick<CoreServices, "identities" | "policies">,
   tx: Transaction,
   { to, from }: Pick<Merge, "to" | "from">,
 ): void {
-  const groupIds = [to, ...from].flatMap((entity) => entity.groupIds);
+  // A membership with an end would keep a restriction only until then.
+  const groupIds = [to, ...from].flatMap((entity) => entity.groupIds.filter((id) => !entity.groupEndsMs?.[id]));
   const { direct, inherited } = identities.groups.ofEntity(tx, { groupIds });
   const kept = new Set([to, ...direct, ...inherited].flatMap((holder) => holder.policies));
-  const denies = (name: string): boolean =>
-    policies.get(tx, name)?.rules.some(({ capabilities }) => capabilities.has("deny")) === true;
   for (const entity of from) {
-    const lost = entity.policies.find((name) => !kept.has(name) && denies(name));
-    if (lost === undefined) continue;
-    throw refused(
-      `the merge would lift a deny in the policy ${JSON.stringify(lost)}: add the policy to ${to.id}, or remove it from ${entity.id}`,
-    );
+    for (const name of entity.policies.filter((each) => !kept.has(each))) {
+      const rule = policies.get(tx, name)?.rules.find(({ capabilities, gate }) => capabilities.has("deny") || gate);
+      if (rule === undefined) continue;
+      throw refused(
+        `the merge would lift a ${rule.capabilities.has("deny") ? "deny" : "gate"} in the policy ${JSON.stringify(name)}: add the policy to ${to.id}, or remove it from ${entity.id}`,
+      );
+    }
   }
 }

@@ -1,59 +1,28 @@
 /**
- * Ends the leases that depend on a group membership with an end (ADR 66). Requests, watches and standing access need no
- * job: each of their checks compares the end with the log time.
+ * Removes a group membership at its end, and revokes the leases that have needed it (ADR 66). Requests, tokens, watches and
+ * standing access need no job: each of their checks compares the end with the log time.
  */
-import { createHash } from "node:crypto";
-import { enclosingOwner, inNamespace, namespaceOf, type Owned, ownedBy } from "@strongroom/core/common";
-import type { CoreServices, LeaseBound, Requester } from "@strongroom/core/endpoint";
-import { type Identity, identityOf, MEMBER_ENDS } from "@strongroom/core/identity";
+import { inNamespace } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { MEMBER_ENDS, MEMBER_LEASE_ROW, MEMBER_LEASES } from "@strongroom/core/identity";
 import type { CoreJobKind } from "@strongroom/core/jobs";
-import { formatTimestamp, JsonRow } from "@strongroom/logical";
-import type { AclQuery } from "@strongroom/policy";
-import { fromUtf8, present } from "@strongroom/runtime";
+import { fromUtf8, utf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
-type Services = Pick<CoreServices, "identities" | "leases" | "namespaces">;
+type Services = Pick<CoreServices, "bounds" | "identities" | "leases" | "namespaces">;
 
-const LEASES = "member-lease/";
-const LEASE_ROW = new JsonRow<Owned & { readonly leaseId: string }>("a lease of a membership", { version: 1 });
-const LEASES_PER_COMMAND = 64;
-
-/** Takes the memberships away in the order of their ends, and returns the first one without which `query` is not granted. */
-export function boundOf(
-  { services, tx, nowMs, bearer }: Requester<Pick<CoreServices, "identities" | "policies">>,
-  query: AclQuery,
-): LeaseBound | undefined {
-  const { identities, policies } = services;
-  const entity = present(bearer.identity.entity, "only an entity has memberships");
-  const place = namespaceOf(tx);
-  const home = present(enclosingOwner(place, bearer.entry), "a token works in its namespace and below");
-  const isGated = (identity: Identity): boolean =>
-    policies.aclWith(tx, bearer.entry, identity, "read").check(query).reason.type === "approval";
-  const allows = (identity: Identity): boolean =>
-    policies.aclWith(tx, bearer.entry, identity, "read").check({ ...query, pastGates: true }).outcome === "allowed" &&
-    (!isGated(identity) || isGated(bearer.identity));
-  let { groupIds } = entity;
-  for (const [groupId, endMs] of Object.entries(entity.groupEndsMs ?? {}).sort(([, a], [, b]) => a - b)) {
-    if (endMs <= nowMs) continue;
-    groupIds = groupIds.filter((id) => id !== groupId);
-    const { direct, inherited } = inNamespace(tx, home, () => identities.groups.ofEntity(tx, { ...entity, groupIds }));
-    if (allows(identityOf(entity, [...direct, ...inherited]))) continue;
-    return {
-      endMs,
-      warning: `the lease ends at ${formatTimestamp(endMs)}, with the group membership that allows it`,
-      bind(leaseId) {
-        const path = `${LEASES}${groupId}/${entity.id}/${createHash("sha256").update(leaseId).digest("hex").slice(0, 32)}`;
-        inNamespace(tx, home, () => LEASE_ROW.write(identities.rows.view(tx), path, { ...ownedBy(place), leaseId }));
-      },
-    };
-  }
-  return undefined;
+interface Member {
+  readonly groupId: string;
+  readonly entityId: string;
 }
+
+const LEASES_PER_COMMAND = 64;
 
 /** The name of a job is `GROUP/ENTITY`. */
 export function membershipJobs(getServices: () => Services): CoreJobKind {
   return {
     rows: MEMBER_ENDS,
+    endsAccess: true,
     plan(storage, name) {
       const row = storage.get(MEMBER_ENDS + name);
       return row && { dueMs: Number(fromUtf8(row)), lane: "groups" };
@@ -63,38 +32,58 @@ export function membershipJobs(getServices: () => Services): CoreJobKind {
       const { rows, entities, groups } = services.identities;
       const [groupId = "", entityId = ""] = name.split("/");
       /** Removes an ended membership. No lease is bound to it after that, since a grant guards the entity's row. */
-      const settle = (tx: Transaction): "running" | "lasting" | "ended" => {
+      const settle = (tx: Transaction): { readonly endMs: number | undefined; readonly state: string } => {
         const entity = entities.get(tx, entityId);
-        if (entity?.groupIds.includes(groupId) !== true) return "ended";
-        const endMs = entity.groupEndsMs?.[groupId];
-        if (endMs === undefined) return "lasting";
-        if (store.nowMs() < endMs) return "running";
-        groups.setMember(tx, entity, groupId, "none");
-        groups.touch(tx, [groupId]);
-        return "ended";
+        const endMs = entity?.groupEndsMs?.[groupId];
+        const isOver = entity !== undefined && endMs !== undefined && store.nowMs() >= endMs;
+        if (isOver) {
+          groups.setMember(tx, entity, groupId, "none");
+          groups.touch(tx, [groupId]);
+        }
+        const state = JSON.stringify([endMs, entity?.groupGrants?.[groupId]]);
+        return isOver ? settle(tx) : { endMs, state };
       };
-      while (!signal.aborted && (await store.write(settle)) !== "running") {
-        const page = await store.read((tx) => rows.view(tx).walk(`${LEASES}${name}/`, { limit: LEASES_PER_COMMAND }));
-        await store.write((tx) => {
-          const state = settle(tx);
-          if (state === "running") return;
-          for (const { path } of page) release(services, tx, path, state === "ended");
-          if (page.length === 0) rows.view(tx).delete(MEMBER_ENDS + name);
+      const before = await store.write(settle);
+      for (let after: Uint8Array | undefined; !signal.aborted; ) {
+        const options = { after, limit: LEASES_PER_COMMAND };
+        const page = await store.read((tx) => rows.view(tx).walk(`${MEMBER_LEASES}${name}/`, options));
+        await store.write(async (tx) => {
+          for (const { path } of page) {
+            follow(services, tx, { groupId, entityId }, path);
+            await tx.pacer.step();
+          }
+          // If the membership has changed during the walk, the job stays due.
+          if (page.length > 0 || settle(tx).state !== before.state) return;
+          if (before.endMs === undefined) rows.view(tx).delete(MEMBER_ENDS + name);
+          else rows.view(tx).put(MEMBER_ENDS + name, utf8(String(before.endMs)));
         });
-        if (page.length === 0) return;
+        after = page.at(-1)?.storageKey;
+        if (after === undefined) return;
       }
     },
   };
 }
 
-function release({ identities, leases, namespaces }: Services, tx: Transaction, path: string, revokes: boolean): void {
+/** Revokes a lease whose membership has ended, forgets one whose membership lasts, and takes one along in a merge. */
+function follow(services: Services, tx: Transaction, member: Member, path: string): void {
+  const { bounds, identities, leases, namespaces } = services;
   const view = identities.rows.view(tx);
-  const bound = LEASE_ROW.read(view, path);
+  const row = MEMBER_LEASE_ROW.read(view, path);
+  if (row === undefined) return;
+  const membership = bounds.membership(tx, { ...member, grant: row.grant });
+  const isRunning = membership !== undefined && Number.isFinite(membership.endMs);
+  if (isRunning && membership.entityId === member.entityId) return;
   view.delete(path);
-  const place = revokes && bound !== undefined ? namespaces.tree(tx, "read").ownerOf(bound) : undefined;
-  if (bound === undefined || place === undefined) return;
+  if (isRunning)
+    MEMBER_LEASE_ROW.write(
+      view,
+      `${MEMBER_LEASES}${member.groupId}/${membership.entityId}${path.slice(path.lastIndexOf("/"))}`,
+      row,
+    );
+  const place = membership === undefined ? namespaces.tree(tx, "read").ownerOf(row) : undefined;
+  if (place === undefined) return;
   inNamespace(tx, place, () => {
-    const found = leases.manager.find(tx, bound.leaseId, "write");
+    const found = leases.manager.find(tx, row.leaseId, "write");
     if (found === undefined) return;
     const { ref, entry } = found;
     if (entry.state === "live") leases.manager.queue(tx, found, { force: false });

@@ -46,23 +46,12 @@ export function mergeEntities(
   const merged: Entity = {
     ...to,
     aliases: [...aliases.values()],
-    groupIds: [...new Set([to, ...from].flatMap(({ groupIds }) => groupIds))],
-    groupEndsMs: latestEnds([to, ...from]),
+    ...groups.joinedMemberships(tx, [to, ...from]),
     mergedIds: [...to.mergedIds, ...from.flatMap(({ id, mergedIds }) => [id, ...mergedIds])],
     lastUpdateTimeMs: Math.floor(nowMs),
   };
   entities.save(tx, to, merged, check);
   groups.touch(tx, merged.groupIds);
-}
-
-/** A membership ends with the last of those of the entities, and never if one of them has no end. */
-function latestEnds(entities: readonly Entity[]): Entity["groupEndsMs"] {
-  const ends = new Map<string, number>();
-  for (const { groupIds, groupEndsMs } of entities) {
-    for (const id of groupIds) ends.set(id, Math.max(ends.get(id) ?? 0, groupEndsMs?.[id] ?? Number.POSITIVE_INFINITY));
-  }
-  const limited = [...ends].filter(([, endMs]) => Number.isFinite(endMs));
-  return limited.length === 0 ? undefined : Object.fromEntries(limited);
 }
 
 function conflict(a: Alias, b: Alias): LogicalError {

@@ -2,13 +2,14 @@
 
 import { calculateTtl } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { boundWarning, secondsUntil } from "@strongroom/core/identity";
 import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
 import { type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";
 
-type Services = Pick<CoreServices, "dependencies" | "leases" | "mounts" | "passwordPolicies">;
+type Services = Pick<CoreServices, "bounds" | "dependencies" | "leases" | "mounts" | "passwordPolicies">;
 
 const FIELDS = {
   url_lease_id: { type: "string", aliases: ["lease_id"], meaning: "trimmed", description: "The ID of the lease." },
@@ -75,7 +76,7 @@ async function renew(
   const held = { leaseId, path, issueTimeMs, expireTimeMs, incrementSeconds, internal };
   const world = { storage: mounts.storage(transaction, mount), nowMs, mount: mount.info, entropy };
   const granted = (await mount.backend.renew?.(world, held)) ?? { ...entry, internal };
-  const { ttlSeconds, warnings } = calculateTtl({
+  const limited = calculateTtl({
     incrementSeconds,
     ttlSeconds: granted.ttlSeconds,
     maxTtlSeconds: granted.maxTtlSeconds,
@@ -85,13 +86,15 @@ async function renew(
     issueTimeMs,
     nowMs,
   });
+  const endMs = services.bounds.endOf(transaction, entry.origin?.bounds ?? []);
+  const ttlSeconds = Math.min(limited.ttlSeconds, secondsUntil(endMs, nowMs));
   const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
   leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });
   if (mount.backend.extend !== undefined) {
     extendAfterCommit(services, context, mount, { ...held, ...renewed });
   }
   context.answerLease({ leaseId, renewable: granted.renewable, ttlSeconds });
-  return warnings;
+  return ttlSeconds < limited.ttlSeconds ? [...limited.warnings, boundWarning(endMs)] : limited.warnings;
 }
 
 /** If the extension fails, so does the request: the client then renews again, which extends it again. */

@@ -74,7 +74,7 @@ export async function* batchTokensIn(
   }
 }
 
-/** Works like `isTokenOf`. A token from before cluster version 9 has no lineage, so its parents and its lease stand in. */
+/** Works like `isTokenOf`. A token from before cluster version 9 has no origin, so its parents and its lease stand in. */
 export function ownerTest({ services, tx }: Review, client: Client): (entry: TokenEntry) => boolean {
   // The audit trail names the tokens that it has traced by their ids.
   const traced: Client = { ...client, kind: "unknown" };
@@ -82,9 +82,9 @@ export function ownerTest({ services, tx }: Review, client: Client): (entry: Tok
     isTokenOf(services, client, entry) || (client.names.tokens.length > 0 && isTokenOf(services, traced, entry));
   const hasRole = (entry: TokenEntry): boolean => {
     const { namespace, names } = client;
-    if (entry.lineage !== undefined || names.roleNames.length === 0 || ownerId(entry) !== namespace.id) return false;
+    if (entry.origin !== undefined || names.roleNames.length === 0 || ownerId(entry) !== namespace.id) return false;
     const lease = inNamespace(tx, namespace, () => services.leases.manager.find(tx, entry.leaseHandle, "read"));
-    const mount = services.mounts.all(tx, "read").entries.enabled(entry.origin);
+    const mount = services.mounts.all(tx, "read").entries.enabled(entry.loginMountUuid);
     const isAtMount = mount !== undefined && client.name.startsWith(mount.path);
     return isAtMount && names.roleNames.some(({ name }) => name === lease?.entry.loginRole);
   };

@@ -2,13 +2,14 @@
 
 import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { refused } from "@strongroom/logical";
 import type { ReviewServices } from "../policies/review.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
-type Services = ReviewServices & Pick<CoreServices, "handle" | "streams">;
+type Services = ReviewServices & Pick<CoreServices, "bounds" | "handle" | "streams">;
 
 export function offboardPaths(services: Services): readonly SystemPath[] {
   return [offboardPath(services), dismissPath(services)];
@@ -62,17 +63,17 @@ function offboardPath(services: Services): SystemPath {
   });
 }
 
-function dismissPath(services: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
+function dismissPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "expiring/dismiss",
     effect: "setting",
     access: "sudo",
     run: "transaction",
     reply: "envelope",
-    fields: { path: { type: "string", description: "The secret as sys/expiring names it.", default: "" } },
+    fields: { path: { type: "string", description: "The item as sys/expiring names it.", default: "" } },
     operations: {
       update: {
-        summary: "Accept that an offboarded client knows a secret.",
+        summary: "Accept that an offboarded client knows a secret, or what a temporary member has set up.",
         async handler({ transaction: tx, namespace, nowMs }, fields) {
           const path = fields.get("path");
           for (const place of placesOf(services, tx, namespace, path)) {
@@ -81,11 +82,16 @@ function dismissPath(services: Pick<CoreServices, "mounts" | "namespaces">): Sys
             );
             if (isDismissed === true) return { kind: "empty" };
           }
-          throw refused(`no offboarding has marked ${JSON.stringify(path)} as due`);
+          if (await dismissTimedChanges(services, { tx, namespace, nowMs }, path)) return { kind: "empty" };
+          throw refused(
+            `no offboarding has marked ${JSON.stringify(path)} as due, and no temporary member has left it`,
+          );
         },
       },
     },
-    synopsis: "Accept that an offboarded client knows a secret.",
-    description: "The secret is no longer due. This is for values that are not confidential, and so will not change.",
+    synopsis: "Accept a due secret, or what a temporary member has set up.",
+    description:
+      "The secret is no longer due. This is for values that are not confidential, and so will not change. " +
+      "An item of the kind left_access leaves the list, and its object stays.",
   });
 }

@@ -184,7 +184,7 @@ export class HolderList {
     if (kind === "group" || kind === "role") return names;
     const logins = entity === undefined ? [] : loginNamesOf(this.#mountsOf(home), entity);
     if (entry === undefined) return Object.assign(names, { logins });
-    const { role = "", creator } = entry.lineage ?? {};
+    const { role = "", creator } = entry.origin ?? {};
     const roles = [role, ...(creator?.roles ?? [])].filter((each) => each !== "" && each.startsWith(this.#within.path));
     return {
       ...names,

@@ -134,7 +134,11 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
   const { services, tx, nowMs } = review;
   for await (const { accessor, entry } of liveTokens(services.tokens.store, tx, nowMs)) {
     await review.pacer.step();
-    if (ownerId(entry) !== home.id || (entry.origin !== "" && !services.mounts.isEnabled(tx, entry.origin))) continue;
+    if (
+      ownerId(entry) !== home.id ||
+      (entry.loginMountUuid !== "" && !services.mounts.isEnabled(tx, entry.loginMountUuid))
+    )
+      continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
     if (identity === undefined) continue;
     yield {

@@ -4,6 +4,7 @@
  */
 import { tokenRowKey } from "@strongroom/barrier";
 import { BackgroundWork } from "@strongroom/core/background";
+import { Bounds, Identities, IdentityRows } from "@strongroom/core/identity";
 import { createLeases, type Leases, type NewLease, type TokenExpiry } from "@strongroom/core/lease";
 import { type MountEntry, Mounts, PLAIN_MOUNT } from "@strongroom/core/mounts";
 import { NamespaceKeys, NamespaceStore, VolatileSecrets } from "@strongroom/core/namespaces";
@@ -51,6 +52,7 @@ export class LeaseWorld {
     };
     const tokens: TokenExpiry = { expire: note("expire"), revoke: note("revoke") };
     const namespaces = new NamespaceStore(node.barrier);
+    const nowMs = (): number => store.logTimeMs();
     this.leases = createLeases({
       store,
       barrier: node.barrier,
@@ -58,6 +60,7 @@ export class LeaseWorld {
       namespaces,
       keys: new NamespaceKeys(node.barrier, namespaces, new VolatileSecrets(node.dependencies)),
       leaseQuotas: new LeaseQuotas(node.dependencies),
+      bounds: new Bounds(new Identities(new IdentityRows(node.barrier), nowMs), namespaces, nowMs),
       entropy: node.dependencies.entropy,
       clock: time,
       timers: time,
@@ -111,6 +114,7 @@ export class LeaseWorld {
       expireTimeMs: nowMs + 3_600_000,
       renewable: true,
       internal: { credential },
+      origin: {},
       ...lease,
     });
   }

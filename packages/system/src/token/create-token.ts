@@ -2,7 +2,7 @@
 
 import { calculateTtl, leastOf, type Namespace, ownerId, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { Bearer, NewToken, TokenEntry, TokenRole } from "@strongroom/core/token";
-import { cleanPolicies, creatorsWith, DEFAULT_POLICY, grantPolicies } from "@strongroom/core/token";
+import { cleanPolicies, DEFAULT_POLICY, grantPolicies } from "@strongroom/core/token";
 import { invalid, type MountInfo } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { Networks, utf8 } from "@strongroom/runtime";
@@ -39,7 +39,7 @@ export interface Maker {
 }
 
 export interface DecidedToken {
-  readonly token: NewToken;
+  readonly token: Omit<NewToken, "origin">;
   readonly warnings: readonly string[];
 }
 
@@ -77,7 +77,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   // A role may grant more than the parent has, networks included.
   const boundCidrs = role === undefined ? inherited.boundCidrs : role.boundCidrs;
   if (Networks.parse(boundCidrs) === undefined) throw invalid("the role's token_bound_cidrs are invalid");
-  const token: NewToken = {
+  const token: DecidedToken["token"] = {
     ...inherited,
     type,
     policies,
@@ -91,10 +91,6 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
     renewable: type === "service" && !endless && wish.renewable && role?.renewable !== false,
     boundCidrs: endless ? [] : boundCidrs,
     role: named?.name ?? "",
-    lineage: {
-      role: named ? `${maker.namespace.path}auth/token/roles/${named.name}` : "",
-      creator: creatorsWith(bearer.entry),
-    },
     noDefaultPolicy: wish.noDefaultPolicy,
     mountUuid: mount.uuid,
     internal: {},
@@ -104,7 +100,7 @@ export function decideToken(wish: TokenWish, maker: Maker): DecidedToken {
   return { token, warnings: uncounted ? [...ttl.warnings, UNCOUNTED] : ttl.warnings };
 }
 
-type Inheritance = Pick<NewToken, "parentHash" | "entityId" | "origin" | "boundCidrs">;
+type Inheritance = Pick<NewToken, "parentHash" | "entityId" | "loginMountUuid" | "boundCidrs">;
 
 /**
  * Decides whether the token is an orphan, and what it takes from its creator. An orphan takes nothing: with the creator's
@@ -117,9 +113,9 @@ function inheritanceOf(
 ): Inheritance {
   if (noParent && !sudo && !orphan) throw invalid("root or sudo privileges required to create orphan token");
   if (orphan || noParent || role?.role.orphan === true)
-    return { parentHash: undefined, entityId: "", origin: "", boundCidrs: [] };
-  const { entityId, origin, boundCidrs } = parent;
-  return { parentHash: bearer.hash, entityId, origin, boundCidrs };
+    return { parentHash: undefined, entityId: "", loginMountUuid: "", boundCidrs: [] };
+  const { entityId, loginMountUuid, boundCidrs } = parent;
+  return { parentHash: bearer.hash, entityId, loginMountUuid, boundCidrs };
 }
 
 /** The parent as far as the new token can inherit from it: policies and entities mean nothing in another namespace. */

@@ -8,14 +8,13 @@ import {
   type SystemContext,
   type SystemPath,
 } from "@strongroom/core/endpoint";
-import { type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
-import { matcher, type TokenRole } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, LogicalError, type LogicalRequest, refused } from "@strongroom/logical";
+import { boundWarning, type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
+import { gatesOfChild, matcher, type TokenRole } from "@strongroom/core/token";
+import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { requireGatesKept } from "../approvals/kept-gates.ts";
 import { decideToken, type TokenWish } from "./create-token.ts";
 import { durationField } from "./duration-field.ts";
-import { issueBound } from "./issue-bound.ts";
 
 type Services = Pick<CoreServices, "budgets" | "identities" | "mounts" | "namespaces" | "policies" | "tokens"> & {
   readonly systems: () => readonly SystemBackend[];
@@ -93,13 +92,13 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
     operations: {
       update: {
         summary: "Create a token with a role.",
-        handler: (context, given, asked) => {
+        handler: (context, given) => {
           const name = given.get("role_name") ?? "";
           const role = services.roles.get(context.transaction, name);
           if (role === undefined) {
             throw refused(`unknown role ${name}`);
           }
-          return create(services, context, given, { asked, orphan: false, role: { name, role } });
+          return create(services, context, given, { orphan: false, role: { name, role } });
         },
       },
     },
@@ -125,7 +124,7 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
     operations: {
       update: {
         summary: orphan ? "Create a token without a parent." : "Create a token.",
-        handler: (context, fields, asked) => create(services, context, fields, { asked, orphan, role: undefined }),
+        handler: (context, fields) => create(services, context, fields, { orphan, role: undefined }),
       },
     },
     synopsis: orphan ? "Create a token without a parent." : "Create a token.",
@@ -140,11 +139,7 @@ async function create(
   services: Services,
   context: SystemContext,
   fields: Fields<CreateFields & FieldSchemas>,
-  {
-    asked,
-    ...by
-  }: {
-    readonly asked: LogicalRequest;
+  by: {
     readonly orphan: boolean;
     readonly role: { readonly name: string; readonly role: TokenRole } | undefined;
   },
@@ -156,6 +151,7 @@ async function create(
   const wish = wishOf(fields);
   const namespace = namespaceOf(transaction);
   const decided = decideToken(wish, { ...by, bearer, namespace, sudo, mount, nowMs, path: request.path });
+  const inherited = context.origin(sudo ? "sudo" : undefined);
   const alias = fields.get("entity_alias").trim().toLowerCase();
   const entity = alias === "" ? undefined : entityOfAlias(identities, context, { alias, mount, role: by.role?.role });
   const token = entity === undefined ? decided.token : { ...decided.token, entityId: entity.id };
@@ -167,14 +163,18 @@ async function create(
   if (wish.id !== "" && tokens.store.lookup(transaction, tokens.store.hash(utf8(wish.id)), "write") !== undefined) {
     throw refused("cannot create a token with a duplicate ID");
   }
-  const issued = issueBound(services, context, asked, token);
-  context.answerAuth(withIdentity(issued.auth, identity));
+  const origin = {
+    ...inherited,
+    role: by.role ? `${namespace.path}auth/token/roles/${by.role.name}` : "",
+    gates: sudo ? undefined : gatesOfChild(bearer.entry, token),
+  };
+  context.answerAuth(withIdentity(tokens.issuer.issue(transaction, { ...token, origin }, nowMs), identity));
   const missing = decided.token.policies.filter(
     (name) => name !== "root" && policies.get(transaction, name) === undefined,
   );
   const warnings = [
     ...decided.warnings,
-    ...issued.warnings,
+    ...(origin.bounds ? [boundWarning(Math.min(...origin.bounds.map(({ endMs }) => endMs)))] : []),
     ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`),
   ];
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };

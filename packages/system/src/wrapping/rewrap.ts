@@ -21,7 +21,7 @@ export function rewrapPath(services: RequestServices & Pick<CoreServices, "wrapp
           if (HeldRequests.find(services, context, found.namespace, found.entry.accessor) !== undefined) {
             throw refused("the token of a request that a gate holds cannot be replaced");
           }
-          context.answerWrap(wrapper.rewrap(context.transaction, found, context.nowMs));
+          context.answerWrap(wrapper.rewrap(context.transaction, found, context.origin(), context.nowMs));
           context.recordEnd?.({ kind: "token", name: found.entry.accessor });
           return { kind: "empty" };
         },

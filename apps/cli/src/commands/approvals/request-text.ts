@@ -28,8 +28,9 @@ export function detailsOf(held: HeldRequest): string {
   );
 }
 
-function requesterOf({ request_entity: { id, name, alias_names } }: HeldRequest): string {
-  return nameOf({ entity_id: id, entity_name: name, alias_names });
+function requesterOf({ request_entity: { id, name, alias_names, created_by } }: HeldRequest): string {
+  const requester = nameOf({ entity_id: id, entity_name: name, alias_names });
+  return created_by ? `${requester}, with a token from ${created_by.join(", ")}` : requester;
 }
 
 function subjectOf({

@@ -1,0 +1,61 @@
+/** Derives the parts of an origin that follow from the creating token alone. The pipeline adds the bounds. */
+import { creatorEntities, type GatedCreator, type Origin, refused, type TokenCreators } from "@strongroom/logical";
+import { ORIGINS } from "../node/cluster-view.ts";
+import type { TokenEntry } from "./token-entry.ts";
+
+/** The length of each list of an origin. It bounds a token's row, each of its audit records, and the work of a request. */
+export const ORIGIN_LIST_MAX = 16;
+
+/** Returns the creators of something that `token` creates. */
+export function creatorsWith(token: TokenEntry): TokenCreators {
+  const own = {
+    accessors: [token.accessor],
+    roles: [token.origin?.role ?? ""],
+    entityId: token.entityId,
+    displayName: token.displayName,
+  };
+  return joinedCreators(own, token.origin?.creator);
+}
+
+/** Puts `near` before `far`. */
+export function joinedCreators(near: TokenCreators, far: TokenCreators | undefined): TokenCreators {
+  const { entityId, displayName } = far ?? near;
+  const entityIds = bounded([...creatorEntities(near), ...creatorEntities(far)]);
+  return {
+    accessors: bounded([...near.accessors, ...(far?.accessors ?? [])]),
+    roles: bounded([...near.roles, ...(far?.roles ?? [])]),
+    entityId,
+    displayName,
+    ...(entityIds.some((id) => id !== entityId) && { entityIds }),
+  };
+}
+
+/**
+ * Returns the creators whose gates a child meets that `parent` makes without sudo. One with the child's own policies and
+ * entity adds nothing. Throws `LogicalError` if they are too many, since leaving one out would lift its gates.
+ */
+export function gatesOfChild(parent: TokenEntry, child: GatedCreator): Origin["gates"] {
+  const keyOf = ({ policies, entityId }: GatedCreator): string => JSON.stringify([policies, entityId]);
+  const all = [{ policies: parent.policies, entityId: parent.entityId }, ...(parent.origin?.gates ?? [])];
+  const creators = new Map(all.map((each) => [keyOf(each), each]));
+  creators.delete(keyOf(child));
+  if (creators.size > ORIGIN_LIST_MAX) {
+    throw refused(
+      `a token can descend from at most ${ORIGIN_LIST_MAX} creators with other policies or entities: create it from a login, or with sudo`,
+    );
+  }
+  return creators.size === 0 ? undefined : [...creators.values()];
+}
+
+/** Returns the part of an origin that all members of the cluster respect. */
+export function storedOrigin(origin: Origin, clusterVersion: number): Origin {
+  if (clusterVersion >= ORIGINS) return origin;
+  const { role, creator } = origin;
+  return { role, creator: creator && { ...creator, entityIds: undefined } };
+}
+
+/** Keeps the nearest names and the last, which belongs to the login. */
+function bounded(names: readonly string[]): readonly string[] {
+  const chain = [...new Set(names)].filter((name) => name !== "");
+  return chain.length <= ORIGIN_LIST_MAX ? chain : [...chain.slice(0, ORIGIN_LIST_MAX - 1), ...chain.slice(-1)];
+}

@@ -1,0 +1,23 @@
+/** Credentials that a token makes for other clients, and that outlast it, such as secret IDs. An offboarding lists them. */
+import type { Origin } from "./origin.ts";
+import type { LogicalStorage } from "./storage.ts";
+
+export interface IssuedCredential {
+  /** The path of the role that it logs in to, below the mount. */
+  readonly rolePath: string;
+  /** The logins that it admits name it as `TokenGrant.credential`. */
+  readonly accessor: string;
+  /** Undefined if it was made before cluster version 10, or by another server. */
+  readonly origin: Origin | undefined;
+  /** The update that destroys it. The path is below the mount. */
+  readonly destroy: { readonly path: string; readonly body: Readonly<Record<string, string>> };
+}
+
+export interface CredentialHooks {
+  /** Names one credential, such as "secret ID". */
+  readonly noun: string;
+  /** Yields those that are valid. */
+  list(storage: LogicalStorage, nowMs: number): AsyncIterable<IssuedCredential>;
+  /** Replaces the origin of one, if it still exists. */
+  adopt(storage: LogicalStorage, credential: Pick<IssuedCredential, "rolePath" | "accessor">, origin: Origin): void;
+}
