@@ -37,6 +37,8 @@ describe("offboard", () => {
     expect(sent()).toEqual(["GET /v1/sys/offboard/mia"]);
     await harness.run(["offboard", "-rotate", "mia"], { answer: "yes" });
     expect(sent().at(-1)).toBe('PUT /v1/sys/offboard/mia {"since":"","rotate":true,"self":false}');
+    await harness.run(["offboard", "-yes", "-destroy-secret-ids", "-adopt-unowned-secret-ids", "mia"]);
+    expect(sent().at(-1)).toContain('"destroy_secret_ids":true,"adopt_unowned_secret_ids":true}');
   });
 
   it("exits with 3 and says why if it is not clean, in each format", async () => {

@@ -10,7 +10,7 @@ import { reportOf, reportText } from "./offboard-report.ts";
 
 export const offboard: Command = defineCommand({
   usage: "[options] CLIENT",
-  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans and leases, and stops links and webhooks. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
+  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
@@ -24,6 +24,12 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     ...FORMAT_FLAG,
     plan: { kind: "switch", help: "List what the client holds and knows, and change nothing." },
     rotate: { kind: "switch", help: "Rotate the secrets that the client knows, if they have a rotation." },
+    "destroy-secret-ids": {
+      kind: "switch",
+      help: "Destroy the secret IDs that the client has made, and end their logins.",
+    },
+    "adopt-secret-ids": { kind: "switch", help: "Keep the secret IDs that the client has made, as your own." },
+    "adopt-unowned-secret-ids": { kind: "switch", help: "Become the owner of all secret IDs that have none." },
     since: { kind: "string", value: "TIME", help: "Search for reads only since then, such as 720h or 2026-01-02." },
     self: { kind: "switch", help: "Go on although the token in use is the client's." },
     yes: { kind: "switch", help: "Do not ask at a terminal." },
@@ -38,6 +44,11 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     // The server ends the request in time, and a search of a long trail sends nothing before that.
     const api = new ServerApi({ ...connection, timeoutMs: connection.timeoutMs ?? 0 });
     const { since = "", rotate, self } = flags;
+    const secretIds = {
+      destroy_secret_ids: flags["destroy-secret-ids"] || undefined,
+      adopt_secret_ids: flags["adopt-secret-ids"] || undefined,
+      adopt_unowned_secret_ids: flags["adopt-unowned-secret-ids"] || undefined,
+    };
     const path = `sys/offboard/${name}`;
     const plan = () => api.call({ method: "GET", path, query: since === "" ? {} : { since } });
     if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
@@ -48,7 +59,7 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     }
     const { json } = await (flags.plan
       ? plan()
-      : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self }) }));
+      : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self, ...secretIds }) }));
     const report = reportOf(json);
     await print(context, format, { body: json ?? {}, table: () => reportText(report) });
     return exitCodeOf(report.verdict);

@@ -45,7 +45,7 @@ export interface Standing extends Pick<StandingAccess, "kind" | "path" | "name" 
 }
 
 /** The standing access of `sys/`. Its storage is the identity store, and its rows have a delegation from cluster version 10 on. */
-export type SystemStanding = Omit<StandingHooks, "followers">;
+export type SystemStanding = Pick<StandingHooks, "list" | "rebind" | "remove">;
 
 interface StandingParts extends MandateParts {
   readonly namespaces: NamespaceStore;

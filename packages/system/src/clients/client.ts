@@ -5,7 +5,7 @@ import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
 import type { Standing } from "@strongroom/core/standing";
 import type { TokenEntry } from "@strongroom/core/token";
-import { creatorEntities } from "@strongroom/logical";
+import { creatorEntities, type TokenCreators } from "@strongroom/logical";
 import type { Review } from "../policies/review.ts";
 
 export type Client = {
@@ -45,6 +45,26 @@ export function isTokenOf(services: Pick<CoreServices, "dependencies">, client: 
     displayNames: [displayName, origin?.creator?.displayName ?? ""],
     roleName: origin === undefined ? roleNameOf(displayName, entry.meta) : "",
     namespaceId: ownerId(entry),
+  });
+}
+
+/** True if the client is among the creators of something in a namespace. */
+export function isCreatorOf(
+  services: Pick<CoreServices, "dependencies">,
+  client: Client,
+  creator: TokenCreators | undefined,
+  namespaceId: string,
+): boolean {
+  if (creator === undefined) return false;
+  const { accessors, roles, displayName } = creator;
+  return isNamed(client.names, {
+    tokens:
+      client.names.tokens.length === 0 ? [] : [...accessors, ...accessors.map((each) => auditIdOf(services, each))],
+    entityIds: creatorEntities(creator),
+    roles,
+    displayNames: [displayName],
+    roleName: "",
+    namespaceId,
   });
 }
 

@@ -1,12 +1,12 @@
 import { enclosingOwner, inNamespace, isBehindSeal, lockedBy, type Namespace, ownerId } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
-import { hasExpired, type TokenEntry } from "@strongroom/core/token";
+import { hasExpired, type TokenEntry, WRAPPING_POLICY } from "@strongroom/core/token";
 import { toHex } from "@strongroom/runtime";
-import { KEY_KIND, makeKey, prefixRange } from "@strongroom/storage";
+import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import type { Review } from "../policies/review.ts";
 
-const TOKEN_ROWS = prefixRange(makeKey(KEY_KIND.token));
+export const TOKEN_ROWS: KeyRange = prefixRange(makeKey(KEY_KIND.token));
 
 export interface HeldToken {
   /** Undefined for a record of batch tokens. */
@@ -24,6 +24,8 @@ export interface Holdings {
   readonly standing: readonly Standing[];
   /** Links and webhooks that may be the client's, since no owner is recorded. */
   readonly ownerless: readonly Standing[];
+  /** Wrapping tokens from before cluster version 10, which may be the client's too. */
+  readonly unownedWrappings: readonly TokenEntry[];
   /** True if the client has a valid token in a namespace above the request's. */
   readonly isAbove: boolean;
   /** Says what could not be examined. */
@@ -38,11 +40,14 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const isOwn = ownerTest(review, client);
   const tokens: HeldToken[] = [];
   const unseen = new Set<string>();
+  const unownedWrappings: TokenEntry[] = [];
   let isAbove = false;
   for await (const { key, row } of review.tx.rows(TOKEN_ROWS)) {
     const entry = services.tokens.store.openUncached(key, row);
-    if (!isOwn(entry)) continue;
     const [namespace, isLive] = [byId.get(ownerId(entry)), !entry.closing && !hasExpired(entry, nowMs)];
+    const isUnowned = entry.origin === undefined && entry.policies[0] === WRAPPING_POLICY;
+    if (isUnowned && isLive && namespace !== undefined) unownedWrappings.push(entry);
+    if (!isOwn(entry)) continue;
     if (namespace !== undefined) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
     else if (isLive && enclosingOwner(within, entry)) isAbove = true;
   }
@@ -60,7 +65,7 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       else if (isOwnerOf(review, client, each)) standing.push(each);
     }
   }
-  return { namespaces, tokens, standing, ownerless, isAbove, unseen: [...unseen] };
+  return { namespaces, tokens, standing, ownerless, unownedWrappings, isAbove, unseen: [...unseen] };
 }
 
 export async function* batchTokensIn(

@@ -3,8 +3,9 @@
 import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
-import { refused } from "@strongroom/logical";
+import { invalidField, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../policies/review.ts";
+import type { CredentialWish } from "./issued-credentials.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
@@ -34,6 +35,21 @@ function offboardPath(services: Services): SystemPath {
       },
       rotate: { type: "bool", description: "Rotate the known secrets that have a rotation.", default: false },
       self: { type: "bool", description: "Go on although the client has the token of this request.", default: false },
+      destroy_secret_ids: {
+        type: "bool",
+        description: "Destroy the secret IDs that the client has made, and revoke the tokens of their logins.",
+        default: false,
+      },
+      adopt_secret_ids: {
+        type: "bool",
+        description: "Keep the secret IDs that the client has made, with the caller as their owner.",
+        default: false,
+      },
+      adopt_unowned_secret_ids: {
+        type: "bool",
+        description: "Make the caller the owner of all secret IDs that have none.",
+        default: false,
+      },
     },
     operations: {
       read: {
@@ -52,6 +68,10 @@ function offboardPath(services: Services): SystemPath {
             since: sinceOf(fields.get("since")),
             rotates: fields.get("rotate"),
             includesSelf: fields.get("self"),
+            credentials: {
+              own: fateOf({ destroys: fields.get("destroy_secret_ids"), adopts: fields.get("adopt_secret_ids") }),
+              adoptsUnowned: fields.get("adopt_unowned_secret_ids"),
+            },
           }),
       },
     },
@@ -61,6 +81,11 @@ function offboardPath(services: Services): SystemPath {
       'secrets that the client knows as due. "verdict" answers whether nothing is left: yes, no or unknown. ' +
       '"problems" has all reasons. It can be repeated.',
   });
+}
+
+function fateOf({ destroys, adopts }: Readonly<Record<"destroys" | "adopts", boolean>>): CredentialWish["own"] {
+  if (destroys && adopts) throw invalidField("destroy_secret_ids and adopt_secret_ids exclude each other");
+  return destroys ? "destroy" : adopts ? "adopt" : "keep";
 }
 
 function dismissPath(services: Services): SystemPath {

@@ -5,7 +5,7 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import { innerRequest, PermissionDeniedError } from "@strongroom/core/request";
 import type { Commands } from "@strongroom/core/token";
 import type { FieldSchemas } from "@strongroom/logical";
-import { StrongroomError } from "@strongroom/runtime";
+import { StrongroomError, utf8 } from "@strongroom/runtime";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { Report } from "./report.ts";
 
@@ -55,16 +55,22 @@ export class Offboarding {
    * Makes a request with the caller's token, which is authorized and audited like any other. Returns its error, or "". The
    * error only explains: the state afterwards decides whether something is left.
    */
-  async request(operation: "update" | "delete", path: string): Promise<string> {
+  async request(
+    operation: "update" | "delete",
+    path: string,
+    fields?: Readonly<Record<string, string>>,
+  ): Promise<string> {
     const shared = innerRequest(this.context.request);
     const id = `${shared.id}.${++this.#requests}`;
     try {
-      await this.services.handle({ ...shared, id, operation, path, query: new Map() });
+      const body = fields && { body: utf8(JSON.stringify(fields)), contentType: "application/json" };
+      await this.services.handle({ ...shared, id, operation, path, query: new Map(), ...body });
       return "";
     } catch (error) {
       if (!(error instanceof StrongroomError)) throw error;
       const isGated = error instanceof PermissionDeniedError && error.subcode === "approval_required";
-      const command = `strongroom ${operation === "delete" ? "delete" : "write -f"} -approval-reason=REASON ${path}`;
+      const target = [path, ...Object.entries(fields ?? {}).map((pair) => pair.join("="))].join(" ");
+      const command = `strongroom ${operation === "delete" ? "delete" : "write -f"} -approval-reason=REASON ${target}`;
       const text = error.message.replace(/^1 error occurred:\s*\* /, "").trim();
       const failure = isGated ? `${text}. Ask for it with \`${command}\`, and then repeat` : text;
       this.failures.set(path, failure);

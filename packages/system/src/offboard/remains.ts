@@ -5,6 +5,7 @@ import { isEntityId, resolveClient } from "../clients/resolve-client.ts";
 import { unrecordedLeases } from "./held-leases.ts";
 import type { History } from "./history.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
+import { reportCredentials } from "./issued-credentials.ts";
 import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
 import type { Target } from "./target.ts";
@@ -62,12 +63,24 @@ export async function reportRemains(
   await reportLimits(run, opened, holdings);
 }
 
-/** Reports the links and webhooks, and what an offboarding cannot see or end. */
+/** Reports the links, webhooks and issued credentials, and what an offboarding cannot see or end. */
 export async function reportLimits(run: Offboarding, { target, history }: Case, holdings: Holdings): Promise<void> {
   const { report, services } = run;
   for (const each of [...holdings.standing, ...holdings.ownerless]) report.standing(each);
   for (const { kind, namespace, path } of holdings.ownerless) {
     report.doubts.add(`the ${kind} ${report.pathOf(namespace, path)} has no owner: adopt or delete it`);
+  }
+  await reportCredentials(
+    run,
+    history?.client ?? target.client,
+    target.role && report.pathOf(target.client.namespace, target.role),
+  );
+  for (const { accessor, path, expireTimeMs } of holdings.unownedWrappings) {
+    const detail = `${path}, until ${formatTimestamp(expireTimeMs)}`;
+    report.grant({ kind: "wrapping token", name: accessor, state: "unowned", detail });
+    report.doubts.add(
+      "wrapping tokens from before the upgrade have no owner: revoke them by their accessors, or let them expire",
+    );
   }
   if (holdings.isAbove) report.problems.add("the client belongs to a namespace above this one");
   for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.doubts.add(text);

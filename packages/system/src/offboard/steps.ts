@@ -1,9 +1,11 @@
 /** The steps of an offboarding and of its plan, in their order (ADR 43). */
 import { tokenIdOf } from "@strongroom/audit";
 import { inNamespace, isBehindSeal } from "@strongroom/core/common";
+import { ORIGINS } from "@strongroom/core/node";
 import { clientSubjects, hasCutoffs } from "@strongroom/core/token";
 import { invalid, type LogicalResponse, refused } from "@strongroom/logical";
 import { StrongroomError } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { unknownClient } from "../clients/resolve-client.ts";
 import { awaitLeases, suspectsAmong } from "./await-leases.ts";
@@ -11,6 +13,7 @@ import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { type HeldLease, strayLeases } from "./held-leases.ts";
 import { History } from "./history.ts";
 import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
+import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
@@ -27,6 +30,7 @@ export interface Wish {
   readonly rotates: boolean;
   /** True if the caller accepts that its own token ends. */
   readonly includesSelf: boolean;
+  readonly credentials: CredentialWish;
 }
 
 interface Opened extends Case {
@@ -62,6 +66,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   if (opened.isSelf && !wish.includesSelf) {
     throw invalid('the client has the token of this request: use another token, or confirm with "self"');
   }
+  if (wish.credentials.adoptsUnowned && (await run.review(({ tx }) => clusterVersionOf(tx))) < ORIGINS)
+    throw refused("secret IDs have owners from cluster version 10 on: upgrade all members");
   const startMs = services.dependencies.clock.wallMs();
   await endLogins(run, target);
   let { holdings, leases } = await endHoldings(run, target, target.client);
@@ -75,9 +81,10 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     await history.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
     await history.addReadsOf(holdings.standing);
   }
+  const hasNoCredentials = await settleCredentials(run, history?.client ?? target.client, wish.credentials);
   await markDue(run, await secretsOf(run, history, holdings));
   const isShutOut = !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
-  const rotates = wish.rotates && isShutOut && target.openAt === undefined;
+  const rotates = wish.rotates && isShutOut && hasNoCredentials && target.openAt === undefined;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
   const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;

@@ -1,0 +1,135 @@
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { setClusterVersion } from "../testing/cluster-version.ts";
+import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
+
+const ROLE = "auth/approle/role/ci";
+const WEBHOOK = "sys/approvals/webhook";
+const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "sudo"] }';
+const CLEAN = { clean: true, verdict: { answer: "yes" } };
+
+let world: ApprovalWorld;
+
+async function open(version: number) {
+  world = await ApprovalWorld.open(version);
+  await world.policy("more", ALL);
+  await world.write("secret/rotation/db", { period: "720h", key: "password" });
+  await world.write("sys/auth/approle", { type: "approle" });
+  await world.write(ROLE, { role_id: "ci", token_policies: "more" });
+}
+
+beforeEach(() => open(10));
+afterEach(() => world.close());
+
+const as = (token: string, path: string, body: object = {}) => world.call("eve", "update", path, { token, body });
+const secretId = async (token = world.token("eve")) =>
+  bodyOf(await as(token, `${ROLE}/secret-id`)) as { secret_id: string; secret_id_accessor: string };
+const logIn = async ({ secret_id }: { secret_id: string }) =>
+  authOf(await as("", "auth/approle/login", { role_id: "ci", secret_id })).token;
+const wrap = async (user: "ann" | "eve") =>
+  wrapOf(await world.call(user, "read", "secret/data/db", { wrapTtlSeconds: 86_400 }));
+const read = (token: string) => world.nodes[0].call("read", "secret/data/db", { token });
+
+/** Each node of this world searches only its own audit trail. */
+async function offboard(body: object = {}) {
+  world.time.jumpWall(10_000);
+  return bodyOf(await world.nodes[0].call("update", "sys/offboard/eve", { body, token: world.token("cat") }));
+}
+
+describe("the offboarding of Eve", () => {
+  it("ends her wrapping tokens, also a rewrapped one, and stops her webhook for approvals", async () => {
+    let calls = 0;
+    const receiver = createServer((_request, response) => void response.end(String(++calls))).listen(0, "127.0.0.1");
+    onTestFinished(() => receiver.close().closeAllConnections());
+    await once(receiver, "listening");
+    const orphan = authOf(await as(world.token("eve"), "auth/token/create-orphan")).token;
+    await as(orphan, WEBHOOK, { webhook_url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/` });
+    const rewrap = async (user: "ann" | "eve", { token }: { token: string }) =>
+      wrapOf(await as(world.token(user), "sys/wrapping/rewrap", { token }));
+    const hers = [await wrap("eve"), await rewrap("ann", await wrap("eve")), await rewrap("eve", await wrap("ann"))];
+    const other = await wrap("ann");
+    expect(await offboard()).toMatchObject({ ...CLEAN, standing: [{ path: WEBHOOK, state: "stopped" }] });
+    for (const { token } of hers)
+      await expect(world.write("sys/wrapping/unwrap", { token })).rejects.toThrow("not valid");
+    await world.write("sys/wrapping/lookup", { token: other.token });
+    const { id } = await world.read("identity/group/name/security");
+    await world.write("identity/group/name/prod", { approver_group_ids: [id], max_access_ttl: "1h" });
+    const notify = async () => {
+      await as(world.token("ann"), "sys/approvals/access", { group: "prod", ttl: 60, reason: "incident" });
+      await expect.poll(() => world.pass(1).then(() => world.rows("approval-notice/"))).toEqual([]);
+      return calls;
+    };
+    expect(await notify()).toBe(0);
+    await world.write(WEBHOOK, { adopt: true });
+    expect(await notify()).toBe(1);
+  });
+
+  it("keeps her secret IDs, and is not clean until they are adopted", async () => {
+    const [hers, anns] = [await secretId(), await secretId(world.token("ann"))];
+    await read(world.token("eve"));
+    const grants = (state: string) => [{ kind: "secret ID", name: hers.secret_id_accessor, state, detail: ROLE }];
+    expect(await world.read("sys/offboard/eve")).toMatchObject({ grants: grants("live") });
+    const reasons = [
+      expect.stringContaining("nothing was rotated"),
+      expect.stringContaining("accepts 1 secret ID that"),
+    ];
+    expect(await offboard({ rotate: true })).toMatchObject({
+      verdict: { answer: "no", reasons },
+      grants: grants("live"),
+    });
+    await expect(offboard({ adopt_secret_ids: true, destroy_secret_ids: true })).rejects.toThrow("exclude each other");
+    expect(await offboard({ adopt_secret_ids: true, rotate: true })).toMatchObject({
+      ...CLEAN,
+      grants: grants("adopted"),
+      secrets: [{ state: "rotated" }],
+    });
+    await Promise.all([logIn(hers), logIn(anns)]);
+    expect(await world.read("sys/offboard/cat")).toMatchObject({ grants: grants("live") });
+  });
+
+  it("destroys her secret IDs with all that descends from their logins, and no others", async () => {
+    const [hers, anns] = [await secretId(), await secretId(world.token("ann"))];
+    const [service, kept] = [await logIn(hers), await logIn(anns)];
+    const derived = await secretId(service);
+    const orphan = authOf(await as(service, "auth/token/create-orphan")).token;
+    await as(orphan, "secret/references/web", { keys: { pw: "secret/db#password" } });
+    await world.write(ROLE, { token_type: "batch" });
+    const [batch, keptBatch] = [await logIn(derived), await logIn(anns)];
+    const destroyed = { state: "destroyed" };
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject({ ...CLEAN, grants: [destroyed, destroyed] });
+    for (const each of [hers, derived]) await expect(logIn(each)).rejects.toThrow("invalid role or secret ID");
+    for (const token of [service, orphan, batch]) await expect(read(token)).rejects.toThrow("permission denied");
+    expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
+    await Promise.all([read(kept), read(keptBatch)]);
+  });
+
+  it("is not clean if the caller may not destroy them", async () => {
+    await secretId();
+    await world.policy("own", 'path "auth/approle/*" { capabilities = ["deny"] }');
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject({
+      verdict: { answer: "no", reasons: [expect.stringContaining("permission denied")] },
+    });
+  });
+
+  it("reports what 0.4.0 has made as without an owner, and leaves it working", async () => {
+    await world.close();
+    await open(9);
+    const [secret, wrapping] = [await secretId(), await wrap("eve")];
+    await as(world.token("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" });
+    await expect(world.write("sys/standing/stop", { path: WEBHOOK })).rejects.toThrow("cluster version 10");
+    await expect(offboard({ adopt_unowned_secret_ids: true })).rejects.toThrow("cluster version 10");
+    for (const node of world.nodes) await setClusterVersion(node, 10);
+    expect(await offboard()).toMatchObject({
+      verdict: { answer: "unknown" },
+      standing: [{ path: WEBHOOK, state: "running", has_owner: false }],
+      grants: [secret.secret_id_accessor, wrapping.accessor].map((name) => ({ name, state: "unowned" })),
+    });
+    await logIn(secret);
+    await world.write("sys/wrapping/unwrap", { token: wrapping.token });
+    await world.write(WEBHOOK, { adopt: true });
+    expect(await offboard({ adopt_unowned_secret_ids: true })).toMatchObject(CLEAN);
+  });
+});
