@@ -55,6 +55,18 @@ describe("an azure role", () => {
     }
   });
 
+  it("may be bound to a resource alone", async () => {
+    const { logIn, shop, write } = await open();
+    const bounds = { bound_service_principal_ids: "", bound_subscription_ids: shop.subscription_id };
+    await write("role/web", { ...bounds, bound_resource_groups: "shop" });
+    await logIn(shop);
+    await write("role/web", { bound_resource_groups: "bank" });
+    await expect(logIn(shop)).rejects.toThrow("not authorized");
+    await expect(write("role/web", { bound_subscription_ids: "", bound_resource_groups: "" })).rejects.toThrow(
+      "at least one",
+    );
+  });
+
   it("refuses the name of another machine that has the same identity", async () => {
     const { logIn, shop, azure, machine } = await open({ bound_locations: "westeurope" });
     const shared = azure.addResource("identities", `${IDENTITIES}/shared`, {});

@@ -1,4 +1,5 @@
 import { buffer } from "node:stream/consumers";
+import { setClusterVersion } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterAll, beforeEach, describe, expect, it, vi } from "vitest";
 import { type LoginMount, openMount, serve } from "./login-mount.ts";
@@ -8,7 +9,7 @@ const MINUTE_MS = 60_000;
 const INVALID = "invalid certificate or no client certificate supplied";
 const openssl = new Openssl();
 const root = openssl.issue("/CN=root", { extensions: [CA] });
-const web = openssl.issue("/OU=shop/CN=web", {
+const web = openssl.issue("/O=Payments/OU=shop/CN=web", {
   by: root,
   flags: "-set_serial 255",
   extensions: [
@@ -58,13 +59,30 @@ describe("a certificate login", () => {
     ["allowed_dns_sans", "*.shop.test", "web"],
     ["allowed_email_sans", "ops@*", "web.shop.test"],
     ["allowed_uri_sans", "spiffe://shop.test/*", "spiffe://shop.test"],
+    ["allowed_organizations", "Pay*", "shop"],
     ["allowed_organizational_units", "shop", "web"],
     ["required_extensions", "2.999.1:b*,hex:2.5.29.14:04020A0B", "2.999.1:blue,2.999.2:*"],
   ])("checks %s", async (field, matching, other) => {
+    await setClusterVersion(mount.world.leader, 10);
     await mount.write("certs/shop", { [field]: matching });
     await login(web);
     await mount.write("certs/shop", { [field]: other });
     await expect(login(web)).rejects.toThrow("failed to match all constraints");
+  });
+
+  it("names a refused certificate only with enable_metadata_on_failures", async () => {
+    await mount.write("certs/shop", { allowed_common_names: "db" });
+    await expect(login(web)).rejects.toThrow(/login certificate$/);
+    await mount.write("config", { enable_metadata_on_failures: true });
+    await expect(login(web)).rejects.toThrow('(common_name="web" serial_number="255" subject_key_id="0a:0b" authority');
+  });
+
+  it("takes ocsp_ca_certificates in base64, and shows them as they were written", async () => {
+    for (const text of [Buffer.from(root.cert).toString("base64"), root.cert]) {
+      await mount.write("certs/shop", { ocsp_ca_certificates: text });
+      await mount.write("certs/shop", { ttl: 60 });
+      expect(await mount.read("certs/shop")).toMatchObject({ ocsp_ca_certificates: text });
+    }
   });
 
   it("with a trusted client certificate admits no other (CVE-2024-2048, CVE-2025-6037)", async () => {

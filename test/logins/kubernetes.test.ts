@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "@strongroom/api/testing";
-import { wireCode } from "@strongroom/system/testing";
+import { bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openMount, serve } from "./login-mount.ts";
 
@@ -129,5 +129,36 @@ describe("a placeholder as kubernetes_ca_cert", () => {
     });
     expect(await wireCode(logIn())).toContain("certificate was not accepted");
     expect(await wireCode(trust(LOCALHOST_CERTIFICATE.slice(0, 300)))).toContain("damaged or cut off");
+  });
+});
+
+describe("use_annotations_as_alias_metadata", () => {
+  it("copies the account's annotations to the alias at each login, and refuses a login without them", async () => {
+    const { world, server, logIn } = await open();
+    await setClusterVersion(world.leader, 10);
+    await world.call("patch", "auth/it/config", {
+      body: { use_annotations_as_alias_metadata: true },
+      contentType: "application/merge-patch+json",
+    });
+    const annotate = (key: string, value: string) => {
+      server.metadata = {
+        uid: USER.uid,
+        annotations: { [`vault.hashicorp.com/alias-metadata-${key}`]: value, other: "x" },
+      };
+    };
+    for (const team of ["pay", "ship"]) {
+      annotate("team", team);
+      const { entityId, metadata } = await logIn();
+      const { aliases } = bodyOf(await world.call("read", `identity/entity/id/${entityId}`)) as {
+        aliases: { metadata: object }[];
+      };
+      const { role: _, ...facts } = metadata ?? {};
+      expect(aliases[0]?.metadata).toEqual({ ...facts, team });
+      expect(facts).not.toHaveProperty("team");
+    }
+    annotate("service_account_name", "admin");
+    await expect(logIn()).rejects.toThrow("reserved key service_account_name");
+    server.metadata = { uid: "another" };
+    await expect(logIn()).rejects.toThrow("no longer exists");
   });
 });

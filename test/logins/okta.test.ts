@@ -1,5 +1,5 @@
 import { OktaServer } from "@strongroom/cloud/testing";
-import { bodyOf } from "@strongroom/system/testing";
+import { bodyOf, setClusterVersion } from "@strongroom/system/testing";
 import { describe, expect, it, vi } from "vitest";
 import { listening, openMount } from "./login-mount.ts";
 
@@ -86,5 +86,19 @@ describe("an okta login", () => {
     await expect(renew({ token })).rejects.toThrow("policies have changed");
     user.password = "new";
     await expect(renew({ token })).rejects.toThrow("no longer accepted");
+  });
+});
+
+describe("production", () => {
+  it("chooses another address, which waits for cluster version 10 and gives way to base_url", async () => {
+    const { world, write, read } = await openMount("okta");
+    await write("config", { org_name: "shop", api_token: "t", production: true });
+    await expect(write("config", { production: false })).rejects.toThrow("needs cluster version 10");
+    await setClusterVersion(world.leader, 10);
+    await expect(write("config", { production: false })).rejects.toThrow("api_token");
+    await write("config", { production: false, api_token: "t" });
+    expect(await read("config")).toMatchObject({ production: false });
+    await write("config", { base_url: "oktapreview.com" });
+    expect(await read("config")).not.toHaveProperty("production");
   });
 });

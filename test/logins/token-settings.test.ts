@@ -2,7 +2,15 @@
 import { approleFactory, userpassFactory } from "@strongroom/auth";
 import type { PasswordHasher } from "@strongroom/logical";
 import { kvFactory } from "@strongroom/secrets";
-import { authOf, bodyOf, openPair, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
+import {
+  authOf,
+  bodyOf,
+  openPair,
+  ROLES,
+  setClusterVersion,
+  type TestNode,
+  wireCode,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 /** Replaces the slow hash. */
@@ -27,6 +35,35 @@ describe.each(ROLES)("on the %s", (asked) => {
   beforeEach(async () => {
     ({ node } = await openPair(asked, [kvFactory, userpassFactory, approleFactory], { kdf }));
     for (const type of ["userpass", "approle"]) await node.call("update", `sys/auth/${type}`, { body: { type } });
+  });
+
+  describe("alias_metadata", () => {
+    it("is the custom metadata of a new alias, which policies can deny by", async () => {
+      const settings = { role_id: "web", token_policies: "app", alias_metadata: { barred: "prod" } };
+      await setClusterVersion(node, 9);
+      expect(await write(ROLE, settings)).toContain("alias_metadata needs cluster version 10");
+      expect(await write(ROLE, { alias_metadata: {} })).toBe("ok");
+      await setClusterVersion(node, 10);
+      expect(await write(ROLE, { alias_metadata: { a: "x".repeat(513) } })).toContain("values of at most 512");
+      await write(ROLE, settings);
+      await write(ROLE, { token_ttl: 60 });
+      expect(await read(ROLE)).toMatchObject({ alias_metadata: { barred: "prod" } });
+
+      const { accessor } = await read("sys/auth/approle");
+      const barred = `{{identity.entity.aliases.${String(accessor)}.custom_metadata.barred}}`;
+      const policy = `path "kv/*" { capabilities = ["read"] } path "kv/${barred}/*" { capabilities = ["deny"] }`;
+      await write("sys/policies/acl/app", { policy });
+      const allowed = async () => {
+        const body = { role_id: "web", secret_id: await newSecretId() };
+        const { token } = authOf(await node.call("update", "auth/approle/login", { body, token: null }));
+        return bodyOf(
+          await node.call("update", "sys/capabilities-self", { token, body: { paths: ["kv/prod/db", "kv/dev/db"] } }),
+        );
+      };
+      expect(await allowed()).toEqual({ "kv/prod/db": ["deny"], "kv/dev/db": ["read"] });
+      await write(ROLE, { alias_metadata: { barred: "dev" } });
+      expect(await allowed()).toEqual({ "kv/prod/db": ["deny"], "kv/dev/db": ["read"] });
+    });
   });
 
   describe("token_strictly_bind_ip", () => {

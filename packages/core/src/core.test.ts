@@ -77,6 +77,7 @@ describe("init and unseal", () => {
       migration: false,
       recovery_seal: false,
       storage_type: "raft",
+      removed_from_cluster: false,
     });
     const wrong = { key: "11".repeat(33) };
     expect(await wireCode(node.call("update", "sys/unseal", { body: wrong }))).toMatch(/^wrong_share/);

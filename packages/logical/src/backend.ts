@@ -148,6 +148,8 @@ export interface LoginRole {
   readonly noDefaultPolicy: boolean;
   /** The alias that all of its logins have; absent if that depends on the login. */
   readonly alias?: { readonly name: string; readonly metadata: ReadonlyMap<string, string> };
+  /** The custom metadata of the aliases that its logins create. */
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>> | undefined;
   /** A login computes further policies from its claims. */
   readonly computesPolicies?: true;
   /** Differs from that of a deleted role with the same name, in a method that tells them apart. */

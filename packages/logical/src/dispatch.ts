@@ -7,6 +7,7 @@ import { LogicalError } from "@strongroom/runtime";
 import { JsonNode } from "@strongroom/runtime/json";
 import type { Backend, OperationDefinition, PathDefinition } from "./backend.ts";
 import { type FieldInput, valueOfNull } from "./coerce.ts";
+import { refused } from "./errors.ts";
 import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./field.ts";
 import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
@@ -41,6 +42,13 @@ export interface Call extends ReadBackCall {
   readonly definition: OperationDefinition;
   /** About ignored parameters. */
   readonly warnings: readonly string[];
+  /** The given field that needs the highest cluster version. */
+  readonly newest?: NewField | undefined;
+}
+
+interface NewField {
+  readonly name: string;
+  readonly clusterVersion: number;
 }
 
 /**
@@ -56,8 +64,16 @@ export function callOf(match: NamedMatch<PathDefinition> | undefined, request: L
     throw new LogicalError("unsupported_operation", "unsupported operation");
   }
   if (request.operation === "patch") checkPatchType(request.contentType);
-  const { fields, warnings } = collectFields(match, request);
-  return { definition, route: match.route, path: match.canonical?.path ?? request.path, request, fields, warnings };
+  const { fields, warnings, newest } = collectFields(match, request);
+  return {
+    definition,
+    route: match.route,
+    path: match.canonical?.path ?? request.path,
+    request,
+    fields,
+    warnings,
+    newest,
+  };
 }
 
 /**
@@ -78,7 +94,13 @@ export function dispatch(
 }
 
 export function runCall(call: Call, context: RequestContext): LogicalResponse | Promise<LogicalResponse> {
-  const { definition, request, fields, warnings } = call;
+  const { definition, request, fields, warnings, newest } = call;
+  if (newest !== undefined && (context.clusterVersion?.() ?? newest.clusterVersion) < newest.clusterVersion) {
+    throw refused(
+      `${newest.name} needs cluster version ${newest.clusterVersion}: upgrade all members first`,
+      "older_cluster",
+    );
+  }
   const response = definition.handler(context, request, fields);
   const complete = (settled: LogicalResponse) => withWarnings(withReadBack(call, context, settled), warnings);
   return response instanceof Promise ? response.then(complete) : complete(response);
@@ -113,7 +135,7 @@ export function fieldsOf(match: RouteMatch<PathDefinition>, request: FieldInputs
 function collectFields(
   match: RouteMatch<PathDefinition>,
   request: FieldInputs,
-): { readonly fields: Fields; readonly warnings: readonly string[] } {
+): Pick<Call, "fields" | "warnings" | "newest"> {
   const { route, captures } = match;
   const values = new Map<string, FieldTypes[FieldType]>(captures);
   for (const [name, text] of captures) checkTexts(route.fields[name] ?? {}, name, text);
@@ -121,6 +143,7 @@ function collectFields(
   const ignored = new IgnoredInput();
   const replaced: string[] = [];
   const warnings: string[] = [];
+  let newest: NewField | undefined;
   for (const [name, input] of inputs(request)) {
     if (name === "scan" && isScan(request)) continue;
     const schema = schemaOf(route.fields, name);
@@ -138,6 +161,8 @@ function collectFields(
       const value = ignored.convert(schema, name, input);
       if (value === undefined) continue;
       values.set(name, value);
+      const { clusterVersion = 0 } = schema;
+      if (clusterVersion > (newest?.clusterVersion ?? 0) && isSet(schema, value)) newest = { name, clusterVersion };
       if (schema.namesPolicies) warnings.push(...policyWarnings(name, value as readonly string[]));
     }
   }
@@ -145,7 +170,12 @@ function collectFields(
   if (replaced.length > 0) {
     warnings.push(`The path already sets these parameters, so their other values were ignored: ${nameList(replaced)}`);
   }
-  return { fields: new Fields(route.fields, values, nulls), warnings };
+  return { fields: new Fields(route.fields, values, nulls), warnings, newest };
+}
+
+function isSet(schema: FieldSchema, value: FieldTypes[FieldType]): boolean {
+  if (value instanceof Map) return value.size > 0;
+  return Array.isArray(value) ? value.length > 0 : value !== "" && value !== 0 && value !== (schema.default ?? false);
 }
 
 function isSameName(normalize: Normalizer | undefined, given: unknown, captured: string): boolean {

@@ -61,6 +61,8 @@ export interface FieldSchema {
   readonly shownBy?: string | false;
   /** True if the value only takes access away, and false if it has no effect on access. By default it may do both. */
   readonly restricts?: boolean;
+  /** Members of an earlier release would ignore the field, so before this cluster version it must be empty or its default. */
+  readonly clusterVersion?: number;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
   /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */
@@ -69,6 +71,8 @@ export interface FieldSchema {
   readonly refersTo?: "entity" | "group" | "login-mount";
   /** Other names of the same setting. A policy's rule for one name applies to all. */
   readonly aliases?: readonly string[];
+  /** The handler derives these fields from the value. A rule that restricts one of them refuses this field, unless it names it. */
+  readonly derives?: readonly string[];
   /** What the handler makes of the text, or of each text in a list. Policies compare the result. */
   readonly meaning?: Meaning;
   /** The `meaning` holds only for some objects or settings, so rules deny by it, but do not allow by it. */

@@ -31,6 +31,8 @@ export interface TokenGrant {
    * last login. Absent: none.
    */
   readonly aliasMetadata?: ReadonlyMap<string, string>;
+  /** The custom metadata of the alias, if the login creates it. Afterwards it is the operators'. */
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
   /**
    * The user's groups in the method's own source. The entity becomes a member of the external groups that have such an
    * alias on this mount, and leaves all others with an alias there, at a login and at a renewal alike. Absent: the method

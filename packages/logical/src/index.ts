@@ -107,6 +107,7 @@ export { checkMatchCost, matchesGlob } from "./glob.ts";
 export type { HeldLease, HeldLogin, Internal, InternalValue, LeaseGrant, TokenGrant, TokenType } from "./grant.ts";
 export type { Help, PathAccess } from "./help.ts";
 export { helpFor, openApiDocument, openApiPaths } from "./help.ts";
+export { metadataOf } from "./identity-metadata.ts";
 export { IgnoredInput } from "./ignored-input.ts";
 export type { CredentialHooks, IssuedCredential } from "./issued-credential.ts";
 export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from "./job.ts";

@@ -21,6 +21,7 @@ const FIELDS: FieldSchemas = {
   meta: { type: "kv-pairs", description },
   config: { type: "object", members: { ttl: { type: "duration", description } }, description },
   vhosts: { type: "json", meaning: "document", description },
+  preset: { type: "string", derives: ["bits"], description },
   context: { type: "string", description },
   batch_input: { type: "json", isBatch: true, description },
 };
@@ -155,5 +156,15 @@ describe("the items of a batch", () => {
     const item = { context: "YQ==", plaintext: "eA==" };
     expect(reasonOf(rule, { batch_input: [item] })).toBe("granted");
     expect(reasonOf(rule, { batch_input: [item, { context: "Yg==" }] })).toBe("parameter-not-allowed");
+  });
+});
+
+describe("a field from which the handler derives another", () => {
+  it("is refused by a rule about the other, unless the rule allows it by name", () => {
+    const reason = (rule: Json) => reasonOf(rule, { preset: "weak" });
+    expect(reason({ denied_parameters: { bits: [1024] } })).toBe("parameter-not-allowed");
+    expect(reason({ allowed_parameters: { bits: [4096], "*": [] } })).toBe("parameter-not-allowed");
+    expect(reason({ allowed_parameters: { bits: [4096], preset: [] } })).not.toMatch(/^parameter/);
+    expect(reason({ denied_parameters: { exportable: [] } })).not.toMatch(/^parameter/);
   });
 });

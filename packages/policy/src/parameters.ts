@@ -87,6 +87,8 @@ class ParameterCheck {
     const denying = linesOf(denied, names);
     const allowing = linesOf(allowed, allowed?.has(own) === true ? [own] : names);
     if (denied?.has(ANY) === true || denying.some(({ length }) => length === 0)) return "parameter-denied";
+    if (allowed?.has(own) !== true && schema?.derives?.some((name) => this.hasLine(name)))
+      return "parameter-not-allowed";
     // An empty line allows any value.
     const restricting = allowing.filter(({ length }) => length > 0);
     // A value that no line lists values for may be a payload of many megabytes.

@@ -1,6 +1,6 @@
 /** Certificates (RFC 5280 §4.1) and certificate signing requests (RFC 2986). */
-import { elementsOf, equalBytes } from "@strongroom/runtime";
-import { ABSENT, EXPLICIT, integerContents, time } from "./asn1.ts";
+import { elementsOf, equalBytes, toHex } from "@strongroom/runtime";
+import { ABSENT, DER_TAG, EXPLICIT, IMPLICIT, integerContents, time } from "./asn1.ts";
 import { extensionsIn, memberOf, membersOf, required } from "./der-values.ts";
 import { invalid } from "./errors.ts";
 import {
@@ -148,6 +148,26 @@ export function extensionsOf(der: Uint8Array): readonly Extension[] {
 export function distinctExtensions(extensions: readonly Extension[]): readonly Extension[] {
   if (new Set(extensions.map(({ id }) => id)).size < extensions.length) throw invalid("an extension occurs twice");
   return extensions;
+}
+
+/** True if the basic constraints among these extensions are a CA's. Throws `X509Error`. */
+export function makesCa(extensions: ExtensionList): boolean {
+  const found = extensions.find((extension) => extension?.id === EXTENSION.basicConstraints);
+  const [flag] = found === undefined ? [] : membersOf(found.value);
+  return flag?.tag === DER_TAG.boolean && flag.contents.some((byte) => byte !== 0);
+}
+
+/** Both identifiers are hexadecimal, and empty if absent or malformed. */
+export function keyIdsOf(
+  extensions: readonly Extension[],
+): Readonly<Record<"subjectKeyId" | "authorityKeyId", string>> {
+  const contentsOf = (wanted: string): Uint8Array =>
+    elementsOf(extensions.find(({ id }) => id === wanted)?.value ?? ABSENT, 1)?.[0]?.contents ?? ABSENT;
+  const authority = elementsOf(contentsOf(EXTENSION.authorityKeyId))?.find(({ tag }) => tag === IMPLICIT);
+  return {
+    subjectKeyId: toHex(contentsOf(EXTENSION.subjectKeyId)),
+    authorityKeyId: toHex(authority?.contents ?? ABSENT),
+  };
 }
 
 /** The signer for the CA certificate `der` and its key. Throws `X509Error`. */

@@ -56,7 +56,7 @@ export function integerOf(element: DerElement | undefined): bigint {
 }
 
 /** An OBJECT IDENTIFIER with dots. */
-function identifierOf(element: DerElement | undefined): string {
+export function identifierOf(element: DerElement | undefined): string {
   const { contents } = required(element);
   const arcs: bigint[] = [];
   let arc = 0n;
@@ -90,8 +90,12 @@ export function textOf({ tag, contents }: DerElement): string | undefined {
 
 /** The attributes of a distinguished name, in order. */
 export function attributesOf(name: DerElement | undefined): readonly (readonly [type: string, text: string])[] {
-  return children(required(name).contents.length <= MAX_NAME_BYTES ? name : undefined)
-    .flatMap(children)
+  return children(required(name).contents.length <= MAX_NAME_BYTES ? name : undefined).flatMap(attributesIn);
+}
+
+/** The attributes of one relative name. */
+export function attributesIn(relative: DerElement): readonly (readonly [type: string, text: string])[] {
+  return children(relative)
     .map(children)
     .map(([type, value]) => [identifierOf(type), textOf(required(value)) ?? ""]);
 }

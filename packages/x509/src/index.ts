@@ -1,6 +1,7 @@
 /** X.509: certificates, requests, CRLs and OCSP. PEM is in `@strongroom/x509/pem`, which loads none of this. */
 export {
   type AltNames,
+  addressBytes,
   asciiName,
   canonicalName,
   exactAddressBytes,
@@ -16,7 +17,10 @@ export {
   type CertificateTemplate,
   caSignerOf,
   certificatePem,
+  extensionsOf,
   isIssuedBy,
+  keyIdsOf,
+  makesCa,
   partsOf,
   signedRequest,
   type Validity,
@@ -66,7 +70,7 @@ export {
   writeOcspResponse,
 } from "./ocsp.ts";
 export { loadLibrary, parseCertificate, parseCsr } from "./parse.ts";
-export type { ParsedCertificate, ParsedCsr, PathRules, TypedName } from "./parser.ts";
+export type { ParsedCertificate, ParsedCsr, PathRules } from "./parser.ts";
 export { type Policy, policiesExtension } from "./policies.ts";
 export { newSerial, parseSerial, plainHex, requireSerial, withColons } from "./serial.ts";
 export {
@@ -81,3 +85,5 @@ export { commonNameSubject, encodeSubject, isEmptySubject } from "./subject.ts";
 export { type Chain, findChain } from "./verify/chain.ts";
 export { type OcspAnswer, type OcspQuestion, ocspRequest, readOcspResponse } from "./verify/ocsp-query.ts";
 export { PeerCertificate } from "./verify/peer-certificate.ts";
+export { constrainedNames, forbiddenName } from "./verify/permitted-names.ts";
+export { type NameRules, nameRulesOf, subjectText, type TypedName } from "./verify/typed-names.ts";

@@ -6,18 +6,14 @@
 import { CertificationRequest } from "@peculiar/asn1-csr";
 import { AsnConvert } from "@peculiar/asn1-schema";
 import {
-  AuthorityKeyIdentifier,
   BasicConstraints,
   Certificate,
   CertificatePolicies,
   DirectoryString,
   ExtendedKeyUsage,
   Extensions,
-  type GeneralName,
-  type GeneralSubtree,
   KeyUsage,
   type Name,
-  NameConstraints,
   PolicyConstraints,
   SubjectAlternativeName,
   SubjectKeyIdentifier,
@@ -33,6 +29,7 @@ import { checkStrength, keyHashOf, type PublicKey, publicObjectOf, specOf } from
 import { serialOf } from "./serial.ts";
 import { isSignedBy } from "./signature.ts";
 import { ATTRIBUTES, type Subject } from "./subject.ts";
+import { alternativeNamesOf, type NameRules, nameRulesOf, type TypedName } from "./verify/typed-names.ts";
 
 export interface ParsedCsr {
   /** Name in DER. */
@@ -61,47 +58,29 @@ export interface ParsedCertificate extends ParsedCsr, Validity {
   readonly maxPathLength: number;
 }
 
-/** A GeneralName. The text of an address is such as `10.0.0.1`, or `10.0.0.0/8` in a constraint. */
-export interface TypedName {
-  readonly kind: "dns" | "email" | "uri" | "ip" | "other";
-  readonly text: string;
-}
-
 /** The extensions that decide about a chain. */
-export interface PathRules {
+export interface PathRules extends NameRules {
   readonly names: readonly TypedName[];
-  readonly permitted: readonly TypedName[];
-  readonly excluded: readonly TypedName[];
   /** Undefined without the extension. */
   readonly purposes: readonly string[] | undefined;
   readonly maxPathLength: number | undefined;
   readonly policies: readonly string[];
   /** The number of certificates below this one from which on the chain needs a policy. */
   readonly requireExplicitPolicy: number | undefined;
-  /** Both identifiers are hexadecimal, and empty if absent. */
-  readonly subjectKeyId: string;
-  readonly authorityKeyId: string;
 }
 
 export function readPathRules(extensions: readonly Extension[]): PathRules {
   const value = <T>(id: string, schema: new () => T): T | undefined => extensionValue(extensions, id, schema);
-  const bases = (subtrees: readonly GeneralSubtree[] = []): TypedName[] =>
-    Array.from(subtrees, ({ base }) => typedName(base));
-  const hex = (bytes: ArrayBuffer | undefined): string => (bytes === undefined ? "" : toHex(new Uint8Array(bytes)));
-  const constraints = value(EXTENSION.nameConstraints, NameConstraints);
   const purposes = value(EXTENSION.extendedKeyUsage, ExtendedKeyUsage);
   const pathLength = value(EXTENSION.basicConstraints, BasicConstraints)?.pathLenConstraint;
   const skipped = value(EXTENSION.policyConstraints, PolicyConstraints)?.requireExplicitPolicy;
   return {
-    names: Array.from(value(EXTENSION.altNames, SubjectAlternativeName) ?? [], typedName),
-    permitted: bases(constraints?.permittedSubtrees),
-    excluded: bases(constraints?.excludedSubtrees),
+    names: alternativeNamesOf(extensions),
+    ...nameRulesOf(extensions),
     purposes: purposes && [...purposes],
     maxPathLength: pathLength === undefined ? undefined : Number(pathLength),
     policies: Array.from(value(EXTENSION.policies, CertificatePolicies) ?? [], (policy) => policy.policyIdentifier),
-    requireExplicitPolicy: skipped && Number(`0x0${hex(skipped)}`),
-    subjectKeyId: hex(value(EXTENSION.subjectKeyId, SubjectKeyIdentifier)?.buffer),
-    authorityKeyId: hex(value(EXTENSION.authorityKeyId, AuthorityKeyIdentifier)?.keyIdentifier?.buffer),
+    requireExplicitPolicy: skipped && Number(`0x0${toHex(new Uint8Array(skipped))}`),
   };
 }
 
@@ -158,13 +137,6 @@ function contentsOf(subject: Name, parsed: Extensions): Omit<ParsedCsr, "subject
     extensions,
     keyUsage: extensionValue(extensions, EXTENSION.keyUsage, KeyUsage)?.toNumber(),
   };
-}
-
-function typedName({ dNSName, rfc822Name, uniformResourceIdentifier, iPAddress }: GeneralName): TypedName {
-  if (dNSName !== undefined) return { kind: "dns", text: dNSName };
-  if (rfc822Name !== undefined) return { kind: "email", text: rfc822Name };
-  if (uniformResourceIdentifier !== undefined) return { kind: "uri", text: uniformResourceIdentifier };
-  return iPAddress === undefined ? { kind: "other", text: "" } : { kind: "ip", text: iPAddress };
 }
 
 function altNamesOf(extensions: readonly Extension[]): AltNames {

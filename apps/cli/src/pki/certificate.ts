@@ -1,6 +1,14 @@
 /** The parts of a CA certificate that Node's `X509Certificate` does not expose. */
 import type { X509Certificate } from "node:crypto";
-import { loadLibrary, type PathRules, PeerCertificate, readCrl, type TypedName } from "@strongroom/x509";
+import {
+  extensionsOf,
+  keyIdsOf,
+  loadLibrary,
+  type PathRules,
+  PeerCertificate,
+  readCrl,
+  type TypedName,
+} from "@strongroom/x509";
 import { readPem } from "@strongroom/x509/pem";
 import { LocalError } from "../errors.ts";
 
@@ -23,9 +31,9 @@ const NAME_FIELDS = {
   ip: { name: "ip_sans", constraint: "ip_ranges" },
 };
 
-export async function keyIdsMatch(parent: X509Certificate, child: X509Certificate): Promise<boolean> {
-  const { subjectKeyId } = await rulesOf(parent);
-  return subjectKeyId !== "" && subjectKeyId === (await rulesOf(child)).authorityKeyId;
+export function keyIdsMatch(parent: X509Certificate, child: X509Certificate): boolean {
+  const { subjectKeyId } = keyIdsOf(extensionsOf(parent.raw));
+  return subjectKeyId !== "" && subjectKeyId === keyIdsOf(extensionsOf(child.raw)).authorityKeyId;
 }
 
 /** The request fields for a CA like this one. Throws `LocalError` for a name or constraint that no field can express. */
@@ -54,7 +62,8 @@ export function crlTimes(pem: string): number[] {
 function nameFields({ names, permitted, excluded }: PathRules): Record<string, string[]> {
   const lists: Record<string, string[]> = {};
   const add = ({ kind, text }: TypedName, subtrees?: "permitted" | "excluded"): void => {
-    if (kind === "other") throw new LocalError("The template has a kind of name that cannot be copied. Use pki issue.");
+    if (kind !== "dns" && kind !== "email" && kind !== "uri" && kind !== "ip")
+      throw new LocalError("The template has a kind of name that cannot be copied. Use pki issue.");
     const field = subtrees === undefined ? NAME_FIELDS[kind].name : `${subtrees}_${NAME_FIELDS[kind].constraint}`;
     lists[field] = [...(lists[field] ?? []), text];
   };

@@ -67,7 +67,7 @@ export async function relationOf(
     subject_match: child.issuer === parent.subject,
     path_match: chain.some(({ raw }) => raw.equals(parent.raw)),
     trust_match: trusted.has(child),
-    key_id_match: await keyIdsMatch(parent, child),
+    key_id_match: keyIdsMatch(parent, child),
     signature_match: child.verify(parent.publicKey),
   };
 }

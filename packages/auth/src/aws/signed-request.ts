@@ -73,7 +73,7 @@ export function rebuildRequest(client: ClientRow, fields: Fields<typeof SIGNED_R
   const body = decoded(fields.get("iam_request_body"));
   checkAction(method, signedUrl, body);
   const given = headersOf(fields.get("iam_request_headers"));
-  const { region, signedHeaders } = signatureOf(signedUrl, given.get("authorization"));
+  const { region, signedHeaders } = signatureOf(client, signedUrl, given.get("authorization"));
   const allowed = [...KNOWN_HEADERS, ...client.allowedHeaders.map((name) => name.toLowerCase())];
   const unknown = signedHeaders.find((name) => !allowed.includes(name) && !DERIVED_HEADERS.includes(name));
   if (unknown !== undefined)
@@ -105,13 +105,18 @@ function checkAction(method: "GET" | "POST", url: URL, body: string): void {
 }
 
 /** The signature is in the header or in the query, never in both. */
-function signatureOf({ searchParams: query }: URL, authorization: string | undefined): Signature {
+function signatureOf(
+  { connection }: ClientRow,
+  { searchParams: query }: URL,
+  authorization: string | undefined,
+): Signature {
   const isPresigned = [...query.keys()].some((name) => name.startsWith("X-Amz-"));
   const [credential, headers] = isPresigned
     ? [query.get("X-Amz-Credential"), query.get("X-Amz-SignedHeaders")]
     : (AUTHORIZATION.exec(authorization ?? "")?.slice(1) ?? []);
   const [, , region = "", service] = credential?.split("/") ?? [];
-  if (!headers || service !== "sts" || !isRegion(region) || (isPresigned && authorization !== undefined)) {
+  const isKnown = isRegion(region) || (region !== "" && region === (connection.stsRegion || connection.region));
+  if (!headers || service !== "sts" || !isKnown || (isPresigned && authorization !== undefined)) {
     throw refused("the request must have one signature of version 4 for STS");
   }
   return { region, signedHeaders: headers.split(";") };

@@ -74,8 +74,8 @@ function checkBounds(role: AzureRole): void {
   const lists = [role.bound_service_principal_ids, role.bound_group_ids];
   if (lists.some((ids) => ids.includes("*") && ids.length > 1))
     throw refusedField("a list of principals or groups cannot have * and further entries");
-  if (lists.some(restricts) || (lists.flat().length === 1 && bindsResource(role))) return;
+  if (lists.some(restricts) || (lists.flat().length <= 1 && bindsResource(role))) return;
   throw refusedField(
-    "must have at least one bound constraint when creating/updating a role: name IDs in bound_service_principal_ids or bound_group_ids, or set one of them to * and bind a resource",
+    "must have at least one bound constraint when creating/updating a role: name IDs in bound_service_principal_ids or bound_group_ids, or bind a resource and set at most one of them to *",
   );
 }

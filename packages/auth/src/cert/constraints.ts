@@ -8,7 +8,7 @@ export const REQUIRED_EXTENSION: RegExp = /^(hex:)?(\d+(?:\.\d+)+):(.*)$/s;
 
 /** Every list of the role that is not empty needs a match. */
 export function meetsConstraints(certificate: PeerCertificate, role: CertRole): boolean {
-  const { commonName, organizationalUnits } = certificate;
+  const { commonName, organizations, organizationalUnits } = certificate;
   const [dnsNames, emails] = [certificate.alternativeNames("dns"), certificate.alternativeNames("email")];
   return (
     allows(role.allowed_names, [commonName, ...dnsNames, ...emails]) &&
@@ -16,6 +16,7 @@ export function meetsConstraints(certificate: PeerCertificate, role: CertRole): 
     allows(role.allowed_dns_sans, dnsNames) &&
     allows(role.allowed_email_sans, emails) &&
     allows(role.allowed_uri_sans, certificate.alternativeNames("uri")) &&
+    allows(role.allowed_organizations, organizations) &&
     allows(role.allowed_organizational_units, organizationalUnits) &&
     role.required_extensions.every((required) => hasExtension(certificate, required))
   );

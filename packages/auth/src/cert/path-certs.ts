@@ -54,8 +54,9 @@ export const pathCerts: PathDefinition = definePath({
   emptyIsAbsent: "duration",
   fields: FIELDS,
   operations: {
-    read: ROLES.readOperation("Show a role.", roleName, ({ token, ...settings }) => ({
+    read: ROLES.readOperation("Show a role.", roleName, ({ token, ocspCasAsWritten, ...settings }) => ({
       ...settings,
+      ocsp_ca_certificates: ocspCasAsWritten ?? settings.ocsp_ca_certificates,
       ...settingsBody(token),
     })),
     delete: ROLES.deleteOperation(DELETE_ROLE_SUMMARY, roleName),
@@ -65,8 +66,12 @@ export const pathCerts: PathDefinition = definePath({
         const name = roleName(fields);
         const before = ROLES.read(storage, name);
         const token = before?.token ?? DEFAULT_TOKEN_SETTINGS;
+        const written = fields.get("ocsp_ca_certificates");
+        const decoded = written === undefined ? undefined : pemInBase64(written);
         const role = {
           ...updatedSettings(ROLE_FIELDS, before, fields),
+          ...(decoded !== undefined && { ocsp_ca_certificates: decoded }),
+          ocspCasAsWritten: written === undefined ? before?.ocspCasAsWritten : decoded && written,
           token: changedSettings({ ...token, ttlSeconds: fields.get("lease") ?? token.ttlSeconds }, fields),
         };
         role.display_name ||= name;
@@ -85,6 +90,12 @@ export const pathCerts: PathDefinition = definePath({
 
 function roleName(fields: Fields<typeof FIELDS>): string {
   return nameOf(fields.get("name"), "role name");
+}
+
+/** The form that Terraform's provider asks for. Undefined for any other text. */
+function pemInBase64(text: string): string | undefined {
+  const decoded = /^[\s\w+/=]+$/.test(text) ? Buffer.from(text, "base64").toString() : "";
+  return decoded.includes("-----BEGIN") ? decoded : undefined;
 }
 
 /** A read returns the text as it was written, unless a member of an earlier release would miss some of its certificates. */

@@ -15,12 +15,22 @@ import {
 const FIELDS = {
   disable_binding: { type: "bool", description: "Renew tokens without the certificate that logged in." },
   enable_identity_alias_metadata: { type: "bool", description: "Store the metadata of a login in its alias." },
+  enable_metadata_on_failures: {
+    type: "bool",
+    restricts: false,
+    description: "Name the client's certificate in the error of a refused login.",
+  },
   ocsp_cache_size: { type: "int", description: "Number of OCSP responses that each worker keeps.", default: 100 },
 } as const;
 
 type CertConfig = SettingsOf<typeof FIELDS>;
 
-const CONFIG = new SingleRow<CertConfig>({ path: "config", version: 1, cached: true });
+const CONFIG = new SingleRow<CertConfig>({
+  path: "config",
+  version: 1,
+  cached: true,
+  defaults: defaultSettings(FIELDS),
+});
 const MAX_CACHE_SIZE = 100_000;
 
 export function readConfig(storage: RowReader): CertConfig {

@@ -2,19 +2,23 @@
 import { isDeepStrictEqual } from "node:util";
 import {
   definePath,
+  LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
+  refused,
 } from "@strongroom/logical";
-import { withColons } from "@strongroom/x509";
+import { keyIdsOf, type PeerCertificate, withColons } from "@strongroom/x509";
 import { nameOf } from "../common/names.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
 import { type Admission, admit, presentedChain } from "./admission.ts";
 import type { OcspClient } from "./ocsp-client.ts";
 import { readConfig } from "./path-config.ts";
 import { ROLES } from "./role-row.ts";
+
+const MAX_DESCRIBED_LENGTH = 100;
 
 export function pathLogin(ocsp: OcspClient): PathDefinition {
   return definePath({
@@ -27,12 +31,12 @@ export function pathLogin(ocsp: OcspClient): PathDefinition {
         prepare: async (context, request, fields) => {
           const presented = presentedChain(request.clientCertificates);
           const name = fields.get("name");
-          return admit(
-            context,
-            ocsp,
-            presented,
-            name ? [nameOf(name, "role name")] : await context.storage.list(ROLES.folder),
-          );
+          const names = name ? [nameOf(name, "role name")] : await context.storage.list(ROLES.folder);
+          const namesClient = readConfig(context.storage).enable_metadata_on_failures;
+          return admit(context, ocsp, presented, names).catch((error: unknown) => {
+            if (!namesClient || !(error instanceof LogicalError) || error.code !== "invalid_request") throw error;
+            throw refused(`${error.message} (${described(presented[0])})`);
+          });
         },
         handler: login,
       },
@@ -62,8 +66,21 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
   };
 }
 
+/** A stranger may have made up the certificate, so the values are cut short. */
+function described({ commonName, serialNumber, extensions }: PeerCertificate): string {
+  const { subjectKeyId, authorityKeyId } = keyIdsOf(extensions);
+  return Object.entries({
+    common_name: commonName,
+    serial_number: serialNumber,
+    subject_key_id: withColons(subjectKeyId),
+    authority_key_id: withColons(authorityKeyId),
+  })
+    .map(([key, value]) => `${key}=${JSON.stringify(value.slice(0, MAX_DESCRIBED_LENGTH))}`)
+    .join(" ");
+}
+
 function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
-  const { subjectKeyId, authorityKeyId } = certificate.rules;
+  const { subjectKeyId, authorityKeyId } = keyIdsOf(certificate.extensions);
   const metadata = new Map([
     ["cert_name", name],
     ["common_name", certificate.commonName],

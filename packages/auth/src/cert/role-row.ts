@@ -32,6 +32,11 @@ export const ROLE_FIELDS = {
   allowed_dns_sans: { type: "comma-string-slice", description: "Globs, one of which a DNS name must match." },
   allowed_email_sans: { type: "comma-string-slice", description: "Globs, one of which an email address must match." },
   allowed_uri_sans: { type: "comma-string-slice", description: "Globs, one of which a URI must match." },
+  allowed_organizations: {
+    type: "comma-string-slice",
+    clusterVersion: 10,
+    description: "Globs, one of which an O must match.",
+  },
   allowed_organizational_units: { type: "comma-string-slice", description: "Globs, one of which an OU must match." },
   required_extensions: { type: "comma-string-slice", description: "Required extensions, as oid:glob or hex:oid:glob." },
   allowed_metadata_extensions: { type: "comma-string-slice", description: "Extensions to copy into the metadata." },
@@ -44,19 +49,29 @@ export const ROLE_FIELDS = {
   ocsp_ca_certificates: {
     type: "string",
     size: "large",
-    description: "Further certificates that may sign responses, in PEM.",
+    description: "Further certificates that may sign responses, in PEM, or PEM in base64.",
   },
   ocsp_fail_open: { type: "bool", description: "Admit a certificate whose status cannot be determined." },
   ocsp_query_all_servers: { type: "bool", description: "Ask all responders, not only the first that answers." },
   ocsp_this_update_max_age: { type: "duration", description: "Maximum age of a response (0: until its nextUpdate)." },
 } as const;
 
-export type CertRole = SettingsOf<typeof ROLE_FIELDS> & { readonly token: TokenSettings };
+export type CertRole = SettingsOf<typeof ROLE_FIELDS> & {
+  readonly token: TokenSettings;
+  /** `ocsp_ca_certificates` as the client wrote it, if that was in base64. */
+  readonly ocspCasAsWritten?: string | undefined;
+};
 
 /** By the cached row. */
 const parsed = new WeakMap<CertRole, readonly PeerCertificate[]>();
 
-export const ROLES: NamedRows<CertRole> = new NamedRows({ folder: "cert/", noun: "role", version: 1, cached: true });
+export const ROLES: NamedRows<CertRole> = new NamedRows<CertRole>({
+  folder: "cert/",
+  noun: "role",
+  version: 1,
+  cached: true,
+  defaults: { allowed_organizations: [] },
+});
 
 /** None if one is malformed. A write stores other labels as CERTIFICATE, so those in an older row stay ignored. */
 export function storedCertificates(pem: string): readonly PeerCertificate[] {

@@ -34,5 +34,6 @@ export function roleHooks<Row extends { readonly token: TokenSettings }>(
 
 /** A role whose tokens have the policies of `settings`, and `added`. */
 export function loginRole(path: string, settings: TokenSettings, added: readonly string[] = []): LoginRole {
-  return { path, policies: [...settings.policies, ...added], noDefaultPolicy: settings.noDefaultPolicy };
+  const { policies, noDefaultPolicy, aliasCustomMetadata } = settings;
+  return { path, policies: [...policies, ...added], noDefaultPolicy, aliasCustomMetadata };
 }

@@ -11,6 +11,7 @@ import {
   isChoice,
   type JsonValue,
   LogicalError,
+  metadataOf,
   type RowFormat,
   type TokenGrant,
   type TokenType,
@@ -29,6 +30,8 @@ export interface TokenSettings {
   readonly noDefaultPolicy: boolean;
   /** A token may be used only from the address that it was issued to. Absent: from all of `boundCidrs`. */
   readonly strictlyBindIp?: true;
+  /** The custom metadata of an alias that a login creates. Absent: none. */
+  readonly aliasCustomMetadata?: Readonly<Record<string, string>>;
   /** Settings that were last written by their older names, and are shown by both; absent: none. */
   readonly oldNames?: readonly OldName[];
 }
@@ -71,6 +74,7 @@ export type TokenFieldSchemas = {
   readonly token_type: FieldOf<"string"> & { readonly choices: readonly string[] };
   readonly token_no_default_policy: FieldOf<"bool">;
   readonly token_strictly_bind_ip: FieldOf<"bool">;
+  readonly alias_metadata: FieldOf<"kv-pairs">;
   readonly policies: FieldOf<"comma-string-slice">;
   readonly ttl: FieldOf<"duration">;
   readonly max_ttl: FieldOf<"duration">;
@@ -118,6 +122,11 @@ export const TOKEN_FIELDS: TokenFieldSchemas = {
     type: "bool",
     description: "Bind each token to the address that logged in. Cannot be combined with token_bound_cidrs.",
   },
+  alias_metadata: {
+    type: "kv-pairs",
+    clusterVersion: 10,
+    description: "The custom_metadata of an alias that a login creates, which templates in policies can use.",
+  },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Older name of token_policies." },
   ttl: { type: "duration", description: "Older name of token_ttl." },
   max_ttl: { type: "duration", description: "Older name of token_max_ttl." },
@@ -146,6 +155,8 @@ export const DELETE_ROLE_SUMMARY = "Delete a role. Its tokens stay valid until t
 export function changedSettings(before: TokenSettings, fields: TokenFields): TokenSettings {
   const strictlyBindIp = fields.get("token_strictly_bind_ip") ?? before.strictlyBindIp ?? false;
   const oldNames = changedOldNames(before, fields);
+  const given = fields.get("alias_metadata");
+  const aliasCustomMetadata = given === undefined ? (before.aliasCustomMetadata ?? {}) : metadataOf(given);
   const settings: TokenSettings = {
     policies: policyNames(fields.get(fields.nameUsed("token_policies", "policies"))) ?? before.policies,
     ttlSeconds: fields.get("token_ttl") ?? fields.get("ttl") ?? before.ttlSeconds,
@@ -158,6 +169,7 @@ export function changedSettings(before: TokenSettings, fields: TokenFields): Tok
       before.boundCidrs,
     type: tokenType(fields.get("token_type")) ?? before.type,
     noDefaultPolicy: fields.get("token_no_default_policy") ?? before.noDefaultPolicy,
+    ...(Object.keys(aliasCustomMetadata).length === 0 ? undefined : { aliasCustomMetadata }),
     ...(strictlyBindIp ? { strictlyBindIp } : undefined),
     ...(oldNames.length === 0 ? undefined : { oldNames }),
   };
@@ -215,6 +227,7 @@ export function networks(name: string, given: readonly string[] | undefined): re
 /** The settings as a role or user shows them, with Vault's names and order. */
 export function settingsBody(settings: TokenSettings): { readonly [key: string]: JsonValue } {
   const body: { readonly [key: string]: JsonValue } = {
+    alias_metadata: settings.aliasCustomMetadata ?? {},
     token_bound_cidrs: settings.boundCidrs,
     token_explicit_max_ttl: settings.explicitMaxTtlSeconds,
     token_max_ttl: settings.maxTtlSeconds,

@@ -9,6 +9,8 @@ export interface ConfigRow {
   /** "" for the issuer of tokens in Secrets. */
   readonly issuer: string;
   readonly checksIssuer: boolean;
+  /** A login copies annotations of the account to the metadata of its alias. */
+  readonly usesAnnotations?: boolean;
 }
 
 export const CONFIG: SingleRow<ConfigRow> = new SingleRow({ path: "config", version: 1 });

@@ -50,6 +50,12 @@ const FIELDS = {
     description: "Never use the authority and the token of the node's pod.",
     default: false,
   },
+  use_annotations_as_alias_metadata: {
+    type: "bool",
+    clusterVersion: 10,
+    description: "Copy the account's annotations vault.hashicorp.com/alias-metadata-KEY to the metadata of its alias.",
+    default: false,
+  },
 } as const satisfies FieldSchemas;
 
 export const pathConfig: PathDefinition = definePath({
@@ -108,6 +114,7 @@ function settingsOf(config: ConfigRow): Omit<SettingsOf<typeof FIELDS>, "token_r
     kubernetes_ca_cert: caCert,
     kubernetes_host: host,
     pem_keys: config.pemKeys,
+    use_annotations_as_alias_metadata: config.usesAnnotations === true,
   };
 }
 
@@ -129,5 +136,11 @@ function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
   if (!arePublicKeys("pem_keys", pemKeys)) {
     throw new LogicalError("invalid_field", "pem_keys must be public keys or certificates in PEM");
   }
-  return { connection, pemKeys, issuer: settings.issuer, checksIssuer: !settings.disable_iss_validation };
+  return {
+    connection,
+    pemKeys,
+    issuer: settings.issuer,
+    checksIssuer: !settings.disable_iss_validation,
+    usesAnnotations: settings.use_annotations_as_alias_metadata,
+  };
 }

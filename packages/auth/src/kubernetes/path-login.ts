@@ -9,6 +9,7 @@ import {
   type HeldLogin,
   LogicalError,
   matchesGlob,
+  metadataOf,
   NEEDS_PREPARE,
   type NeedResponse,
   type PathDefinition,
@@ -21,7 +22,7 @@ import { nameOf } from "../common/names.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
 import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
-import { checkAccountExists } from "./account-check.ts";
+import { annotatedMetadata, checkAccountExists } from "./account-check.ts";
 import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
@@ -44,6 +45,8 @@ interface Rules {
 interface Reviewed {
   readonly login: Login;
   readonly rules: Rules;
+  /** Metadata of the alias from the account's annotations. */
+  readonly annotated?: ReadonlyMap<string, string>;
 }
 
 const ISSUER_OF_SECRETS = "kubernetes/serviceaccount";
@@ -68,12 +71,13 @@ export const pathLogin: PathDefinition = definePath({
       prepare: (context, _request, fields) => {
         const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
         if (missing !== undefined) throw new LogicalError("invalid_request", `missing ${missing}`);
-        return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt: fields.get("jwt").trim() });
+        const jwt = fields.get("jwt").trim();
+        return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt, isLogin: true });
       },
       handler: ({ storage, prepared }, { remoteAddress }) => {
-        const { login, rules } = prepared as Reviewed;
+        const { login, rules, annotated } = prepared as Reviewed;
         if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
-        const grant = grantFor(rules.role, login);
+        const grant = grantFor(rules.role, login, annotated);
         return {
           kind: "auth",
           grant: { ...grant, boundCidrs: boundCidrs(rules.role.token, remoteAddress, grant.boundCidrs) },
@@ -97,7 +101,7 @@ export async function prepareRenewal(context: PrepareContext, { internal }: Held
   // The client gave its token to this server only, whatever the mount's administrator has configured since.
   const token = reviewed?.host === config.connection.host ? parseAccountToken(reviewed.jwt) : undefined;
   if (token !== undefined && context.nowMs + CLOCK_LEEWAY_MS < token.expiryMs) {
-    return review(context, { roleName, jwt: token.jwt });
+    return review(context, { roleName, jwt: token.jwt, isLogin: false });
   }
   const { signal } = boundedWait(context.signal);
   const server = await apiServerOf(context.mount, config.connection);
@@ -122,7 +126,7 @@ function readRules(storage: PrepareContext["storage"], roleName: string): Rules 
 
 async function review(
   context: PrepareContext,
-  { roleName, jwt }: { readonly roleName: string; readonly jwt: string },
+  { roleName, jwt, isLogin }: { readonly roleName: string; readonly jwt: string; readonly isLogin: boolean },
 ): Promise<Reviewed> {
   const rules = readRules(context.storage, roleName);
   const { config, role } = rules;
@@ -134,7 +138,9 @@ async function review(
   await reviewToken(server, role.audience === "" ? token : { ...token, audiences: [role.audience] }, signal);
   const { account } = token;
   if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
-  return { login: { roleName, account, reviewed: { jwt, host: config.connection.host } }, rules };
+  const login = { roleName, account, reviewed: { jwt, host: config.connection.host } };
+  if (!isLogin || config.usesAnnotations !== true) return { login, rules };
+  return { login, rules, annotated: await annotatedMetadata(server, account, signal) };
 }
 
 async function checkSelector(
@@ -167,19 +173,21 @@ function isListed(patterns: readonly string[], name: string): boolean {
   return patterns.some((pattern) => matchesGlob(pattern, name));
 }
 
-function grantFor(role: RoleRow, login: Login): TokenGrant {
+function grantFor(role: RoleRow, login: Login, annotated: ReadonlyMap<string, string> = new Map()): TokenGrant {
   const { namespace, name, uid, secretName } = login.account;
-  const aliasMetadata = new Map([
+  const facts = new Map([
     ["service_account_name", name],
     ["service_account_namespace", namespace],
     ["service_account_secret_name", secretName],
     ["service_account_uid", uid],
   ]);
+  const reserved = [...facts.keys()].find((key) => annotated.has(key));
+  if (reserved !== undefined) throw refused(`an annotation of the service account sets the reserved key ${reserved}`);
   return grantOf(role.token, {
     displayName: `${namespace}-${name}`,
     aliasName: role.aliasSource === "serviceaccount_uid" ? uid : `${namespace}/${name}`,
-    aliasMetadata,
-    metadata: new Map([["role", login.roleName], ...aliasMetadata]),
+    aliasMetadata: new Map([...facts, ...Object.entries(metadataOf(annotated))]),
+    metadata: new Map([["role", login.roleName], ...facts]),
     role: login.roleName,
     rolePath: `role/${login.roleName}`,
     internal: login,

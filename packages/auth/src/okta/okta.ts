@@ -139,8 +139,9 @@ export class Okta {
 }
 
 /** Returns the address of the organization. Throws `LogicalError`. */
-export function oktaAddress({ orgName, baseUrl }: OktaConfig): string {
-  return checkedAddress(baseUrl.includes("://") ? baseUrl : `${orgName}.${baseUrl || "okta.com"}`, "base_url");
+export function oktaAddress({ orgName, baseUrl, production }: OktaConfig): string {
+  const domain = baseUrl || (production === false ? "oktapreview.com" : "okta.com");
+  return checkedAddress(baseUrl.includes("://") ? baseUrl : `${orgName}.${domain}`, "base_url");
 }
 
 function embedded(resource: Json, name: string): unknown {

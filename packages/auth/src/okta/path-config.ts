@@ -23,6 +23,12 @@ const FIELDS = {
     secret: publicAddress,
     description: "The rest of the host (default: okta.com), or the whole address.",
   },
+  production: {
+    type: "bool",
+    clusterVersion: 10,
+    description: "False makes oktapreview.com the default of base_url.",
+    default: true,
+  },
   api_token: {
     type: "string",
     secret: true,
@@ -45,9 +51,12 @@ const write: OperationDefinition<typeof FIELDS> = {
   handler: ({ storage }, _request, fields) => {
     const before = CONFIG.read(storage);
     const apiToken = fields.get("api_token") ?? fields.get("token");
+    const baseUrl = fields.get("base_url") ?? before?.baseUrl ?? "";
+    const production = fields.has("production") ? fields.get("production") : before?.production;
     const config: OktaConfig = {
       orgName: fields.get("org_name") ?? fields.get("organization") ?? before?.orgName ?? "",
-      baseUrl: fields.get("base_url") ?? before?.baseUrl ?? "",
+      baseUrl,
+      ...(baseUrl === "" && production !== undefined && { production }),
       apiToken: apiToken ?? before?.apiToken ?? "",
       bypassesMfa: fields.get("bypass_okta_mfa") ?? before?.bypassesMfa ?? false,
       token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
@@ -76,8 +85,15 @@ export const pathConfig: PathDefinition = definePath({
       handler: ({ storage }) => {
         const config = CONFIG.read(storage);
         if (config === undefined) return { kind: "not-found" };
-        const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, token } = config;
-        const data = { org_name, organization: org_name, base_url, bypass_okta_mfa, ...settingsBody(token) };
+        const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, production, token } = config;
+        const data = {
+          org_name,
+          organization: org_name,
+          base_url,
+          bypass_okta_mfa,
+          ...(production !== undefined && { production }),
+          ...settingsBody(token),
+        };
         return { kind: "data", data };
       },
     },

@@ -8,6 +8,8 @@ export interface OktaConfig {
   readonly orgName: string;
   /** A domain, a whole address, or "" for okta.com. */
   readonly baseUrl: string;
+  /** Without `baseUrl`, false stands for oktapreview.com. */
+  readonly production?: boolean | undefined;
   /** "" if the groups of users are not read. */
   readonly apiToken: string;
   readonly bypassesMfa: boolean;

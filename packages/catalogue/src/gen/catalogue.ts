@@ -240,7 +240,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"entity/merge","operations":["update"],"effects":{"update":{"class":"access"}}},
     {"pattern":"entity-alias","operations":["update"],"effects":{"update":{"class":"access","sameAs":"entity-alias/id/:id"}}},
     {"pattern":"entity-alias/id","operations":["list"]},
-    {"pattern":"entity-alias/id/:id","operations":["read","update","delete"],"object":{"noun":"alias","list":"entity-alias/id"},"effects":{"update":{"class":"access"},"delete":{"class":"access"}}},
+    {"pattern":"entity-alias/id/:id","operations":["read","update","delete"],"object":{"noun":"alias","list":"entity-alias/id"},"fields":{"external_id":{"restricts":false},"issuer":{"restricts":false}},"effects":{"update":{"class":"access"},"delete":{"class":"access"}}},
     {"pattern":"alias","operations":["update"],"effects":{"update":{"class":"access","sameAs":"entity-alias/id/:id"}}},
     {"pattern":"alias/id","operations":["list"],"effects":{"list":{"class":"none","sameAs":"entity-alias/id"}}},
     {"pattern":"alias/id/:id","operations":["read","update","delete"],"effects":{"read":{"class":"none","sameAs":"entity-alias/id/:id"},"update":{"class":"access","sameAs":"entity-alias/id/:id"},"delete":{"class":"access","sameAs":"entity-alias/id/:id"}}},
@@ -669,7 +669,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"cel/login","operations":["update"],"effects":{"update":{"class":"session"}}},
   ]},
   {"category":"auth","type":"cert","title":"TLS certificates","routes":[
-    {"pattern":"config","operations":["read","update"],"object":{"noun":"settings"},"fields":{"role_cache_size":{"lacking":"no-effect"}},"effects":{"update":{"class":"access"}}},
+    {"pattern":"config","operations":["read","update"],"object":{"noun":"settings"},"fields":{"enable_metadata_on_failures":{"restricts":false},"role_cache_size":{"lacking":"no-effect"}},"effects":{"update":{"class":"access"}}},
     {"pattern":"certs","operations":["list"]},
     {"pattern":"certs/:name","operations":["read","delete","update"],"object":{"noun":"role","list":"certs","grantsLogins":true},"fields":{"display_name":{"restricts":false},"token_policies":{"namesPolicies":true},"policies":{"namesPolicies":true},"ocsp_max_retries":{"lacking":"no-effect","default":4}},"required":["certificate"],"effects":{"delete":{"class":"access"},"update":{"class":"access"}}},
     {"pattern":"crls","operations":["list"]},

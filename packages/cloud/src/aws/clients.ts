@@ -5,7 +5,7 @@ import { awsRequestHandler, NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import { asError, LogicalError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl } from "./connection.ts";
+import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl, isRegion } from "./connection.ts";
 import type { IAM, SignatureV4, STS } from "./sdk.ts";
 
 export type Iam = IAM;
@@ -41,6 +41,9 @@ const MAX_MESSAGE_LENGTH = 500;
 /** The SDK renews credentials that expire. After this time it also looks for other ones. */
 const KEPT_CREDENTIALS_MS = 15 * 60_000;
 
+/** An address of STS that is silent must leave time for the next. */
+const FALLBACK_AFTER_MS = 3000;
+
 const http = new HttpClient();
 /** The SDK's providers of the node's credentials, which remember what they have fetched. */
 const nodeCredentials = new Map<string, { readonly provider: Provider; readonly untilMs: number }>();
@@ -56,16 +59,26 @@ export async function withIam<T>(
   return explained("IAM", signal, (requestHandler) => use(new sdk.IAM({ ...settings, requestHandler })));
 }
 
-/** Calls `use` with an STS client for `connection`. Throws `AwsError` if a call fails. */
+/** Calls `use` with an STS client for `connection`, and again for each fallback while it fails. Throws the last `AwsError`. */
 export async function withSts<T>(
   connection: AwsConnection,
   signal: AbortSignal,
   use: (sts: Sts) => Promise<T>,
 ): Promise<T> {
   const sdk = await import("./sdk.ts");
-  const regional = { ...connection, region: connection.stsRegion || connection.region };
-  const settings = clientSettings(sdk.STS, regional, connection.stsEndpoint);
-  return explained("STS", signal, (requestHandler) => use(new sdk.STS({ ...settings, requestHandler })));
+  const { stsEndpoint, stsRegion, stsFallback } = connection;
+  const endpoints = [stsEndpoint, ...(stsFallback?.endpoints ?? [])];
+  const regions = [stsRegion || connection.region, ...(stsFallback?.regions ?? [])];
+  for (let i = 0; ; i++) {
+    const settings = clientSettings(sdk.STS, { ...connection, region: regions[i] ?? "" }, endpoints[i] ?? "");
+    const isLast = i === endpoints.length - 1;
+    const limit = isLast ? signal : AbortSignal.any([signal, AbortSignal.timeout(FALLBACK_AFTER_MS)]);
+    try {
+      return await explained("STS", limit, (requestHandler) => use(new sdk.STS({ ...settings, requestHandler })));
+    } catch (error) {
+      if (isLast || signal.aborted) throw error;
+    }
+  }
 }
 
 /** Undefined if the subject of a call to IAM does not exist. */
@@ -100,7 +113,8 @@ function clientSettings(Client: typeof STS, connection: AwsConnection, endpoint:
   const credentials = { accessKeyId: accessKey, secretAccessKey: secretKey, ...(sessionToken && { sessionToken }) };
   return {
     region,
-    credentials: accessKey === "" ? credentialsOfNode(Client, region) : credentials,
+    // The node's own token goes to Amazon's STS, in whose host name a freely named region has no place.
+    credentials: accessKey === "" ? credentialsOfNode(Client, isRegion(region) ? region : "us-east-1") : credentials,
     ...(endpoint !== "" && { endpoint: endpointUrl(endpoint).href }),
     ...(maxRetries >= 0 && { maxAttempts: maxRetries + 1 }),
   };

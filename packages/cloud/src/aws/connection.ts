@@ -16,6 +16,8 @@ export interface AwsConnection {
   readonly iamEndpoint: string;
   readonly stsEndpoint: string;
   readonly stsRegion: string;
+  /** Further addresses of STS, each with the region at the same index, for when a call to `stsEndpoint` fails. */
+  readonly stsFallback?: { readonly endpoints: readonly string[]; readonly regions: readonly string[] } | undefined;
   /** -1 for the SDK's default. */
   readonly maxRetries: number;
   readonly rotation?: KeyRotation | undefined;
@@ -44,6 +46,11 @@ export const DEFAULT_CONNECTION: AwsConnection = {
 /** Strict, because a region becomes part of a host name: with `s3-eu-west-1` it would name a bucket. */
 export function isRegion(text: string): boolean {
   return /^(?:[a-z]{2}|eusc)(?:-[a-z]{2,12}){1,2}-\d{1,2}$/.test(text);
+}
+
+/** A service with an endpoint of its own may name its regions freely. */
+export function isRegionOf(endpoint: string, text: string): boolean {
+  return endpoint === "" ? isRegion(text) : /^[\w.-]{1,64}$/.test(text);
 }
 
 /** A login should not load the SDK for this table. A test compares it with the SDK's. */

@@ -10,7 +10,7 @@ import { HttpClient } from "@strongroom/network/http";
 import { asError, backoffMs, LogicalError, sleep } from "@strongroom/runtime";
 import { nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { AwsError, signerFor } from "./clients.ts";
-import { endpointUrl, isRegion, serviceUrl } from "./connection.ts";
+import { endpointUrl, isRegionOf, serviceUrl } from "./connection.ts";
 import { attemptsFor, S3Error } from "./s3-error.ts";
 import type { SignatureV4 } from "./sdk.ts";
 
@@ -234,8 +234,7 @@ export function bucketUrl({ bucket, endpoint, disableTls, forcePathStyle, ...res
     throw new LogicalError("invalid_field", "a bucket's name has letters, digits, dots and hyphens");
   }
   const region = rest.region || process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || "us-east-1";
-  // Other stores name their regions freely.
-  if (!(endpoint ? /^[\w.-]{1,64}$/.test(region) : isRegion(region))) {
+  if (!isRegionOf(endpoint ?? "", region)) {
     throw new LogicalError("invalid_field", "a region is a name such as eu-west-1");
   }
   const address = endpoint || serviceUrl("s3", region).host;

@@ -9,7 +9,7 @@ import {
   publicAddress,
   type RowReader,
 } from "@strongroom/logical";
-import { type AwsConnection, endpointUrl, isRegion } from "../aws/connection.ts";
+import { type AwsConnection, endpointUrl, isRegionOf } from "../aws/connection.ts";
 
 /** The place of the connection in a mount. */
 export interface ConnectionRows {
@@ -18,6 +18,8 @@ export interface ConnectionRows {
   read(storage: RowReader): AwsConnection;
   write(storage: LogicalStorage, connection: AwsConnection): void;
 }
+
+const MAX_FALLBACKS = 32;
 
 export const CONNECTION_FIELDS = {
   access_key: {
@@ -69,12 +71,40 @@ export function changedConnection(before: AwsConnection, fields: Fields<typeof C
   if ((accessKey === "") !== (connection.secretKey === "")) {
     throw new LogicalError("invalid_field", "access_key and secret_key must be given together");
   }
-  if (![connection.region, connection.stsRegion].every((region) => region === "" || isRegion(region))) {
-    throw new LogicalError("invalid_field", "a region is a name such as eu-west-1");
+  const { region, stsRegion, iamEndpoint, stsEndpoint } = connection;
+  if (
+    (region && !isRegionOf(iamEndpoint && stsEndpoint, region)) ||
+    (stsRegion && !isRegionOf(stsEndpoint, stsRegion))
+  ) {
+    throw new LogicalError("invalid_field", "a region is a name such as eu-west-1, unless its services have endpoints");
   }
   if (connection.maxRetries < -1) throw new LogicalError("invalid_field", "max_retries must be -1 or more");
-  for (const endpoint of [connection.iamEndpoint, connection.stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
+  for (const endpoint of [iamEndpoint, stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
   return connection;
+}
+
+export const FALLBACK_FIELDS = {
+  sts_fallback_endpoints: {
+    type: "comma-string-slice",
+    secret: publicAddress as PublicPart,
+    description: "Further addresses of STS, which are tried in order if a call fails.",
+  },
+  sts_fallback_regions: { type: "comma-string-slice", description: "The region of each of sts_fallback_endpoints." },
+} as const;
+
+/** The fallback of `before` with the fields of the request. Throws `LogicalError`. */
+export function changedFallback(
+  before: AwsConnection,
+  fields: Fields<typeof FALLBACK_FIELDS>,
+): AwsConnection["stsFallback"] {
+  const endpoints = fields.get("sts_fallback_endpoints") ?? before.stsFallback?.endpoints ?? [];
+  const regions = fields.get("sts_fallback_regions") ?? before.stsFallback?.regions ?? [];
+  if (endpoints.length > MAX_FALLBACKS)
+    throw new LogicalError("invalid_field", `sts_fallback_endpoints has at most ${MAX_FALLBACKS} addresses`);
+  for (const endpoint of endpoints) endpointUrl(endpoint);
+  if (endpoints.length !== regions.length || !regions.every((region, i) => isRegionOf(endpoints[i] ?? "", region)))
+    throw new LogicalError("invalid_field", "sts_fallback_regions needs one region for each of sts_fallback_endpoints");
+  return endpoints.length === 0 ? undefined : { endpoints, regions };
 }
 
 /** The settings without the secret key. */

@@ -3,8 +3,10 @@ export {
   CONNECTION_FIELDS,
   type ConnectionRows,
   changedConnection,
+  changedFallback,
   connectionBody,
   connectionFor,
+  FALLBACK_FIELDS,
 } from "./aws-settings.ts";
 export { type Assignment, AzureAssignments } from "./azure-assignments.ts";
 export {

@@ -33,6 +33,9 @@ export interface Alias {
   readonly metadata: Readonly<Record<string, string>>;
   /** The metadata from operators. */
   readonly customMetadata: Readonly<Record<string, string>>;
+  /** The user at an identity provider, as an operator has named both. Logins do not use them. */
+  readonly externalId?: string;
+  readonly issuer?: string;
   /** The entities that had it before they were merged. */
   readonly mergedFromIds: readonly string[];
   readonly creationTimeMs: number;

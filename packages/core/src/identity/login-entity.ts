@@ -22,7 +22,7 @@ interface Login {
   readonly nowMs: number;
 }
 
-type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "groupAliases">;
+type Reported = Pick<TokenGrant, "aliasName" | "aliasMetadata" | "aliasCustomMetadata" | "groupAliases">;
 
 export interface LoginEntity {
   readonly entity: Entity;
@@ -37,7 +37,7 @@ export function entityOfLogin(
   grant: Reported,
   login: Login,
 ): LoginEntity | undefined {
-  const { aliasName, aliasMetadata, groupAliases } = grant;
+  const { aliasName, aliasMetadata, aliasCustomMetadata, groupAliases } = grant;
   if (aliasName === "") return undefined;
   const { mount, aliasCase, entropy, nowMs } = login;
   const { ownerIds, hasLookalike } = entities.aliasNames.match(tx, {
@@ -47,7 +47,15 @@ export function entityOfLogin(
   });
   const known = entities.get(tx, ownerIds[0] ?? "");
   const metadata = Object.fromEntries(aliasMetadata ?? []);
-  const before = known ?? newEntity(tx, entities, { aliasName, mountAccessor: mount.accessor, entropy, nowMs });
+  const before =
+    known ??
+    newEntity(tx, entities, {
+      aliasName,
+      mountAccessor: mount.accessor,
+      customMetadata: aliasCustomMetadata,
+      entropy,
+      nowMs,
+    });
   const reported = groupAliases && reportedGroups(tx, groups, groupAliases, login);
   const entity: Entity = {
     ...before,
@@ -90,11 +98,12 @@ export function newEntity(
   parts: {
     readonly aliasName: string;
     readonly mountAccessor: string;
+    readonly customMetadata?: Alias["customMetadata"] | undefined;
     readonly entropy: Entropy;
     readonly nowMs: number;
   },
 ): Entity {
-  const { aliasName, mountAccessor, entropy, nowMs } = parts;
+  const { aliasName, mountAccessor, customMetadata = {}, entropy, nowMs } = parts;
   const creationTimeMs = Math.floor(nowMs);
   const times = { creationTimeMs, lastUpdateTimeMs: creationTimeMs };
   const alias: Alias = {
@@ -102,7 +111,7 @@ export function newEntity(
     name: aliasName,
     mountAccessor,
     metadata: {},
-    customMetadata: {},
+    customMetadata,
     mergedFromIds: [],
     ...times,
   };

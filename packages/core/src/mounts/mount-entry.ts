@@ -20,6 +20,8 @@ export interface MountEntry extends Owned {
   readonly defaultLeaseTtlSeconds: number;
   readonly maxLeaseTtlSeconds: number;
   readonly forceNoCache: boolean;
+  /** A write to a path that ends in a slash is one to the path without it. */
+  readonly trimsSlashes: boolean;
   readonly listingVisibility: "" | "hidden" | "unauth";
   readonly passthroughRequestHeaders: readonly string[];
   readonly allowedResponseHeaders: readonly string[];
@@ -59,6 +61,7 @@ export const PLAIN_MOUNT: Omit<MountEntry, "path" | "type" | "uuid" | "accessor"
   defaultLeaseTtlSeconds: 0,
   maxLeaseTtlSeconds: 0,
   forceNoCache: false,
+  trimsSlashes: false,
   listingVisibility: "",
   passthroughRequestHeaders: [],
   allowedResponseHeaders: [],

@@ -13,6 +13,7 @@ import { RequestBody } from "./request-body.ts";
 import type { Attempt, RequestState } from "./request-state.ts";
 import { resolve } from "./resolve.ts";
 import { enterRoute, routeTo } from "./route.ts";
+import { servedPlace } from "./served-place.ts";
 
 /** The token in each namespace. No write of a batch changes it, but after the first one its caches would be bypassed. */
 type Bearers = Map<RequestState["namespace"], Attempt["bearer"]>;
@@ -34,7 +35,7 @@ export async function writeAll(batch: Attempt, writes: ReadonlyMap<string, JsonO
     let part = whole.parts[number - 1];
     try {
       const sent = { ...shared, id: `${shared.id}.${number}`, path, query: new Map(), via: shared.path };
-      const route = routeTo(systems, sent, services.namespaces.tree(tx, "read").locate(sent));
+      const route = routeTo(systems, sent, servedPlace(services, tx, services.namespaces.tree(tx, "read"), sent));
       if (part === undefined) {
         part = { ...whole, ...route, body: RequestBody.of(body), trail: new AuditTrail(services, route.request) };
         whole.parts.push(part);

@@ -31,6 +31,7 @@ import { requestCommands } from "./request-commands.ts";
 import { changesState, pacerOf, type RequestState } from "./request-state.ts";
 import { enterRoute, type Route, routeTo } from "./route.ts";
 import { runEffect } from "./run-effect.ts";
+import { servedPlace } from "./served-place.ts";
 
 /** `login`: the path needs no token. Otherwise the token may write to it, and is charged to this account. */
 export type BodyAdmission = "login" | Account;
@@ -71,7 +72,7 @@ export class Pipeline {
     const { deadlineMs, signal } = sent;
     const trail = new AuditTrail(this.#services, sent);
     const admit = (tx: Transaction): BodyAdmission => {
-      const route = routeTo(this.#systems, sent, namespaces.tree(tx, "read").locate(sent));
+      const route = routeTo(this.#systems, sent, servedPlace(this.#services, tx, namespaces.tree(tx, "read"), sent));
       const { request } = route;
       const routed = { ...route, presented: this.#present(sent), body: new RequestBody(undefined), trail };
       enterRoute(this.#services, tx, routed);

@@ -12,6 +12,7 @@ import { namespacePrefix } from "../request/request.ts";
 import type { RequestBody } from "./request-body.ts";
 import type { RequestState } from "./request-state.ts";
 import { followed, type RoutedRequest } from "./route.ts";
+import { servedPlace } from "./served-place.ts";
 
 type Services = Pick<CoreServices, "quotas" | "namespaces" | "limiter" | "mounts" | "tokens" | "dependencies">;
 
@@ -35,7 +36,8 @@ export function checkRoleRate(services: Services, state: RequestState, target: T
 
 function limitAt({ quotas }: Services, place: QuotaPlace, role: string | undefined): Named<RateLimit> | undefined {
   const { settings, rules } = quotas.latest();
-  return isExempt(settings.exemptPaths, place) ? undefined : rules.find(place, role);
+  const { exemptPaths, absoluteExemptPaths = [] } = settings;
+  return isExempt(exemptPaths, place) || isExempt(absoluteExemptPaths, place) ? undefined : rules.find(place, role);
 }
 
 function charge(
@@ -76,7 +78,8 @@ function limitOf(services: Services, routed: RoutedRequest): Named<RateLimit> | 
   try {
     const tx = new Transaction(snapshot, { readOnly: true });
     const tree = namespaces.tree(tx, "read");
-    const { namespace: named, path } = tree.locate(sent) ?? { namespace: ROOT_NAMESPACE, path: sent.path };
+    const served = unlessRefused(() => servedPlace(services, tx, tree, sent)) ?? tree.locate(sent);
+    const { namespace: named, path } = served ?? { namespace: ROOT_NAMESPACE, path: sent.path };
     const namespace = unlessRefused(() => followed(services, tx, routed, { tree, named })) ?? named;
     const target = unlessRefused(() =>
       resolveTarget(system, path, () => mounts.table(enterNamespace(tx, namespace), "read")),

@@ -15,6 +15,7 @@ import type { NamespacedPath, NamespaceTree } from "../namespaces/namespace-tree
 import type { CoreRequest } from "../request/request.ts";
 import type { Presented } from "../token/authenticator.ts";
 import type { RequestBody } from "./request-body.ts";
+import { servedPlace } from "./served-place.ts";
 
 export interface Route {
   /** The request as the client sent it. */
@@ -55,11 +56,11 @@ export interface RoutedRequest extends Route {
 
 /**
  * Binds the transaction to the request's namespace. Returns the request's true place if its route came from outdated
- * namespaces. Throws the refusals of a namespace.
+ * namespaces, or if a mount shortens its path. Throws the refusals of a namespace.
  */
 export function enterRoute(services: CoreServices, tx: Transaction, routed: RoutedRequest): NamespacedPath | undefined {
   const tree = services.namespaces.tree(tx, "read");
-  const place = tree.locate(routed.sent);
+  const place = servedPlace(services, tx, tree, routed.sent);
   if (place === undefined) throw new NamespaceNotFoundError();
   if (place.path !== routed.request.path) return place;
   const namespace = followed(services, tx, routed, { tree, named: place.namespace }) ?? place.namespace;

@@ -18,6 +18,8 @@ export interface QuotaSettings {
   readonly rateLimits: Readonly<Record<string, RateLimit>>;
   /** Paths without limits; a `*` at the end stands for the rest. */
   readonly exemptPaths: readonly string[];
+  /** The same, under the second name that Vault has for paths from the root namespace. */
+  readonly absoluteExemptPaths?: readonly string[];
   readonly auditRefusals: boolean;
   readonly responseHeaders: boolean;
 }

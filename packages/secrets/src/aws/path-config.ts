@@ -1,5 +1,12 @@
 /** `config/root` and `config/lease`. */
-import { AWS_FEDERATION_FIELDS, CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
+import {
+  AWS_FEDERATION_FIELDS,
+  CONNECTION_FIELDS,
+  changedConnection,
+  changedFallback,
+  connectionBody,
+  FALLBACK_FIELDS,
+} from "@strongroom/cloud/engines";
 import { definePath, formatDuration, LogicalError, type PathDefinition } from "@strongroom/logical";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
 import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
@@ -11,6 +18,7 @@ export const pathRoot: PathDefinition = definePath({
   fields: {
     ...CONNECTION_FIELDS,
     ...AWS_FEDERATION_FIELDS,
+    ...FALLBACK_FIELDS,
     username_template: { type: "string", description: "The template for the names of users and sessions." },
   },
   operations: {
@@ -21,7 +29,8 @@ export const pathRoot: PathDefinition = definePath({
         const before = ROOT.read(storage) ?? DEFAULT_ROOT;
         const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
         makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
-        const row = { connection: changedConnection(before.connection, fields), usernameTemplate };
+        const stsFallback = changedFallback(before.connection, fields);
+        const row = { connection: { ...changedConnection(before.connection, fields), stsFallback }, usernameTemplate };
         return RETIRED.replace(context, () => ROOT.write(storage, row));
       },
     },
@@ -32,7 +41,12 @@ export const pathRoot: PathDefinition = definePath({
         if (row === undefined) return { kind: "not-found" };
         return {
           kind: "data",
-          data: { ...connectionBody(row.connection), username_template: row.usernameTemplate || DEFAULT_TEMPLATE },
+          data: {
+            ...connectionBody(row.connection),
+            sts_fallback_endpoints: row.connection.stsFallback?.endpoints ?? [],
+            sts_fallback_regions: row.connection.stsFallback?.regions ?? [],
+            username_template: row.usernameTemplate || DEFAULT_TEMPLATE,
+          },
         };
       },
     },

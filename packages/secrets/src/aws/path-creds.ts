@@ -1,4 +1,4 @@
-/** `creds/:name` and `sts/:name`: credentials for a role. The two paths do the same, as in Vault. */
+/** `creds/:name` and `sts/:name`: credentials for a role. Only a role with two types tells the paths apart. */
 import { connectionFor } from "@strongroom/cloud/engines";
 import {
   definePath,
@@ -14,7 +14,7 @@ import { addressNameOf } from "../common/name-field.ts";
 import { DEFAULT_ROOT, ROOT } from "./config-rows.ts";
 import { userEffect } from "./iam-user.ts";
 import { awsName, makeName } from "./names.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { ROLES, type RoleRow, USER_OR_FEDERATION } from "./role-row.ts";
 import { type Session, sessionEffect } from "./sts-session.ts";
 
 const FIELDS = {
@@ -71,7 +71,8 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
       throw refused("credentials of STS live at least 15m: raise ttl, or the limit of the role or mount");
     return sessionEffect(connection, { role, session, ttlSeconds });
   };
-  const type = role.credential_type;
+  const byPath = request.path.startsWith("sts/") ? "federation_token" : "iam_user";
+  const type = role.credential_type === USER_OR_FEDERATION ? byPath : role.credential_type;
   switch (type) {
     case "iam_user":
       return userEffect(context, { connection, role, roleName, username: newName("IAM") });

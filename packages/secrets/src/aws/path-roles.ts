@@ -5,11 +5,13 @@ import {
   type Fields,
   type JsonNode,
   type PathDefinition,
+  refused,
   refusedField,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { addressNameOf } from "../common/name-field.ts";
-import { CREDENTIAL_TYPES, type CredentialType, ROLES, type RoleRow } from "./role-row.ts";
+import { hasVersion10 } from "../common/version.ts";
+import { CREDENTIAL_TYPES, type CredentialType, ROLES, type RoleRow, USER_OR_FEDERATION } from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role." },
@@ -35,6 +37,18 @@ const FIELDS = {
   user_path: { type: "string", description: "The path of users in IAM (default /)." },
   permissions_boundary_arn: { type: "string", description: "The policy that is the permissions boundary of users." },
   mfa_serial_number: { type: "string", description: "The MFA device whose code a session token requires." },
+  policy: {
+    type: "json",
+    meaning: "document",
+    size: "large",
+    derives: ["credential_type", "policy_document"],
+    description: "Replaces the role by one with this inline policy, for users at creds/ and federation tokens at sts/.",
+  },
+  arn: {
+    type: "string",
+    derives: ["credential_type", "policy_arns", "role_arns"],
+    description: "Replaces the role by one that assumes this IAM role, or whose users get this managed policy.",
+  },
 } as const satisfies FieldSchemas;
 
 const WITH_POLICIES: readonly CredentialType[] = ["iam_user", "assumed_role", "federation_token"];
@@ -68,9 +82,16 @@ export const pathRoles: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Create or change the role; omitted settings are kept.",
-      handler: ({ storage }, _request, fields) => {
+      handler: (context, _request, fields) => {
+        const { storage } = context;
         const name = addressNameOf(fields);
-        ROLES.write(storage, name, checked(changedRole(ROLES.read(storage, name), fields)));
+        const role = roleOfOldField(fields) ?? changedRole(ROLES.read(storage, name), fields);
+        if (role.credential_type === USER_OR_FEDERATION && !hasVersion10(context))
+          throw refused(
+            "a role with policy needs cluster version 10: use credential_type and policy_document",
+            "older_cluster",
+          );
+        ROLES.write(storage, name, checked(role));
         return { kind: "empty" };
       },
     },
@@ -83,8 +104,31 @@ export const pathRoles: PathDefinition = definePath({
 
 export const pathRoleList: PathDefinition = ROLES.listPath("roles");
 
-function changedRole(before: RoleRow | undefined, fields: Fields<typeof FIELDS>): RoleRow {
-  const type = CREDENTIAL_TYPES.find((known) => known === (fields.get("credential_type") ?? before?.credential_type));
+/** `policy` and `arn` each describe a whole role. Undefined without them. */
+function roleOfOldField(fields: Fields<typeof FIELDS>): RoleRow | undefined {
+  const [node, arn] = [fields.get("policy"), fields.get("arn")];
+  const policy_document = node === undefined ? "" : compactPolicy(node);
+  if (policy_document === "" && !arn) return undefined;
+  const rest = changedRole({ credential_type: "iam_user" }, fields);
+  if (
+    (policy_document && arn) ||
+    fields.has("credential_type") ||
+    TYPES_OF_SETTINGS.some(([name]) => isSet(rest[name]))
+  )
+    throw refusedField(
+      "policy and arn cannot be combined with other settings: use policy_document, policy_arns or role_arns",
+    );
+  if (!arn) return { ...rest, credential_type: USER_OR_FEDERATION, policy_document };
+  const kind = /^arn:[\w-]+:iam::\w+:(policy|role)\/./.exec(arn)?.[1];
+  if (kind === undefined) throw refusedField("arn must be the ARN of an IAM role or policy");
+  return kind === "role"
+    ? { ...rest, credential_type: "assumed_role", role_arns: [arn] }
+    : { ...rest, policy_arns: [arn] };
+}
+
+function changedRole(before: Partial<RoleRow> | undefined, fields: Fields<typeof FIELDS>): RoleRow {
+  const given = fields.get("credential_type") ?? before?.credential_type;
+  const type = ([...CREDENTIAL_TYPES, USER_OR_FEDERATION] as const).find((known) => known === given);
   if (type === undefined) throw refusedField(`credential_type must be one of ${CREDENTIAL_TYPES.join(", ")}`);
   const tags = (name: "iam_tags" | "session_tags") =>
     Object.fromEntries(fields.get(name) ?? Object.entries(before?.[name] ?? {}));
@@ -107,10 +151,9 @@ function changedRole(before: RoleRow | undefined, fields: Fields<typeof FIELDS>)
 }
 
 function checked(role: RoleRow): RoleRow {
+  const own = role.credential_type.split(",") as CredentialType[];
   for (const [name, types] of TYPES_OF_SETTINGS) {
-    const value = role[name];
-    const isSet = Boolean(typeof value === "object" ? Object.keys(value).length : value);
-    if (isSet && !types.includes(role.credential_type))
+    if (isSet(role[name]) && !own.every((type) => types.includes(type)))
       throw refusedField(`${name} is only valid for the credential_type ${types.join(" or ")}`);
   }
   if (role.max_sts_ttl > 0 && role.default_sts_ttl > role.max_sts_ttl)
@@ -120,6 +163,10 @@ function checked(role: RoleRow): RoleRow {
     throw refusedField("permissions_boundary_arn must be the ARN of an IAM policy");
   }
   return role;
+}
+
+function isSet(value: RoleRow[keyof RoleRow]): boolean {
+  return Boolean(typeof value === "object" ? Object.keys(value).length : value);
 }
 
 /** Clients send the object itself, or its JSON in a string. AWS limits the length of a policy, so blanks are removed. */

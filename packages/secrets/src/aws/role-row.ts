@@ -5,10 +5,13 @@ export const CREDENTIAL_TYPES = ["iam_user", "assumed_role", "federation_token",
 
 export type CredentialType = (typeof CREDENTIAL_TYPES)[number];
 
+/** The type of a role with Vault's old field `policy`: a user at `creds/`, and a federation token at `sts/`. */
+export const USER_OR_FEDERATION = "iam_user,federation_token";
+
 type Tags = Readonly<Record<string, string>>;
 
 export type RoleRow = {
-  readonly credential_type: CredentialType;
+  readonly credential_type: CredentialType | typeof USER_OR_FEDERATION;
   readonly role_arns: readonly string[];
   readonly policy_arns: readonly string[];
   /** Compact JSON, or "". */

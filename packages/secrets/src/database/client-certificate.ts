@@ -1,14 +1,19 @@
 /** Certificates that database users log in with (RFC 5280), signed by the authority of the role. */
 import type { KeyObject, X509Certificate } from "node:crypto";
+import { refused } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import {
   algorithmNamed,
   caSignerOf,
   commonNameSubject,
+  constrainedNames,
   extendedKeyUsage,
+  extensionsOf,
+  forbiddenName,
   KEY_USAGE,
   keyUsage,
   leafConstraints,
+  nameRulesOf,
   newSerial,
   purposesOf,
   writeCertificate,
@@ -26,7 +31,7 @@ export interface CertificateRequest {
   readonly entropy: Entropy;
 }
 
-/** Returns the certificate in PEM. */
+/** Returns the certificate in PEM. Throws `LogicalError` if the CA may not certify the name. */
 export function signClientCertificate(request: CertificateRequest): string {
   const {
     issuer: { certificate, key },
@@ -46,6 +51,8 @@ export function signClientCertificate(request: CertificateRequest): string {
       extendedKeyUsage(purposesOf(["ClientAuth"], [])),
     ],
   };
+  const name = forbiddenName(nameRulesOf(extensionsOf(certificate.raw)), constrainedNames(template, { isCa: false }));
+  if (name !== undefined) throw refused(`the name constraints of ca_cert do not permit ${JSON.stringify(name.text)}`);
   return toPem(
     "CERTIFICATE",
     writeCertificate(newSerial(request.entropy), template, caSignerOf(certificate.raw, { key, algorithm })),

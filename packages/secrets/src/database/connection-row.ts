@@ -15,6 +15,8 @@ export interface ConnectionRow {
   readonly password: string;
   /** A rotation of the password that has begun. The database has either password until it is completed. */
   readonly rotation?: RootRotation;
+  /** The last write of a client has not tried the settings. */
+  readonly unverified?: boolean;
   /** Changes with each write, so that every worker opens its connections again. */
   readonly revision: string;
 }

@@ -129,6 +129,7 @@ function merge(
     passwordPolicy: fields.get("password_policy") ?? old.passwordPolicy,
     details: mergeDetails(old.details, fields as unknown as Fields),
     password: fields.get("password") ?? old.password,
+    unverified: !fields.get("verify_connection"),
   };
   driverOf(after.plugin).check(settingsOf({ name, row: after, mount }));
   return after;
@@ -189,5 +190,6 @@ function shown(row: ConnectionRow) {
     allowed_roles: row.allowedRoles,
     root_credentials_rotate_statements: row.rootRotationStatements,
     password_policy: row.passwordPolicy,
+    verify_connection: row.unverified !== true,
   };
 }

@@ -3,6 +3,7 @@ import type { RequestContext } from "@strongroom/logical";
 import { announce } from "./changes.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
+import { withDeletion } from "./version-deletions.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
 interface NamedVersions {
@@ -16,7 +17,7 @@ interface NamedVersions {
  * secret or version is no error. Returns the changed versions.
  */
 export function changeVersions(
-  context: Pick<RequestContext, "storage" | "mount" | "nowMs">,
+  context: Pick<RequestContext, "storage" | "mount" | "nowMs" | "client" | "clusterVersion">,
   { operation, key, numbers }: NamedVersions,
   change: (version: VersionMetadata, metadata: KeyMetadata) => VersionMetadata | undefined,
 ): readonly number[] {
@@ -30,7 +31,8 @@ export function changeVersions(
     if (version !== undefined) changed.set(number, version);
   }
   if (changed.size === 0) return [];
-  const after = { ...metadata, versions: metadata.versions.with(changed) };
+  const recorded = operation === "destroy" ? metadata : withDeletion(context, metadata, operation, [...changed.keys()]);
+  const after = { ...recorded, versions: metadata.versions.with(changed) };
   rows.putMetadata(key, after);
   announce(context, { name: key, operation, before: metadata, after });
   return [...changed.keys()];

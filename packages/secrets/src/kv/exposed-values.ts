@@ -13,7 +13,7 @@ import { readableVersion } from "./changes.ts";
 import { KvRows, UPGRADED } from "./kv-rows.ts";
 import { MAX_DEPTH } from "./references/chains.ts";
 import { ROTATIONS } from "./rotation-row.ts";
-import { createdBy, decodeAuthors } from "./version-authors.ts";
+import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
 
 /** A larger secret is compared as a whole, which bounds the row of its digests. */
 const VALUES_MAX = 10_000;
@@ -80,7 +80,7 @@ function* seen(secret: Secret, read: PastRead): Generator<Seen> {
 function* seenByWebhook(secret: Secret, { timeMs }: PastRead): Generator<Seen> {
   const { metadata, versions, writtenMs } = historyOf(secret);
   const authors = decodeAuthors(metadata?.authors ?? new Uint8Array(0));
-  const rotations = versions.filter((each) => createdBy(authors, each)["created_by"]?.["operation"] === "rotate");
+  const rotations = versions.filter((each) => authorOfVersion(authors, each)?.operation === "rotate");
   const next = rotations.find((each) => writtenMs(each) > timeMs);
   for (const version of [rotations.findLast((each) => writtenMs(each) <= timeMs), next]) {
     if (version !== undefined) yield* asSeen(addedBy(secret, version), true);

@@ -58,8 +58,19 @@ describe("the row of a secret's metadata", () => {
     expect([read.currentVersion, read.versions.count, read.versions.first]).toEqual([0, 0, 1]);
   });
 
+  it.each([true, undefined] as const)("keeps hadWebhook=%s beside its deletions", (hadWebhook) => {
+    const metadata = {
+      ...decodeKeyMetadata(fromHex(VECTOR)),
+      deletions: Uint8Array.of(7),
+      ...(hadWebhook && { hadWebhook }),
+    };
+    const row = encodeKeyMetadata(metadata);
+    expect(row[0]).toBe(4);
+    expect(decodeKeyMetadata(row)).toEqual(metadata);
+  });
+
   it("in an unknown format fails an assertion", () => {
-    expect(() => decodeKeyMetadata(fromHex(`04${VECTOR.slice(2)}`))).toThrow(AssertionError);
+    expect(() => decodeKeyMetadata(fromHex(`05${VECTOR.slice(2)}`))).toThrow(AssertionError);
   });
 });
 

@@ -1,8 +1,8 @@
 /**
- * A secret's metadata without its data, and its row: format (1 to 3), cas_required, created and updated (u48), current and
+ * A secret's metadata without its data, and its row: format (1 to 4), cas_required, created and updated (u48), current and
  * oldest version (u48), max_versions (u32), delete_version_after in seconds (u48), custom metadata (u32 length, JSON,
  * or nothing), from format 2 on the authors (u32 length), and the table of versions to the row's end. Format 3 stands for
- * `hadWebhook`.
+ * `hadWebhook`. Format 4 has that as a byte after the authors, and then the deletions (u32 length).
  */
 import { assert, ByteReader, ByteWriter } from "@strongroom/runtime";
 import { NO_AUTHORS } from "./version-authors.ts";
@@ -25,6 +25,8 @@ export interface KeyMetadata {
   readonly customMetadata: Uint8Array;
   /** The encoded authors of the versions, or empty. */
   readonly authors: Uint8Array;
+  /** The encoded clients that have deleted versions, if any. */
+  readonly deletions?: Uint8Array | undefined;
   readonly versions: VersionTable;
   /** Set once the secret gets a webhook. Only the writes of such a secret need to read its rotation. */
   readonly hadWebhook?: true;
@@ -33,6 +35,7 @@ export interface KeyMetadata {
 const FORMAT = 1;
 const FORMAT_WITH_AUTHORS = 2;
 const FORMAT_WITH_WEBHOOK = 3;
+const FORMAT_WITH_DELETIONS = 4;
 /** The size of a row without custom metadata and versions. */
 const HEAD_BYTES = 40;
 
@@ -53,8 +56,9 @@ export function newKeyMetadata(nowMs: number): KeyMetadata {
 
 /** Returns a new buffer. */
 export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
-  const { customMetadata, authors, versions } = metadata;
-  const format = metadata.hadWebhook ? FORMAT_WITH_WEBHOOK : authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS;
+  const { customMetadata, authors, deletions, versions, hadWebhook } = metadata;
+  const earliest = hadWebhook ? FORMAT_WITH_WEBHOOK : authors.length === 0 ? FORMAT : FORMAT_WITH_AUTHORS;
+  const format = deletions === undefined ? earliest : FORMAT_WITH_DELETIONS;
   const writer = new ByteWriter(HEAD_BYTES + customMetadata.length + 4 + authors.length + versions.records.length)
     .u8(format)
     .u8(metadata.casRequired ? 1 : 0)
@@ -66,6 +70,7 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
     .u48(metadata.deleteVersionAfterSeconds)
     .bytes(customMetadata);
   if (format !== FORMAT) writer.bytes(authors);
+  if (deletions !== undefined) writer.u8(hadWebhook ? 1 : 0).bytes(deletions);
   return writer.raw(versions.records).view();
 }
 
@@ -73,7 +78,7 @@ export function encodeKeyMetadata(metadata: KeyMetadata): Uint8Array {
 export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const reader = new ByteReader(row);
   const format = reader.u8();
-  assert(format >= FORMAT && format <= FORMAT_WITH_WEBHOOK, "the metadata of a secret has an unknown format");
+  assert(format >= FORMAT && format <= FORMAT_WITH_DELETIONS, "the metadata of a secret has an unknown format");
   const casRequired = reader.u8() === 1;
   const createdMs = reader.u48();
   const updatedMs = reader.u48();
@@ -83,6 +88,8 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
   const deleteVersionAfterSeconds = reader.u48();
   const customMetadata = reader.bytes();
   const authors = format === FORMAT ? NO_AUTHORS : reader.bytes();
+  const hadWebhook = format === FORMAT_WITH_DELETIONS ? reader.u8() === 1 : format === FORMAT_WITH_WEBHOOK;
+  const deletions = format === FORMAT_WITH_DELETIONS ? reader.bytes() : undefined;
   const versions = VersionTable.ending(currentVersion, reader.raw(reader.remaining));
   return {
     createdMs,
@@ -95,6 +102,7 @@ export function decodeKeyMetadata(row: Uint8Array): KeyMetadata {
     customMetadata,
     authors,
     versions,
-    ...(format === FORMAT_WITH_WEBHOOK && { hadWebhook: true }),
+    ...(hadWebhook && { hadWebhook }),
+    ...(deletions && { deletions }),
   };
 }

@@ -20,6 +20,7 @@ import { KvRows } from "./kv-rows.ts";
 import { recoverIf } from "./recovery.ts";
 import { deletionWarnings } from "./references/followers.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
+import { withDeletion } from "./version-deletions.ts";
 import { VERSION_FIELD, wantedVersion } from "./version-fields.ts";
 import { answerWrite, checkAndSet } from "./write-version.ts";
 
@@ -149,7 +150,7 @@ async function softDelete(context: RequestContext, given: DataFields): Promise<L
   if (current.destroyed || isDeleted(current, context.nowMs)) return { kind: "empty" };
   const deleted = { ...current, deletedMs: context.nowMs };
   const versions = metadata.versions.with(new Map([[metadata.currentVersion, deleted]]));
-  const after = { ...metadata, versions };
+  const after = { ...withDeletion(context, metadata, "delete", [metadata.currentVersion]), versions };
   rows.putMetadata(key, after);
   announce(context, { name: key, operation: "data-delete", before: metadata, after });
   return withWarnings({ kind: "empty" }, await deletionWarnings(context, key));

@@ -11,9 +11,9 @@ describe("metadata", () => {
     await mount.ask(...PUT_TWO);
     expect((await mount.ask("GET metadata/foo")).text).toBe(
       `{"cas_required":false,"created_time":"${NOON}","current_version":2,"custom_metadata":{"foo":"abc"},` +
-        '"delete_version_after":"3h25m19s","max_versions":0,"oldest_version":0,"updated_time":"2030-01-01T12:00:01.5Z",' +
-        `"versions":{"1":{"created_time":"${NOON}","deletion_time":"2030-01-01T15:25:19Z","destroyed":false},` +
-        '"2":{"created_time":"2030-01-01T12:00:01.5Z","deletion_time":"2030-01-01T15:25:20.5Z","destroyed":false}}}',
+        '"delete_version_after":"3h25m19s","last_updated_by":null,"max_versions":0,"oldest_version":0,"updated_time":"2030-01-01T12:00:01.5Z",' +
+        `"versions":{"1":{"created_by":null,"created_time":"${NOON}","deleted_by":null,"deletion_time":"2030-01-01T15:25:19Z","destroyed":false},` +
+        '"2":{"created_by":null,"created_time":"2030-01-01T12:00:01.5Z","deleted_by":null,"deletion_time":"2030-01-01T15:25:20.5Z","destroyed":false}}}',
     );
   });
 

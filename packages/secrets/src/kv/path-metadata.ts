@@ -16,13 +16,15 @@ import {
 } from "@strongroom/logical";
 import { announce } from "./changes.ts";
 import { patchCustomMetadata, replaceCustomMetadata } from "./custom-metadata.ts";
+import { isDeleted } from "./find-version.ts";
 import { type KeyMetadata, newKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { deletionWarnings } from "./references/followers.ts";
-import { customMetadataReply, versionTimes } from "./replies.ts";
+import { authorReply, customMetadataReply, versionTimes } from "./replies.ts";
 import { checkMaxVersions } from "./retention.ts";
 import { PATH_FIELD, readableKey, secretKey } from "./secret-key.ts";
-import { createdBy, decodeAuthors } from "./version-authors.ts";
+import { authorOfVersion, decodeAuthors } from "./version-authors.ts";
+import { decodeDeletions } from "./version-deletions.ts";
 
 const fields = {
   path: PATH_FIELD,
@@ -47,6 +49,7 @@ const fields = {
     description: "List only what comes after this name.",
   },
   limit: { type: "int", description: "List at most this many names; all of them if it is not positive." },
+  exclude_deleted: { type: "bool", description: "Do not list the secrets whose current version is deleted." },
 } as const satisfies FieldSchemas;
 
 /** A write of none of these leaves the secret unchanged or absent. */
@@ -84,11 +87,23 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
   if (metadata === undefined) return { kind: "not-found" };
   const versions = new Map<string, JsonValue>();
   const authors = decodeAuthors(metadata.authors);
+  const deletions = decodeDeletions(metadata);
+  const deleters = new Map(deletions.flatMap((deletion) => deletion.versions.map((number) => [number, deletion])));
   for (const number of metadata.versions.versions()) {
     const version = metadata.versions.get(number);
-    if (version !== undefined)
-      versions.set(String(number), { ...createdBy(authors, number), ...versionTimes(version) });
+    if (version === undefined) continue;
+    const { created_time = "", ...end } = versionTimes(version);
+    const created_by = authorReply(authorOfVersion(authors, number));
+    versions.set(String(number), {
+      created_by,
+      created_time,
+      deleted_by: authorReply(deleters.get(number)),
+      ...end,
+    });
   }
+  const { currentVersion } = metadata;
+  const last =
+    deletions[0]?.currentVersion === currentVersion ? deletions[0] : authorOfVersion(authors, currentVersion);
   return {
     kind: "data",
     data: {
@@ -97,6 +112,7 @@ function read(context: RequestContext, given: MetadataFields): LogicalResponse {
       current_version: metadata.currentVersion,
       custom_metadata: customMetadataReply(metadata),
       delete_version_after: formatDuration(metadata.deleteVersionAfterSeconds),
+      last_updated_by: authorReply(last),
       max_versions: metadata.maxVersions,
       oldest_version: metadata.oldestVersion,
       updated_time: formatTimestamp(metadata.updatedMs),
@@ -110,9 +126,19 @@ async function list(context: RequestContext, request: LogicalRequest, given: Met
   const after = given.get("after");
   const limit = given.get("limit") ?? 0;
   const folder = path === "" || path.endsWith("/") ? path : `${path}/`;
-  const page = { ...(after === undefined ? {} : { after }), ...(limit > 0 ? { limit } : {}) };
+  const filters = given.get("exclude_deleted") === true;
+  const page = { ...(after === undefined ? {} : { after }), ...(limit > 0 && !filters ? { limit } : {}) };
   const rows = KvRows.of(context);
-  return listResponse(await (isScan(request) ? rows.scan(folder, page) : rows.list(folder, page)));
+  const names = await (isScan(request) ? rows.scan(folder, page) : rows.list(folder, page));
+  if (!filters) return listResponse(names);
+  const kept: string[] = [];
+  for (const name of names) {
+    await context.storage.pacer.step();
+    const metadata = name.endsWith("/") ? undefined : rows.metadata(folder + name);
+    const current = metadata?.versions.get(metadata.currentVersion);
+    if ((current === undefined || !isDeleted(current, context.nowMs)) && kept.push(name) === limit) break;
+  }
+  return listResponse(kept);
 }
 
 function write(context: RequestContext, given: MetadataFields): LogicalResponse {

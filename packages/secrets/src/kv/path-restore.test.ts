@@ -19,15 +19,22 @@ describe("restore", () => {
   it("keeps numbers, times and settings", async () => {
     const mount = new KvMount();
     expect((await mount.ask("POST restore/a/b", SECRET)).status).toBe(204);
+    const unknown = { created_by: null, deleted_by: null };
     expect(await mount.data("GET metadata/a/b")).toEqual({
       ...SECRET,
+      last_updated_by: null,
       updated_time: "2026-02-01T00:00:00.123Z",
       current_version: 12,
       oldest_version: 10,
       versions: {
-        "10": { created_time: "2026-01-10T00:00:00Z", deletion_time: "2026-01-11T00:00:00Z", destroyed: true },
-        "11": { created_time: "2026-01-11T00:00:00Z", deletion_time: "", destroyed: true },
-        "12": { created_time: "2026-01-11T23:00:00Z", deletion_time: "", destroyed: false },
+        "10": {
+          ...unknown,
+          created_time: "2026-01-10T00:00:00Z",
+          deletion_time: "2026-01-11T00:00:00Z",
+          destroyed: true,
+        },
+        "11": { ...unknown, created_time: "2026-01-11T00:00:00Z", deletion_time: "", destroyed: true },
+        "12": { ...unknown, created_time: "2026-01-11T23:00:00Z", deletion_time: "", destroyed: false },
       },
     });
     expect(await mount.data("GET data/a/b")).toMatchObject({ data: { n: 1 }, metadata: { version: 12 } });

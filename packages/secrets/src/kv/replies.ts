@@ -1,6 +1,7 @@
 /** The responses of this engine. Members are sorted by name, as in Go's maps. */
 import { formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
 import type { KeyMetadata } from "./key-metadata.ts";
+import type { Author } from "./version-authors.ts";
 import type { VersionMetadata } from "./version-table.ts";
 
 /** `created_time`, `deletion_time` and `destroyed`, which every description of a version includes. */
@@ -29,4 +30,11 @@ export function versionReply(
 
 export function customMetadataReply(metadata: KeyMetadata): JsonValue {
   return metadata.customMetadata.length === 0 ? null : new RawJson(metadata.customMetadata);
+}
+
+/** The value of `created_by`, `deleted_by` and `last_updated_by`. A client is its entity. */
+export function authorReply(author: Author | undefined): JsonValue {
+  if (author === undefined) return null;
+  const { actor, entityId, operation } = author;
+  return { actor, client_id: entityId, ...(entityId !== "" && { entity_id: entityId }), operation };
 }

@@ -108,6 +108,7 @@ export function storeVersions(
   const empty = {
     ...metadata,
     authors,
+    deletions: write.how === "move" ? metadata.deletions : undefined,
     currentVersion: before,
     versions: new VersionTable(before + 1, new Uint8Array(0)),
   };

@@ -24,8 +24,13 @@ describe("the author of a version", () => {
     await mount.ask("PATCH data/foo", DATA);
     await mount.ask("POST destroy/foo", { versions: [2] });
     await mount.ask("POST metadata/foo", { max_versions: 5 });
-    const ann = { actor: "ldap-ann", entity_id: "e1", operation: "update" };
-    expect(await authorsOf(mount)).toEqual({ 2: ann, 3: ann, 4: { actor: "é".repeat(64), operation: "patch" } });
+    const ann = { actor: "ldap-ann", client_id: "e1", entity_id: "e1", operation: "update" };
+    expect(await authorsOf(mount)).toEqual({
+      1: null,
+      2: ann,
+      3: ann,
+      4: { actor: "é".repeat(64), client_id: "", operation: "patch" },
+    });
   });
 
   it("is forgotten with its versions", async () => {
@@ -39,5 +44,51 @@ describe("the author of a version", () => {
     }
     expect(await authorsOf(mount)).toMatchObject({ 8: { actor: "c8" }, 9: { actor: "c9" } });
     expect(sizes.at(-1)).toBe(sizes[3]);
+  });
+});
+
+describe("the client that has deleted a version", () => {
+  it("is stored from cluster version 10 on, until the version is undeleted", async () => {
+    const mount = new KvMount();
+    const as = (displayName: string, request: string, body?: object) => {
+      mount.client = { displayName, entityId: "" };
+      return mount.ask(request, body);
+    };
+    const by = (actor: string, operation: string) => ({ actor, operation });
+    for (let i = 0; i < 3; i++) await as("ann", "POST data/foo", DATA);
+    await as("old", "POST delete/foo", { versions: [1] });
+    expect(rowOf(mount)[0]).toBe(2);
+    mount.clusterVersion = 10;
+    await as("bob", "POST delete/foo", { versions: [1, 2] });
+    await as("cem", "DELETE data/foo");
+    expect(await mount.data("GET metadata/foo")).toMatchObject({
+      last_updated_by: by("cem", "delete"),
+      versions: {
+        1: { deleted_by: null },
+        2: { deleted_by: by("bob", "delete") },
+        3: { deleted_by: by("cem", "delete") },
+      },
+    });
+    await as("dan", "POST undelete/foo", { versions: [3] });
+    expect(await mount.data("GET metadata/foo")).toMatchObject({
+      last_updated_by: by("dan", "undelete"),
+      versions: { 2: { deleted_by: by("bob", "delete") }, 3: { deleted_by: null } },
+    });
+    await as("eve", "POST data/foo", DATA);
+    expect(await mount.data("GET metadata/foo")).toMatchObject({ last_updated_by: by("eve", "update") });
+  });
+});
+
+describe("a list with exclude_deleted", () => {
+  it("leaves out the secrets whose current version is deleted, before it applies the limit", async () => {
+    const mount = new KvMount();
+    await mount.ask("POST metadata/later", { delete_version_after: "1h" });
+    for (const key of ["a", "b", "c/d", "later"]) await mount.ask(`POST data/${key}`, DATA);
+    for (const key of ["a", "c/d"]) await mount.ask(`DELETE data/${key}`);
+    const list = (query = {}) => mount.data("LIST metadata/", undefined, { exclude_deleted: "true", ...query });
+    expect(await list()).toEqual({ keys: ["b", "c/", "later"] });
+    expect(await list({ limit: "1" })).toEqual({ keys: ["b"] });
+    mount.nowMs += 3_600_000;
+    expect(await list({ after: "b" })).toEqual({ keys: ["c/"] });
   });
 });

@@ -30,7 +30,7 @@ const ROTATE = new ByteWriter().bytes(utf8("rotate")).finish();
 /** Returns undefined while a member could not read the row. */
 export function authorOf(
   context: Pick<RequestContext, "client" | "clusterVersion">,
-  operation: WriteOperation,
+  operation: WriteOperation | "delete" | "undelete",
 ): Author | undefined {
   const { client } = context;
   if (client === undefined || !hasVersion8(context)) return undefined;
@@ -71,12 +71,10 @@ export function decodeAuthors(authors: Uint8Array): AuthorRun[] {
   return runs;
 }
 
-/** Returns the member `created_by` of a version, or no member if its author is unknown. */
-export function createdBy(runs: readonly AuthorRun[], version: number): Record<string, Record<string, string>> {
+/** Undefined if the author of the version is unknown. */
+export function authorOfVersion(runs: readonly AuthorRun[], version: number): Author | undefined {
   const run = runs.find(({ firstVersion }) => firstVersion <= version);
-  if (run === undefined || run.operation === "") return {};
-  const { actor, entityId, operation } = run;
-  return { created_by: { actor, ...(entityId !== "" && { entity_id: entityId }), operation } };
+  return run?.operation === "" ? undefined : run;
 }
 
 function shortened(name: string): string {

@@ -7,6 +7,7 @@ import {
   type PathDefinition,
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
+import { extensionsOf, keyIdsOf, withColons } from "@strongroom/x509";
 
 export const MEDIA_TYPE = {
   certificate: "application/pkix-cert",
@@ -40,4 +41,9 @@ export function download(contentType: string, body: Uint8Array | string | undefi
 /** The response of `cert/…`, which has the same members for CRLs and chains. */
 export function certReply(pem: string, more: Readonly<Record<string, string | number>> = {}): LogicalResponse {
   return { kind: "data", data: { certificate: pem, revocation_time: 0, revocation_time_rfc3339: "", ...more } };
+}
+
+/** The member of that response which names the key of a certificate's signer. */
+export function authorityKeyIdOf(der: Uint8Array): { readonly authority_key_id: string } {
+  return { authority_key_id: withColons(keyIdsOf(extensionsOf(der)).authorityKeyId) };
 }

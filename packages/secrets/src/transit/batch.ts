@@ -23,6 +23,9 @@ const TEXTS = [
   "context",
   "associated_data",
   "nonce",
+  "padding_scheme",
+  "encrypt_padding_scheme",
+  "decrypt_padding_scheme",
   "reference",
 ] as const;
 

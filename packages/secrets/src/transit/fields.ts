@@ -27,6 +27,11 @@ export const ASSOCIATED_DATA = {
     "Data in base64 that is authenticated, not encrypted. Decryption requires the same. For an RSA key it is the OAEP label.",
 } as const;
 
+export const PADDING_SCHEME = {
+  type: "string",
+  description: "The padding of an RSA key: oaep (default), or pkcs1v15, which cannot detect a wrong ciphertext.",
+} as const;
+
 export const HASH_IN_PATH = { type: "string", description: "The name of the hash function." } as const;
 
 const MANAGED_KEY = noEffect("string", "Only keys of the type managed_key use it, which is refused.");

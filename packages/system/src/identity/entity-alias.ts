@@ -12,6 +12,7 @@ import {
   type FieldSchemas,
   type Fields,
   type LogicalResponse,
+  metadataOf,
   NEW_NAME,
   noEffect,
   type OperationEffect,
@@ -22,7 +23,7 @@ import { present } from "@strongroom/runtime";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, metadataOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
 type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "policies">;
@@ -44,6 +45,14 @@ const SETTINGS = {
   canonical_id: { type: "string", refersTo: "entity", description: "The entity (default: a new one).", default: "" },
   entity_id: { type: "string", aliases: ["canonical_id"], description: "Older name of canonical_id.", default: "" },
   custom_metadata: { type: "kv-pairs", description: "Facts about the user, which templates in policies can use." },
+  external_id: {
+    type: "string",
+    restricts: false,
+    // An ID of a user is no credential.
+    secret: false,
+    description: "The user's ID at an identity provider. Only a new alias takes it.",
+  },
+  issuer: { type: "string", restricts: false, description: "The provider of external_id. Only a new alias takes it." },
 } as const satisfies FieldSchemas;
 
 const WITH_ID = {
@@ -214,7 +223,13 @@ async function write(
     return change(services, context, { owner, id: known.id, name: known.name, settings, canonicalId });
   }
   const created = newEntity(transaction, entities, { aliasName: name, mountAccessor: accessor, entropy, nowMs });
-  const alias: Alias = { ...present(created.aliases[0], "it was created with an alias"), customMetadata };
+  const [externalId, issuer] = [settings.get("external_id"), settings.get("issuer")];
+  const alias: Alias = {
+    ...present(created.aliases[0], "it was created with an alias"),
+    customMetadata,
+    ...(externalId && { externalId }),
+    ...(issuer && { issuer }),
+  };
   const before = canonicalId === "" ? undefined : entities.get(transaction, canonicalId);
   if (canonicalId !== "" && before === undefined) throw refused("invalid canonical ID");
   if (before?.aliases.some((each) => each.mountAccessor === accessor) === true) {
@@ -251,6 +266,12 @@ function change(
     owner.aliases.find((each) => each.id === id),
     "the index of aliases names their owner",
   );
+  for (const [field, kept] of [
+    ["external_id", old.externalId],
+    ["issuer", old.issuer],
+  ] as const) {
+    if ((settings.get(field) || kept) !== kept) throw refused(`${field} cannot change: create another alias`);
+  }
   const mountAccessor = settings.get("mount_accessor") || old.mountAccessor;
   const isRenamed = mountAccessor !== old.mountAccessor || (wish.name !== "" && wish.name !== old.name);
   const reported = isRenamed ? aliasNameAt(services, context, mountAccessor, wish.name || old.name) : undefined;

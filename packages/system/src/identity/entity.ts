@@ -8,6 +8,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  metadataOf,
   noEffect,
   refused,
 } from "@strongroom/logical";
@@ -15,7 +16,7 @@ import { entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
@@ -163,7 +164,16 @@ export function entityPaths(
       access: "policy",
       run: "transaction",
       reply: "envelope",
-      fields: { ...SETTINGS, name: { type: "string", description: "The entity's name, in any case." } },
+      fields: {
+        ...SETTINGS,
+        name: { type: "string", description: "The entity's name, in any case." },
+        id: {
+          type: "string",
+          // An ID of the identity store is no credential.
+          secret: false,
+          description: "Write only if the entity with the name has this ID.",
+        },
+      },
       operations: {
         read: {
           summary: "Show an entity.",
@@ -175,6 +185,9 @@ export function entityPaths(
           handler: (context, fields) => {
             const name = fields.get("name") ?? "";
             const known = entities.byName(context.transaction, name);
+            // Otherwise a policy for one name would grant every entity.
+            if ((fields.get("id") || known?.id) !== known?.id)
+              throw refused("id is not that of the entity with this name: rename an entity at entity/id/ID");
             return write(services, context, { known, name: known?.name ?? name, settings: fields });
           },
         },

@@ -8,6 +8,7 @@ import {
   type Fields,
   LogicalError,
   type LogicalResponse,
+  metadataOf,
   noEffect,
   refused,
 } from "@strongroom/logical";
@@ -17,7 +18,7 @@ import { requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { namesIn } from "./identity-effects.ts";
-import { LIST_FIELDS, listPage, metadataOf, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
+import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
   type: {

@@ -45,7 +45,8 @@ export function entityBody(
 }
 
 export function aliasBody(table: MountTable, alias: Alias, entityId: string): JsonMembers {
-  return { ...aliasMembers(table, alias, entityId), namespace_id: table.namespaceId };
+  const { externalId: external_id = "", issuer = "" } = alias;
+  return { ...aliasMembers(table, alias, entityId), external_id, issuer, namespace_id: table.namespaceId };
 }
 
 function aliasMembers(table: MountTable, alias: Alias, entityId: string): JsonMembers {

@@ -6,7 +6,6 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { canonicalPolicyName, LogicalError, type LogicalResponse, type Pacer, refused } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 
-const METADATA = { pairs: 64, keyBytes: 128, valueBytes: 512 } as const;
 /** Details of more entries than these would fill the server's memory. */
 const MAX_DETAILED = 10_000;
 
@@ -35,21 +34,6 @@ export function policiesOf(given: readonly string[]): readonly string[] {
   const policies = [...new Set(given.map(canonicalPolicyName))].filter((name) => name !== "");
   if (policies.includes(ROOT_POLICY)) throw new LogicalError("invalid_request", "policies cannot contain root");
   return policies.sort();
-}
-
-/** Converts metadata for storage. Throws `LogicalError` beyond Vault's limits. */
-export function metadataOf(given: ReadonlyMap<string, string>): Readonly<Record<string, string>> {
-  const fits = [...given].every(
-    ([key, value]) =>
-      key !== "" && Buffer.byteLength(key) <= METADATA.keyBytes && Buffer.byteLength(value) <= METADATA.valueBytes,
-  );
-  if (given.size > METADATA.pairs || !fits) {
-    throw new LogicalError(
-      "invalid_field",
-      `metadata has at most ${METADATA.pairs} pairs, with keys of 1 to ${METADATA.keyBytes} bytes and values of at most ${METADATA.valueBytes}`,
-    );
-  }
-  return Object.fromEntries(given);
 }
 
 /** One page of sorted keys. `detail` describes one of them for `key_info`, unless the page is very long. */

@@ -192,7 +192,12 @@ function methodBody({ transaction }: SystemContext, method: MfaMethod): JsonMemb
     type: method.type,
   };
   if (method.type !== "totp")
-    return { ...common, ...MFA_PROVIDERS[method.type].shown(method.settings), username_format: method.usernameFormat };
+    return {
+      ...common,
+      ...MFA_PROVIDERS[method.type].shown(method.settings),
+      mount_accessor: "",
+      username_format: method.usernameFormat,
+    };
   return {
     ...common,
     algorithm: method.algorithm,

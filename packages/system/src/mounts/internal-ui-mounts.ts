@@ -1,7 +1,7 @@
 /** `sys/internal/ui/mounts`: the CLI reads it before each `kv` command to find the mount and its version. */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import { AUTH_PREFIX, findMount, type MountEntry } from "@strongroom/core/mounts";
+import { AUTH_PREFIX, findMount, type MountEntry, type MountTable } from "@strongroom/core/mounts";
 import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
 import { mountEntries } from "./mount.ts";
 import { mountBodies, mountBody } from "./mount-body.ts";
@@ -21,10 +21,16 @@ export function internalUiMountsPath(services: Services): SystemPath {
         summary: "Show the mounts that the token may see, or the public ones without a token.",
         handler: (context) => {
           const seen = visibleMounts(services, context);
+          const table = services.mounts.table(context.transaction, "read");
           const bodies = (category: MountCategory): JsonMembers => {
             const prefix = category === "auth" ? AUTH_PREFIX : "";
             const entries = seen[category];
-            return seen.known ? mountBodies(entries, prefix) : briefBodies(entries, prefix);
+            return seen.known
+              ? mountBodies(
+                  entries.map((entry) => withLifetimes(table, entry)),
+                  prefix,
+                )
+              : briefBodies(entries, prefix);
           };
           return { kind: "data", data: { auth: bodies("auth"), secret: bodies("secret") } };
         },
@@ -63,6 +69,13 @@ export function visibleMounts(
   };
 }
 
+/** Shows the lifetimes that a mount inherits from the system, where `sys/mounts` shows 0. */
+function withLifetimes(table: MountTable, entry: MountEntry): MountEntry {
+  const { info } = table.byPath.get(entry.path) ?? (entry.path === table.token.entry.path ? table.token : table.system);
+  const { defaultLeaseTtlSeconds, maxLeaseTtlSeconds } = info.config;
+  return { ...entry, defaultLeaseTtlSeconds, maxLeaseTtlSeconds };
+}
+
 function briefBodies(entries: readonly MountEntry[], prefix: string): JsonMembers {
   const sorted = entries.toSorted((a, b) => (a.path < b.path ? -1 : 1));
   const brief = ({ type, description, options }: MountEntry): JsonMembers => ({
@@ -97,7 +110,10 @@ export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mo
               "hidden_mount",
             );
           }
-          return { kind: "data", data: { ...mountBody(mounts.shown(mount.entry)), path: prefix + mount.entry.path } };
+          return {
+            kind: "data",
+            data: { ...mountBody(withLifetimes(table, mounts.shown(mount.entry))), path: prefix + mount.entry.path },
+          };
         },
       },
     },

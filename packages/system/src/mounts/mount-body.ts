@@ -68,6 +68,7 @@ function settings(entry: MountEntry): JsonMembers {
   return {
     ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)),
     ...(entry.listingVisibility === "" ? {} : { listing_visibility: entry.listingVisibility }),
+    ...(entry.trimsSlashes ? { trim_request_trailing_slashes: true } : {}),
     ...(isAuthMount(entry) ? { token_type: entry.tokenType } : {}),
     ...entry.unusedSettings,
   };

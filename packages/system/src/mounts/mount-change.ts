@@ -9,8 +9,8 @@ import type { Transaction } from "@strongroom/storage";
 export type MountCategory = "secret" | "auth";
 
 const PATH_MAX_BYTES = 512;
-/** ASCII only, so that a mount's name is unambiguous in policies and logs. */
-const SEGMENT = /^[A-Za-z0-9_][A-Za-z0-9_.~+@-]*$/;
+/** ASCII only, and no wildcard or template, so that a mount's name is unambiguous in policies and logs. */
+const SEGMENT = /^(?!(?:\+|\.\.?)$)[\w.~+@:=,-]+$/;
 const RESERVED = ["sys/", "audit/", "cubbyhole/", "identity/"];
 /** Lease ids with an older path than these can no longer be resolved. */
 const FORMER_PATHS = 16;
@@ -21,7 +21,7 @@ export function mountPathOf(category: MountCategory, raw: string | undefined): s
   if (trimmed.length > PATH_MAX_BYTES || !trimmed.split("/").every((segment) => SEGMENT.test(segment))) {
     throw new LogicalError(
       "invalid_path",
-      "a mount path consists of letters, digits and _ . ~ + @ -, in segments that begin with a letter, digit or _",
+      "a mount path consists of letters, digits and _ . ~ + @ : = , -, and has no segment that is empty, +, . or ..",
     );
   }
   return `${category === "auth" ? AUTH_PREFIX : ""}${trimmed}/`;

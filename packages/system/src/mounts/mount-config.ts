@@ -54,6 +54,10 @@ export const CONFIG_FIELDS = {
     lacking: "no-effect",
     description: "There is no cache to disable.",
   },
+  trim_request_trailing_slashes: {
+    type: "bool",
+    description: "Take a write to a path that ends in a slash as one to the path without it.",
+  },
   listing_visibility: {
     type: "string",
     choices: ["hidden", "unauth"],
@@ -122,6 +126,7 @@ export function withConfig(entry: MountEntry, config: ConfigFields): MountEntry 
     defaultLeaseTtlSeconds: leaseTtl(config, "default_lease_ttl") ?? entry.defaultLeaseTtlSeconds,
     maxLeaseTtlSeconds: leaseTtl(config, "max_lease_ttl") ?? entry.maxLeaseTtlSeconds,
     forceNoCache: config.get("force_no_cache") ?? entry.forceNoCache,
+    trimsSlashes: config.get("trim_request_trailing_slashes") ?? entry.trimsSlashes,
     listingVisibility:
       visibility === undefined
         ? entry.listingVisibility

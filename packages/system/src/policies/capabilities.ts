@@ -9,6 +9,7 @@ import {
 } from "@strongroom/core/endpoint";
 import type { TokenEntry } from "@strongroom/core/token";
 import type { DataResponse } from "@strongroom/logical";
+import { trimAround } from "@strongroom/runtime";
 import { withOpenOperations } from "./open-paths.ts";
 import { PATHS_FIELDS, pathsOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
 
@@ -63,6 +64,11 @@ export function capabilitiesSelfPath(
     fields: {
       ...PATHS_FIELDS,
       token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." },
+      namespace: {
+        type: "string",
+        meaning: "folder",
+        description: "A namespace below the request's, in which the paths are.",
+      },
     },
     operations: {
       update: {
@@ -70,7 +76,9 @@ export function capabilitiesSelfPath(
         handler: (context, fields) => {
           const { token } = context;
           const paths = pathsOf(fields);
-          return capabilitiesOf(services, systems(), context, { token, paths });
+          const namespace = trimAround(fields.get("namespace") ?? "", "/");
+          const prefix = namespace === "" || namespace === "root" ? "" : `${namespace}/`;
+          return capabilitiesOf(services, systems(), context, { token, paths, prefix });
         },
       },
     },
@@ -112,7 +120,11 @@ async function capabilitiesOf(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
   systems: readonly SystemBackend[],
   context: SystemContext,
-  { token, paths }: { readonly token: TokenEntry; readonly paths: readonly string[] },
+  {
+    token,
+    paths,
+    prefix = "",
+  }: { readonly token: TokenEntry; readonly paths: readonly string[]; readonly prefix?: string },
 ): Promise<DataResponse> {
   const { transaction } = context;
   const { pacer } = context;
@@ -120,7 +132,7 @@ async function capabilitiesOf(
   for (const path of paths) {
     // A path can take milliseconds against thousands of overlapping rules.
     await pacer.step();
-    const { acl, asked, target } = policyCheckOf(services, systems, transaction, { token, path });
+    const { acl, asked, target } = policyCheckOf(services, systems, transaction, { token, path: prefix + path });
     byPath.push([path, withOpenOperations(acl.capabilities(asked.path, asked.canonicalPath, asked.spelling), target)]);
   }
   // Creates own members, whatever the paths are called.

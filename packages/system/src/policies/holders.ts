@@ -238,17 +238,20 @@ async function* tokenRoles({ services, tx, pacer }: Review, home: Namespace): As
 function identityOfRole(
   { services: { identities }, tx }: Review,
   { entry }: Mount,
-  { alias }: LoginRole,
+  { alias, aliasCustomMetadata }: LoginRole,
 ): Identity | undefined {
-  if (alias === undefined) return EMPTY_IDENTITY;
-  const known = identities.entities.byAliasName(tx, {
-    mountAccessor: entry.accessor,
-    name: alias.name,
-    aliasCase: undefined,
-  });
+  if (alias === undefined && aliasCustomMetadata === undefined) return EMPTY_IDENTITY;
+  const known =
+    alias &&
+    identities.entities.byAliasName(tx, {
+      mountAccessor: entry.accessor,
+      name: alias.name,
+      aliasCase: undefined,
+    });
   if (known !== undefined) return identities.of(tx, known.id);
   // The first login creates an entity with a random id and name.
-  const aliases = new Map([[entry.accessor, { ...alias, id: "", customMetadata: new Map() }]]);
+  const customMetadata = new Map(Object.entries(aliasCustomMetadata ?? {}));
+  const aliases = new Map([[entry.accessor, { name: "", metadata: new Map(), ...alias, id: "", customMetadata }]]);
   return { ...EMPTY_IDENTITY, templates: { entity: { id: "", name: "", metadata: new Map(), aliases }, groups: [] } };
 }
 

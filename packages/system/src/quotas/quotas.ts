@@ -21,6 +21,11 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
         type: "comma-string-slice",
         description: "Paths without limits; a * at the end stands for the rest.",
       },
+      absolute_rate_limit_exempt_paths: {
+        type: "comma-string-slice",
+        aliases: ["rate_limit_exempt_paths"],
+        description: "Further paths without limits. Those of both lists begin at the root namespace.",
+      },
       enable_rate_limit_audit_logging: { type: "bool", description: "Record refused requests in the audit trail." },
       enable_rate_limit_response_headers: { type: "bool", description: "Add X-Ratelimit-… headers to responses." },
     },
@@ -28,10 +33,16 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
       read: {
         summary: "Settings that apply to all limits.",
         handler: ({ transaction }) => {
-          const { auditRefusals, responseHeaders, exemptPaths } = quotas.settings(transaction);
+          const {
+            auditRefusals,
+            responseHeaders,
+            exemptPaths,
+            absoluteExemptPaths = [],
+          } = quotas.settings(transaction);
           return {
             kind: "data",
             data: {
+              absolute_rate_limit_exempt_paths: absoluteExemptPaths,
               enable_rate_limit_audit_logging: auditRefusals,
               enable_rate_limit_response_headers: responseHeaders,
               rate_limit_exempt_paths: exemptPaths,
@@ -46,6 +57,7 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
           quotas.save(transaction, {
             ...before,
             exemptPaths: fields.get("rate_limit_exempt_paths") ?? before.exemptPaths,
+            absoluteExemptPaths: fields.get("absolute_rate_limit_exempt_paths") ?? before.absoluteExemptPaths ?? [],
             auditRefusals: fields.get("enable_rate_limit_audit_logging") ?? before.auditRefusals,
             responseHeaders: fields.get("enable_rate_limit_response_headers") ?? before.responseHeaders,
           });

@@ -8,7 +8,11 @@ import { API_VERSION } from "../api-version.ts";
 
 export async function sealStatusBody(
   status: SealStatus,
-  { seal, ...program }: Pick<CoreServices["dependencies"], "seal" | "version" | "buildDate" | "commit">,
+  {
+    seal,
+    cluster,
+    ...program
+  }: Pick<CoreServices["dependencies"], "seal" | "cluster" | "version" | "buildDate" | "commit">,
 ): Promise<JsonMembers> {
   const identity =
     status.sealed || status.clusterId === undefined
@@ -31,6 +35,7 @@ export async function sealStatusBody(
     recovery_seal: status.recoverySeal,
     ...(status.recoverySeal ? { recovery_seal_type: "shamir" } : {}),
     storage_type: "raft",
+    removed_from_cluster: (await cluster.status()).contact === "removed",
     ...(status.migrationProblem ? { migration_problem: status.migrationProblem } : {}),
     ...(status.problem === undefined ? {} : { unseal_problem: status.problem }),
   };

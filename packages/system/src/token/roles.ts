@@ -230,6 +230,7 @@ function roleBody(name: string, role: TokenRole): { readonly [key: string]: Json
     allowed_policies_glob: role.allowedPoliciesGlob.toSorted(),
     disallowed_policies: role.disallowedPolicies.toSorted(),
     disallowed_policies_glob: role.disallowedPoliciesGlob.toSorted(),
+    ...(role.boundCidrs.length > 0 && { bound_cidrs: role.boundCidrs }),
     explicit_max_ttl: role.explicitMaxTtlSeconds,
     name,
     orphan: role.orphan,

@@ -5,11 +5,13 @@ import { type CertificateParts, extensionsOf, partsOf } from "../certificate.ts"
 import { attributesOf, comparableName, integerOf, textOf } from "../der-values.ts";
 import type { Extension } from "../extensions.ts";
 import { parse } from "../parse.ts";
-import type { PathRules, TypedName } from "../parser.ts";
+import type { PathRules } from "../parser.ts";
 import { toPem } from "../pem.ts";
 import { isSignedBy } from "../signature.ts";
+import type { TypedName } from "./typed-names.ts";
 
 const COMMON_NAME = "2.5.4.3";
+const ORGANIZATION = "2.5.4.10";
 const ORGANIZATIONAL_UNIT = "2.5.4.11";
 
 export class PeerCertificate {
@@ -23,6 +25,7 @@ export class PeerCertificate {
   readonly subjectName: string;
   readonly issuerName: string;
   readonly commonName: string;
+  readonly organizations: readonly string[];
   readonly organizationalUnits: readonly string[];
   readonly #der: Uint8Array;
   /** A login without a role's name asks the same for each role. */
@@ -53,6 +56,7 @@ export class PeerCertificate {
     this.issuerName = comparableName(issuer);
     const attributes = attributesOf(subject);
     this.commonName = attributes.findLast(([type]) => type === COMMON_NAME)?.[1] ?? "";
+    this.organizations = attributes.filter(([type]) => type === ORGANIZATION).map(([, text]) => text);
     this.organizationalUnits = attributes.filter(([type]) => type === ORGANIZATIONAL_UNIT).map(([, text]) => text);
   }
 

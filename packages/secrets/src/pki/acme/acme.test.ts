@@ -405,3 +405,13 @@ describe("config/acme", () => {
     expect(await mount.ask("POST config/acme", settings)).toMatchObject({ status: 400 });
   });
 });
+
+describe("an order for a name that the CA excludes", () => {
+  it("is rejected before any challenge", async () => {
+    const root = { common_name: "Root", key_type: "ec", issuer_name: "narrow", excluded_dns_domains: "pay.shop.test" };
+    await write("root/generate/internal", root);
+    await write("config/issuers", { default: "narrow" });
+    expect(await client.order("pay.shop.test")).toMatchObject({ problem: "rejectedIdentifier" });
+    expect(await client.order(NAME)).not.toMatchObject({ problem: "rejectedIdentifier" });
+  });
+});

@@ -3,10 +3,12 @@
 import { hash } from "node:crypto";
 import { isDeepStrictEqual } from "node:util";
 import { JsonRow, LogicalError, type LogicalStorage } from "@strongroom/logical";
-import { certificatePem, type ParsedCsr, parseCsr, publicObjectOf, withColons } from "@strongroom/x509";
+import { addressBytes, certificatePem, type ParsedCsr, parseCsr, publicObjectOf, withColons } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
+import { nameBreach } from "../issuance/chain-limits.ts";
 import { signCsr } from "../issuance/leaf.ts";
 import { EMPTY_REQUEST } from "../issuance/request.ts";
+import { chainOf } from "../issuers/issuer-row.ts";
 import { allowsAddress, allowsName } from "../roles/allowed-names.ts";
 import type { Role } from "../roles/role-row.ts";
 import { keepAccount } from "./account-row.ts";
@@ -36,11 +38,17 @@ const SERVER_ONLY: Partial<Role> = {
 
 const OWNERSHIP = new JsonRow<Ownership>("the row of a certificate's account", { format: 1 });
 
-/** Throws `AcmeProblem` if the role forbids one of the identifiers. */
-export function checkIdentifiers({ directory: { role } }: AccountCall, identifiers: readonly Identifier[]): void {
+/** Throws `AcmeProblem` if the role or a CA of the chain forbids one of the identifiers. */
+export function checkIdentifiers({ context, directory }: AccountCall, identifiers: readonly Identifier[]): void {
+  const { role, issuer } = directory;
   const forbidden = identifiers.find(({ type, value }) => !(type === "dns" ? allowsName : allowsAddress)(role, value));
   if (forbidden !== undefined)
     throw new AcmeProblem("rejectedIdentifier", `the role does not allow ${forbidden.value}`);
+  const names = identifiers.map(({ type, value: text }) =>
+    type === "dns" ? { kind: type, text } : { kind: type, text, bytes: addressBytes(text) },
+  );
+  const breach = nameBreach(context.storage, chainOf(context.storage, issuer), names);
+  if (breach !== undefined) throw new AcmeProblem("rejectedIdentifier", breach);
 }
 
 /** The role is checked again: it may have changed since the order. Throws `AcmeProblem`. */

@@ -1,7 +1,7 @@
 /** `cert/:serial`: a stored certificate, without a token. */
 import type { Fields, PathDefinition, RowReader } from "@strongroom/logical";
 import { certificatePem, parseSerial, withColons } from "@strongroom/x509";
-import { certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
+import { authorityKeyIdOf, certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
 import { allIssuers } from "../issuers/issuer-row.ts";
 import { revocationOf, revocationTimes } from "../revocation/revocation-row.ts";
 import { readCertificate, type StoredCertificate } from "./certificate-row.ts";
@@ -17,9 +17,10 @@ export const certPaths: readonly PathDefinition[] = [
       const found = find(storage, given);
       if (found === undefined) return { kind: "not-found" };
       const revocation = revocationOf(storage, found);
-      if (revocation === undefined) return certReply(certificatePem(found.der));
+      if (revocation === undefined) return certReply(certificatePem(found.der), authorityKeyIdOf(found.der));
       const issuer = allIssuers(storage).find(({ authority }) => authority === found.authority);
       return certReply(certificatePem(found.der), {
+        ...authorityKeyIdOf(found.der),
         ...revocationTimes(revocation.revokedMs),
         ...(issuer && { issuer_id: issuer.id }),
       });

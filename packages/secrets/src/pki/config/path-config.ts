@@ -48,6 +48,7 @@ function checkCrlConfig(config: CrlConfig): void {
     throw invalid("auto_rebuild_grace_period must be shorter than expiry");
   if (periodMs(config, "delta_rebuild_interval") >= expiryMs && config.enable_delta)
     throw invalid("delta_rebuild_interval must be shorter than expiry");
+  if (config.max_crl_entries < -1) throw invalid("max_crl_entries must be -1 or more");
   if (config.enable_delta && !config.auto_rebuild) throw invalid("enable_delta requires auto_rebuild");
 }
 

@@ -4,6 +4,7 @@ import { type CertificateTemplate, newSerial, type SignatureOptions, writeCertif
 import { type StoredCertificate, storeCertificate } from "../certificates/certificate-row.ts";
 import { urlExtensions } from "../config/urls.ts";
 import { chainOf, type Issuer, signerOf } from "../issuers/issuer-row.ts";
+import { checkChainLimits } from "./chain-limits.ts";
 import type { GrantedValidity } from "./validity.ts";
 
 export type SigningContext = Pick<RequestContext, "storage" | "nowMs" | "mount" | "entropy" | "renderIdentity">;
@@ -17,7 +18,7 @@ export interface Issued extends StoredCertificate, GrantedValidity {
   readonly chain: readonly Issuer[];
 }
 
-/** Signs a certificate, and stores it unless `no_store` is set. Throws `LogicalError` if the issuer cannot sign. */
+/** Signs a certificate, and stores it unless `no_store` is set. Throws `LogicalError` if the issuer cannot or may not sign it. */
 export function certify(
   context: SigningContext,
   issuer: Issuer,
@@ -37,6 +38,9 @@ export function signTemplate(
   options: SignatureOptions,
 ): Issued {
   const signer = signerOf(storage, issuer, "issuing-certificates", options);
+  // The chain is read before the certificate is stored: a transaction that has written bypasses the cache of decoded rows.
+  const chain = chainOf(storage, issuer);
+  checkChainLimits(storage, chain, template);
   const serial = newSerial(entropy);
   const der = writeCertificate(
     serial,
@@ -44,14 +48,5 @@ export function signTemplate(
     signer,
   );
   const { notBeforeMs, notAfterMs, warnings } = template.validity;
-  // The chain is read before the certificate is stored: a transaction that has written bypasses the cache of decoded rows.
-  return {
-    serial,
-    der,
-    authority: issuer.authority,
-    notBeforeMs,
-    notAfterMs,
-    warnings,
-    chain: chainOf(storage, issuer),
-  };
+  return { serial, der, authority: issuer.authority, notBeforeMs, notAfterMs, warnings, chain };
 }

@@ -183,3 +183,34 @@ describe("a CSR", () => {
     }
   });
 });
+
+describe("the serial number in a CSR's subject", () => {
+  it("is left out with serial_number_source=json, which waits for cluster version 10", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const role = { allow_any_name: true, key_type: "ec", allowed_serial_numbers: "*" };
+    const csr = newCsr("-subj /CN=a.test/serialNumber=dev-7");
+    const signed = async (fields = {}) =>
+      certificateText((await mount.issue({ csr, ...fields }, "sign/r")).certificate);
+    await mount.ok("POST roles/r", { ...role, serial_number_source: "json-csr" });
+    expect(await signed()).toContain("serialNumber=dev-7");
+    expect(await mount.error("PATCH roles/r", { serial_number_source: "json" })).toContain("needs cluster version 10");
+    mount.clusterVersion = 10;
+    expect(await mount.error("PATCH roles/r", { serial_number_source: "csr" })).toContain("json-csr or json");
+    expect(await mount.ok("PATCH roles/r", { serial_number_source: "json" })).toMatchObject({
+      serial_number_source: "json",
+    });
+    expect(await signed()).not.toContain("serialNumber");
+    expect(await signed({ serial_number: "dev-8" })).toContain("serialNumber=dev-8");
+  });
+});
+
+describe("authority_key_id", () => {
+  it("is the identifier in the certificate", async () => {
+    const { mount } = await PkiMount.withRoot();
+    const leaf = await mount.issue();
+    const id = /Authority Key Identifier: (?:keyid:)?(\S+)/.exec(certificateText(leaf.certificate))?.[1]?.toLowerCase();
+    const reads = [`cert/${leaf.serial_number}`, "cert/ca", "cert/ca_chain"].map((path) => mount.ok(`GET ${path}`));
+    for (const reply of [leaf, ...(await Promise.all(reads))])
+      expect(reply).toMatchObject({ authority_key_id: id ?? "?" });
+  });
+});

@@ -55,9 +55,10 @@ export function signCsr(context: SigningContext, order: LeafOrder & { readonly c
 export function leafTemplate(context: SigningContext, order: LeafOrder, keyType: KeyType): Omit<Template, "spki"> {
   const { csr, request = EMPTY_REQUEST } = order;
   const role = withIdentity(order.role, context);
+  const csrSerial = role.serial_number_source === "json" ? undefined : csr?.attributes.get("serial_number")?.at(-1);
   const chosen = {
     common_name: (role.use_csr_common_name && csr?.commonName) || request.common_name,
-    serial_number: request.serial_number || (csr?.attributes.get("serial_number")?.at(-1) ?? ""),
+    serial_number: request.serial_number || (csrSerial ?? ""),
     user_ids: request.user_ids,
   };
   let names = requestedNames(request);

@@ -88,6 +88,7 @@ export function issuedReply({ nowMs }: RequestContext, issued: Issued, options: 
   data["issuing_ca"] = issued.chain.map(textOf)[0] ?? "";
   if (chain.length > 0) data["ca_chain"] = options.isCa === true ? [encoded(block, format), ...chain] : chain;
   data["serial_number"] = withColons(serial);
+  data["authority_key_id"] = withColons(issued.chain[0]?.keyIdentifier ?? "");
   data["not_before"] = unixSeconds(issued.notBeforeMs);
   data["expiration"] = unixSeconds(notAfterMs);
   if (options.leased !== true) return { kind: "data", data, warnings };

@@ -25,8 +25,11 @@ describe("an intermediate", () => {
     const check = ({ certificate, ca_chain }: Reply) =>
       verdict(certificate, { root: root.certificate, chain: ca_chain });
     expect(check(await mount.issue({ ip_sans: "10.128.0.1" }))).toBe("OK");
-    expect(check(await mount.issue({ ip_sans: "10.127.0.1" }))).toBe("excluded subtree violation");
-    expect(check(await mount.issue({ common_name: "other.test" }))).toBe("permitted subtree violation");
+    await expect(mount.issue({ ip_sans: "10.127.0.1" })).rejects.toThrow('do not permit the name "10.127.0.1"');
+    await expect(mount.issue({ common_name: "other.test" })).rejects.toThrow('do not permit the name "other.test"');
+    expect(certificateText(signed.certificate)).toContain(
+      "Permitted: DNS:example.com Excluded: IP:10.0.0.0/255.128.0.0",
+    );
     expect(certificateText(signed.certificate)).toMatch(/Identifier: 01:02 .*pathlen:0/);
     await expect(intermediate(mount, new PkiMount())).rejects.toThrow("max_path_length is 0");
     await mount.ok("POST issuers/import/cert", { pem_bundle: root.certificate });

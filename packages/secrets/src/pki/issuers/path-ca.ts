@@ -1,7 +1,7 @@
 /** The list of issuers, and their certificates and chains, without a token. */
 import { definePath, PAGE_FIELDS, type PathDefinition, pageOf, type RowReader } from "@strongroom/logical";
 import { withColons } from "@strongroom/x509";
-import { certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
+import { authorityKeyIdOf, certReply, download, MEDIA_TYPE, publicPath } from "../downloads.ts";
 import { detailedList } from "../paging.ts";
 import { ISSUERS } from "./directory.ts";
 import { chainOf, findIssuer, ISSUER_REF, type Issuer, readIssuer, requireIssuer } from "./issuer-row.ts";
@@ -44,16 +44,18 @@ export const caPaths: readonly PathDefinition[] = [
       download(MEDIA_TYPE.certificatePem, findIssuer(storage, "default")?.pem),
     ),
   ]),
-  publicPath({ pattern: "cert/ca", noun: "the default issuer in JSON", fields: {} }, ({ storage }) =>
-    certReply(requireIssuer(storage, "default").pem),
-  ),
+  publicPath({ pattern: "cert/ca", noun: "the default issuer in JSON", fields: {} }, ({ storage }) => {
+    const { pem, der } = requireIssuer(storage, "default");
+    return certReply(pem, authorityKeyIdOf(der));
+  }),
   publicPath({ pattern: "ca_chain", noun: "the default issuer's chain in PEM", fields: {} }, ({ storage }) => {
     const issuer = findIssuer(storage, "default");
     return download(MEDIA_TYPE.certificate, issuer && chainPem(storage, issuer));
   }),
   publicPath({ pattern: "cert/ca_chain", noun: "the default issuer's chain in JSON", fields: {} }, ({ storage }) => {
-    const ca_chain = chainPem(storage, requireIssuer(storage, "default"));
-    return certReply(ca_chain, { ca_chain });
+    const issuer = requireIssuer(storage, "default");
+    const ca_chain = chainPem(storage, issuer);
+    return certReply(ca_chain, { ca_chain, ...authorityKeyIdOf(issuer.der) });
   }),
   ...["json", "pem", "der"].map(issuerPath),
 ];

@@ -2,7 +2,7 @@
  * The entries of an authority's CRL, as an append-only log of encoded entries in small pages. A revocation therefore costs the
  * same whatever the size of the CRL. The log has several lanes, so that concurrent revocations rarely conflict.
  */
-import { JsonRow, type LogicalStorage, type RequestContext, type RowReader } from "@strongroom/logical";
+import { JsonRow, LogicalError, type LogicalStorage, type RequestContext, type RowReader } from "@strongroom/logical";
 import { assert, concatBytes, elementsOf, present } from "@strongroom/runtime";
 import { crlEntry, NULL } from "@strongroom/x509";
 import type { WriteContext } from "../settings.ts";
@@ -32,6 +32,13 @@ const NEW_LANE: Lane = { count: 0, firstPage: 0, appendedMs: 0 };
 export const LOG_START: Cut = Array.from({ length: LANES }, () => 0);
 
 const HEAD = new JsonRow<Lane>("the head of a CRL's log", { format: 1 });
+
+export class CrlSizeError extends LogicalError {
+  constructor(max: number) {
+    const message = `the CRL would have more than ${max} entries: raise max_crl_entries in config/crl, or run tidy`;
+    super("invalid_request", message, { fromState: true });
+  }
+}
 
 export function appendEntry(
   { storage, nowMs }: WriteContext,
@@ -70,20 +77,24 @@ export function logEnd(storage: RowReader, authority: string): { readonly cut: C
   return { cut: lanes.map(({ count }) => count), appendedMs: Math.max(...lanes.map(({ appendedMs }) => appendedMs)) };
 }
 
-/** The entries between two cuts, joined by page. */
+/** The entries between two cuts, joined by page. Throws `CrlSizeError` if they are more than a positive `max`. */
 export async function readEntries(
   context: RequestContext,
   authority: string,
-  { from, to }: { readonly from: Cut; readonly to: Cut },
+  { from, to, max = 0 }: { readonly from: Cut; readonly to: Cut; readonly max?: number },
 ): Promise<Uint8Array[]> {
   const pages: Uint8Array[] = [];
+  let count = 0;
   for (const [lane, end] of to.entries()) {
     const path = lanePath(authority, lane);
     let at = Math.max(from[lane] ?? 0, readLane(context.storage, path).firstPage * PAGE_ENTRIES);
     while (at < end) {
       const start = at - (at % PAGE_ENTRIES);
       const entries = readPage(context.storage, pagePath(path, pageOf(at))).slice(at - start, end - start);
-      pages.push(concatBytes(entries.filter(isLive)));
+      const live = entries.filter(isLive);
+      count += live.length;
+      if (max > 0 && count > max) throw new CrlSizeError(max);
+      pages.push(concatBytes(live));
       await context.storage.pacer.step();
       at = start + PAGE_ENTRIES;
     }

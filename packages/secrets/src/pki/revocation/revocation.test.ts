@@ -192,3 +192,17 @@ describe("OCSP", () => {
     }
   });
 });
+
+describe("max_crl_entries", () => {
+  it("stops the CRL, never a revocation", async () => {
+    const { mount } = await PkiMount.withRoot();
+    mount.clusterVersion = 10;
+    await mount.ok("POST config/crl", { max_crl_entries: 1 });
+    await mount.revoked();
+    expect(readCrl((await mount.ok("GET cert/crl")).certificate).serials).toHaveLength(1);
+    await mount.revoked();
+    expect(await mount.error("GET cert/crl")).toContain("more than 1 entries: raise max_crl_entries");
+    await mount.ok("POST config/crl", { max_crl_entries: -1 });
+    expect(readCrl((await mount.ok("GET cert/crl")).certificate).serials).toHaveLength(2);
+  });
+});

@@ -5,7 +5,7 @@ import { toPem } from "@strongroom/x509/pem";
 import { CRL_CONFIG, periodMs } from "../config/crl.ts";
 import { freshestCrl } from "../config/urls.ts";
 import { allIssuers, canSign, type Issuer, signerOf } from "../issuers/issuer-row.ts";
-import { LOG_START, readEntries } from "./crl-log.ts";
+import { CrlSizeError, LOG_START, readEntries } from "./crl-log.ts";
 import { type CrlKind, crlNumber, currentEditions } from "./crl-state.ts";
 
 export interface SignedCrl {
@@ -39,7 +39,8 @@ export class SignedCrls {
     try {
       return await crl;
     } catch (error) {
-      this.#latest.delete(key);
+      // The size belongs to the edition, and counting again would be work for any stranger.
+      if (!(error instanceof CrlSizeError)) this.#latest.delete(key);
       throw error;
     }
   }
@@ -62,7 +63,11 @@ async function signCrl(context: RequestContext, issuer: Issuer, kind: CrlKind): 
     nextUpdateMs: thisUpdateMs + periodMs(config, "expiry"),
     entries: config.disable
       ? []
-      : await readEntries(context, issuer.authority, { from: base?.cut ?? LOG_START, to: cut }),
+      : await readEntries(context, issuer.authority, {
+          from: base?.cut ?? LOG_START,
+          to: cut,
+          max: config.max_crl_entries,
+        }),
     extensions: base === undefined ? [freshestCrl(storage, issuer)] : [],
   };
   const der = await writeCrl(template, signerOf(storage, issuer, "crl-signing"));

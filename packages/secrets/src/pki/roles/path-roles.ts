@@ -112,6 +112,8 @@ function checkContents(role: Role): void {
   if (kinds.join() !== "disabled" && !kinds.every((kind) => DEFAULT_ROLE.cn_validations.includes(kind))) {
     throw invalid("cn_validations must be email, hostname, both, or disabled");
   }
+  if (role.serial_number_source !== "" && !isChoice(FIELDS.serial_number_source, role.serial_number_source))
+    throw invalid("serial_number_source must be json-csr or json");
   if (Networks.parse(role.allowed_ip_sans_cidr) === undefined)
     throw invalid("allowed_ip_sans_cidr must be a list of at most 256 CIDR blocks");
   for (const name of role.allowed_other_sans) if (name !== "*") parseOtherName(name);

@@ -46,6 +46,14 @@ const OWN_FIELDS = {
   allowed_uri_sans_template: { type: "bool", description: "allowed_uri_sans may contain identity templates." },
   allowed_other_sans: { type: "comma-string-slice", description: "Other names as <oid>;UTF8:<glob>, or * for all." },
   allowed_serial_numbers: { type: "comma-string-slice", description: "Globs for the subject's serial number." },
+  serial_number_source: {
+    type: "string",
+    choices: ["json-csr", "json"],
+    clusterVersion: 10,
+    description:
+      "The source of the subject's serial number: json-csr for the request or else the CSR, json for the request.",
+    default: "json-csr",
+  },
   allowed_user_ids: { type: "comma-string-slice", description: "Globs for the subject's user ids." },
   use_csr_common_name: { type: "bool", description: "Take the common name from the CSR.", default: true },
   use_csr_sans: { type: "bool", description: "Take the alternative names from the CSR.", default: true },

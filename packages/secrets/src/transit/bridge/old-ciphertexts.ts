@@ -100,6 +100,6 @@ function isOld(settings: KeySettings, { ciphertext = "" }: Item): boolean {
 }
 
 /** The item as the old server gets it. */
-function idOf({ ciphertext, context, associated_data }: Item): string {
-  return JSON.stringify({ ciphertext, context, associated_data });
+function idOf({ ciphertext, context, associated_data, padding_scheme }: Item): string {
+  return JSON.stringify({ ciphertext, context, associated_data, padding_scheme: padding_scheme || undefined });
 }

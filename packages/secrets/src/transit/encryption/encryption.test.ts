@@ -1,6 +1,6 @@
-import { publicEncrypt } from "node:crypto";
+import { constants, privateDecrypt, publicEncrypt } from "node:crypto";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { beforeAll, describe, expect, it } from "vitest";
 import { base64, TransitMount } from "../testing/transit-mount.ts";
 
 const SYMMETRIC = ["aes128-gcm96", "aes256-gcm96", "chacha20-poly1305", "xchacha20-poly1305"] as const;
@@ -207,4 +207,60 @@ describe("the versions of a key", () => {
       expect(await mount.get("key_version", "POST encrypt/k", { plaintext: SECRET })).toBe(2);
     },
   );
+});
+
+describe("the padding pkcs1v15", () => {
+  const V15 = { padding_scheme: "pkcs1v15" };
+  const mount = new TransitMount();
+  let key: string;
+  const sealed = (): string =>
+    `vault:v1:${base64(publicEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, Buffer.from("secret")))}`;
+  /** Checks the padding without OpenSSL's own check. */
+  const isV15 = (ciphertext: string): boolean => {
+    const block = privateDecrypt(
+      { key, padding: constants.RSA_NO_PADDING },
+      Buffer.from(ciphertext.slice(9), "base64"),
+    );
+    return block.readUint16BE(0) === 2;
+  };
+  const inBatch = async (path: string, item: object) =>
+    (await mount.get<Record<string, string>[]>("batch_results", `POST ${path}/r`, { batch_input: [item] }))[0] ?? {};
+
+  beforeAll(async () => {
+    await mount.create("r", { type: "rsa-2048", exportable: true });
+    key = (await mount.get<string[]>("keys", "GET export/encryption-key/r"))[1] ?? "";
+  });
+
+  it("is used on every path, and in the items of a batch", async () => {
+    const rewrap = { ciphertext: sealed(), decrypt_padding_scheme: "pkcs1v15" };
+    for (const [path, body] of [
+      ["encrypt", { plaintext: SECRET, ...V15 }],
+      ["rewrap", { ...rewrap, encrypt_padding_scheme: "pkcs1v15" }],
+    ] as const) {
+      expect(isV15(await mount.get("ciphertext", `POST ${path}/r`, body))).toBe(true);
+      expect(isV15((await inBatch(path, body))["ciphertext"] ?? "")).toBe(true);
+    }
+    expect(isV15(await mount.get("ciphertext", "POST datakey/wrapped/r", V15))).toBe(true);
+    expect(await mount.get("plaintext", "POST decrypt/r", { ciphertext: sealed(), ...V15 })).toBe(SECRET);
+    expect(await inBatch("decrypt", { ciphertext: sealed(), ...V15 })).toMatchObject({ plaintext: SECRET });
+    const ciphertext = await mount.get("ciphertext", "POST rewrap/r", rewrap);
+    expect(await mount.get("plaintext", "POST decrypt/r", { ciphertext })).toBe(SECRET);
+    expect((await mount.ask("POST rewrap/r", { ...rewrap, ciphertext })).error).toContain("has the padding oaep");
+  });
+
+  it("does not tell whether the padding of a ciphertext is valid", async () => {
+    const body = { ciphertext: `vault:v1:${base64(Buffer.alloc(256, 1))}`, ...V15 };
+    const first = await mount.ask("POST decrypt/r", body);
+    expect(first.status).toBe(200);
+    expect(await mount.ask("POST decrypt/r", body)).toEqual(first);
+  });
+
+  it("is refused where it cannot be applied, as is an unknown one", async () => {
+    await mount.create("aes");
+    const errorOf = async (name: string, body: object) =>
+      (await mount.ask(`POST encrypt/${name}`, { plaintext: SECRET, ...body })).error;
+    expect(await errorOf("aes", V15)).toContain("only an RSA key");
+    expect(await errorOf("r", { ...V15, associated_data: SECRET })).toContain("cannot authenticate");
+    expect(await errorOf("r", { padding_scheme: "pss" })).toContain("oaep or pkcs1v15");
+  });
 });

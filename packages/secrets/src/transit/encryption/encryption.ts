@@ -1,5 +1,5 @@
 /** Encrypts and decrypts the items of one request with one key. */
-import { constants, createHmac, privateDecrypt, publicEncrypt } from "node:crypto";
+import { createHmac } from "node:crypto";
 import { LogicalError, type LogicalStorage, refused } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
@@ -10,6 +10,7 @@ import { type AeadKeyType, supportsEncryption } from "../keys/key-types.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
 import { openAead, sealAead, sealedOverhead } from "./aead.ts";
+import { decryptRsa, encryptRsa } from "./rsa.ts";
 
 export interface NamedKey {
   readonly storage: Pick<LogicalStorage, "decoded">;
@@ -17,13 +18,8 @@ export interface NamedKey {
   readonly settings: KeySettings;
 }
 
-type Circumstances = Pick<Item, "context" | "associated_data" | "nonce">;
+type Circumstances = Pick<Item, "context" | "associated_data" | "nonce" | "padding_scheme">;
 
-/**
- * PKCS #1 (RFC 8017) §7.1. The label is the associated data: release 0.2 refuses that for RSA keys, whereas it would
- * ignore a field of its own.
- */
-const OAEP = { padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash: "sha256" } as const;
 const HMAC_KEY_BYTES = 32;
 
 export class Encryption {
@@ -58,7 +54,7 @@ export class Encryption {
     const sealed =
       type.family === "aead"
         ? this.#seal(type, key, plaintext, circumstances, entropy)
-        : encryptRsa(key, plaintext, associatedDataOf(circumstances));
+        : encryptRsa(key, plaintext, circumstances.padding_scheme, associatedDataOf(circumstances));
     return { ciphertext: versionedText(version, sealed.toString("base64")), key_version: version };
   }
 
@@ -71,7 +67,8 @@ export class Encryption {
     if (sealed === undefined) throw new LogicalError("invalid_request", "invalid ciphertext: could not decode base64");
     this.#check(circumstances);
     const key = this.#version(version);
-    if (type.family !== "aead") return decryptRsa(key, sealed, associatedDataOf(circumstances));
+    if (type.family !== "aead")
+      return decryptRsa(key, sealed, circumstances.padding_scheme, associatedDataOf(circumstances));
     if (sealed.length < sealedOverhead(type)) throw new LogicalError("invalid_request", "invalid ciphertext length");
     const [secret] = this.#keysFor(type, key, circumstances);
     const plaintext = openAead(type, { key: secret, associatedData: associatedDataOf(circumstances), sealed });
@@ -103,7 +100,9 @@ export class Encryption {
     return convergent ? [keys.subarray(0, keyBytes), keys.subarray(keyBytes)] : [keys];
   }
 
-  #check({ context = "" }: Circumstances): void {
+  #check({ context = "", padding_scheme: padding }: Circumstances): void {
+    if (padding && padding !== "oaep" && this.#key.settings.type.family === "aead")
+      throw refused("only an RSA key takes a padding_scheme");
     if (this.#key.settings.derived && context === "") throw new LogicalError("invalid_request", MISSING_CONTEXT);
   }
 
@@ -136,21 +135,4 @@ export function versionToUse(settings: KeySettings, requested: number, purpose: 
 
 function associatedDataOf({ associated_data: text }: Circumstances): Buffer | undefined {
   return text === undefined || text === "" ? undefined : fromBase64(text, "unable to decode associated_data: ");
-}
-
-function encryptRsa(key: VersionKey, plaintext: Uint8Array, oaepLabel: Buffer | undefined): Buffer {
-  try {
-    return publicEncrypt({ key: key.publicObject, ...OAEP, ...(oaepLabel && { oaepLabel }) }, plaintext);
-  } catch (cause) {
-    throw new LogicalError("invalid_request", "the plaintext is too long for the RSA key", { cause });
-  }
-}
-
-function decryptRsa(key: VersionKey, sealed: Uint8Array, oaepLabel: Buffer | undefined): Buffer {
-  if (!key.hasSecret) throw refused("the key has no private part");
-  try {
-    return privateDecrypt({ key: key.privateObject, ...OAEP, ...(oaepLabel && { oaepLabel }) }, sealed);
-  } catch (cause) {
-    throw new LogicalError("invalid_request", "failed to RSA decrypt the ciphertext", { cause });
-  }
 }

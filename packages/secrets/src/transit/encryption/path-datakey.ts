@@ -7,7 +7,7 @@ import {
   NEEDS_PREPARE,
   type PathDefinition,
 } from "@strongroom/logical";
-import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
 
@@ -27,6 +27,7 @@ const FIELDS = {
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Refused: nonces are made here." },
+  padding_scheme: PADDING_SCHEME,
   key_version: KEY_VERSION,
 } as const satisfies FieldSchemas;
 
@@ -56,6 +57,7 @@ export const pathDatakey: PathDefinition = definePath({
           context: fields.get("context") ?? "",
           associated_data: fields.get("associated_data") ?? "",
           nonce: fields.get("nonce") ?? "",
+          padding_scheme: fields.get("padding_scheme") ?? "",
         };
         const encryption = new Encryption({ storage, name, settings });
         const sealed = encryption.encrypt(key, fields.get("key_version") ?? 0, circumstances, entropy);

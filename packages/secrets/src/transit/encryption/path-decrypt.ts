@@ -9,7 +9,7 @@ import {
 } from "@strongroom/logical";
 import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
-import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf } from "../fields.ts";
+import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
 import { refuseSoftDeleted } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
@@ -20,6 +20,7 @@ const FIELDS = {
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Ignored: the ciphertext holds its nonce." },
+  padding_scheme: PADDING_SCHEME,
   batch_input: BATCH_INPUT,
   partial_failure_response_code: PARTIAL_FAILURE,
 } as const satisfies FieldSchemas;
@@ -66,7 +67,13 @@ export const pathDecrypt: PathDefinition = definePath({
 });
 
 function itemsIn(fields: Fields<typeof FIELDS>): Items {
-  return itemsOf(fields, fields.get("batch_input"), ["ciphertext", "context", "associated_data", "nonce"]);
+  return itemsOf(fields, fields.get("batch_input"), [
+    "ciphertext",
+    "context",
+    "associated_data",
+    "nonce",
+    "padding_scheme",
+  ]);
 }
 
 /** Throws `LogicalError` if the request lacks a ciphertext. */

@@ -15,7 +15,7 @@ import {
 import { present } from "@strongroom/runtime";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
-import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { createKey, deleteKey, readSettings } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
 import { AEAD_TYPE_NAMES, keyTypeOf } from "../keys/key-types.ts";
@@ -34,6 +34,7 @@ const FIELDS = {
   associated_data: ASSOCIATED_DATA,
   iv: noEffect("string", "Only AES-CBC uses it, and there are no such keys."),
   nonce: { type: "string", description: "Refused: nonces are made here. Keys with convergent encryption ignore it." },
+  padding_scheme: PADDING_SCHEME,
   key_version: KEY_VERSION,
   type: {
     type: "string",
@@ -84,6 +85,7 @@ function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): Logica
     "context",
     "associated_data",
     "nonce",
+    "padding_scheme",
     "key_version",
   ]);
   checkItems(items);

@@ -2,7 +2,7 @@
 import { definePath, type FieldSchemas, type Fields, NEEDS_PREPARE, type PathDefinition } from "@strongroom/logical";
 import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
-import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf } from "../fields.ts";
+import { ASSOCIATED_DATA, CONTEXT, KEY_VERSION, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { readSettings } from "../keys/key-rows.ts";
 import { isDue, prepareRotation, settingsForUse } from "../keys/rotation.ts";
 import { Encryption } from "./encryption.ts";
@@ -14,6 +14,11 @@ const FIELDS = {
   context: CONTEXT,
   associated_data: ASSOCIATED_DATA,
   nonce: { type: "string", description: "Refused: nonces are made here." },
+  decrypt_padding_scheme: {
+    ...PADDING_SCHEME,
+    description: "The padding of an RSA ciphertext: oaep (default) or pkcs1v15.",
+  },
+  encrypt_padding_scheme: { ...PADDING_SCHEME, description: "The padding of the new one: oaep (default) or pkcs1v15." },
   key_version: KEY_VERSION,
   batch_input: BATCH_INPUT,
 } as const satisfies FieldSchemas;
@@ -56,7 +61,8 @@ export const pathRewrap: PathDefinition = definePath({
         if (open === undefined) return NEEDS_PREPARE;
         const rewrap = (item: Item): ReturnType<Encryption["encrypt"]> => {
           const plaintext = open(item);
-          const result = encryption.encrypt(plaintext, item.key_version ?? 0, item, entropy);
+          const padded = { ...item, padding_scheme: item.encrypt_padding_scheme ?? "" };
+          const result = encryption.encrypt(plaintext, item.key_version ?? 0, padded, entropy);
           plaintext.fill(0);
           return result;
         };
@@ -68,12 +74,16 @@ export const pathRewrap: PathDefinition = definePath({
   description: "The client does not see the plaintext, so it needs no access to decryption.",
 });
 
+/** The `padding_scheme` of each item is that of its ciphertext. */
 function itemsIn(fields: Fields<typeof FIELDS>): Items {
-  return itemsOf(fields, fields.get("batch_input"), [
+  const { items, isBatch } = itemsOf(fields, fields.get("batch_input"), [
     "ciphertext",
     "context",
     "associated_data",
     "nonce",
+    "decrypt_padding_scheme",
+    "encrypt_padding_scheme",
     "key_version",
   ]);
+  return { items: items.map((item) => ({ ...item, padding_scheme: item.decrypt_padding_scheme ?? "" })), isBatch };
 }

@@ -81,6 +81,7 @@ function versions(
       replies.set(number, {
         certificate_chain: chainText(version.certificates ?? []),
         creation_time: formatTimestamp(version.createdMs),
+        hybrid_public_key: "",
         name: type.family === "ecdsa" ? type.curve : type.name,
         public_key: shown,
       });

@@ -28,7 +28,8 @@ export const pingid: MfaProvider<typeof FIELDS> = {
   },
   shown({ settings_file_base64: file }) {
     const property = propertiesOf(file);
-    return { ...Object.fromEntries(SHOWN.map((name) => [name, property(name)])), use_signature: true };
+    const use_signature = !/^(?:0|f|false)$/i.test(property("use_signature"));
+    return { ...Object.fromEntries(SHOWN.map((name) => [name, property(name)])), use_signature };
   },
   async approves({ settings_file_base64: file }, { username, clock, signal }) {
     const { CompactSign } = await import("jose/jws/compact/sign");

@@ -13,6 +13,17 @@ function settings(connection_url: string, username = "ada", password = "s3cret")
 }
 
 describe("readConnectionUrl", () => {
+  it("takes a certificate without a password or a mechanism for MONGODB-X509", () => {
+    const read = (url: string, password = "") =>
+      readConnectionUrl({ ...settings(url, "", password), extra: new Map([["tls_certificate_key", "PEM"]]) });
+    expect(read("mongodb://a/admin")).toMatchObject({
+      authSource: "$external",
+      options: new Map([["authmechanism", "MONGODB-X509"]]),
+    });
+    expect(read("mongodb://a/admin", "s3cret").authSource).toBe("admin");
+    expect(read("mongodb://a/admin?authMechanism=SCRAM-SHA-1").authSource).toBe("admin");
+  });
+
   it("reads hosts, databases and options", () => {
     expect(readConnectionUrl(settings(`${LOGIN}a,[::1]:1/shop?authSource=staff&w=1&replicaSet=r%20s`))).toEqual({
       isSrv: false,

@@ -64,12 +64,15 @@ export function readConnectionUrl(settings: ConnectionSettings): MongoTarget {
   const isSrv = scheme === "mongodb+srv";
   const hosts = readHosts(authority.slice(at + 1), isSrv);
   const options = readOptions(query);
+  const login = at < 0 ? settings : readLogin(authority.slice(0, at), settings);
+  const hasCertificate = Boolean(settings.extra.get("tls_certificate_key") || settings.tls?.certificate);
+  if (hasCertificate && login.password === "" && !options.has("authmechanism"))
+    options.set("authmechanism", "MONGODB-X509");
   const database = decodeUrlPart(path) || ADMIN;
   const usesCertificate = options.get("authmechanism") === "MONGODB-X509";
   const authSource = usesCertificate ? "$external" : (options.get("authsource") ?? (isSrv ? ADMIN : database));
   if (!isDatabaseName(database) || !isDatabaseName(authSource))
     throw invalidUrl("it has an invalid name of a database");
-  const login = at < 0 ? settings : readLogin(authority.slice(0, at), settings);
   return { isSrv, hosts, username: login.username, password: login.password, authSource, database, options };
 }
 
@@ -93,7 +96,7 @@ function readHosts(list: string, isSrv: boolean): readonly HostAndPort[] {
   return hosts.filter((each) => each !== undefined);
 }
 
-function readOptions(query: string): ReadonlyMap<string, string> {
+function readOptions(query: string): Map<string, string> {
   const options = new Map<string, string>();
   for (const pair of query.split("&").filter((text) => text !== "")) {
     const [given = "", ...rest] = pair.split("=");

@@ -108,7 +108,7 @@ describe("a single server", () => {
       const client = new MongoClient(`mongodb://${host()}`, { auth: ADMIN });
       await client.db("$external").command({ createUser: "CN=engine", roles: [{ role: "root", db: "admin" }] });
       await client.close();
-      const connection_url = `mongodb://${host()}/?authMechanism=MONGODB-X509`;
+      const connection_url = `mongodb://${host()}/admin?tls=true`;
       const config = {
         plugin_name,
         connection_url,

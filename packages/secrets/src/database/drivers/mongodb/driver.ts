@@ -24,7 +24,7 @@ export const mongodbDriver: DatabaseDriver = {
     const target = readConnectionUrl(settings);
     const usesCertificate = target.options.get("authmechanism") === "MONGODB-X509";
     if (!usesCertificate && (target.username === "" || target.password === "")) {
-      throw invalidField("username and password cannot be empty");
+      throw invalidField("username and password cannot be empty, unless tls_certificate_key has a client certificate");
     }
     tlsOptionsOf(settings, target);
     readWriteConcern(settings.extra.get("write_concern") ?? "");
