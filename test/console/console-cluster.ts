@@ -10,7 +10,7 @@ import { threeNodes } from "../e2e/three-nodes.ts";
 interface Reply {
   readonly text: string;
   readonly data: Readonly<
-    Record<"code" | "data" | "id" | "last_success_bytes" | "method_id" | "policy" | "url", unknown>
+    Record<"accessor" | "code" | "data" | "id" | "last_success_bytes" | "method_id" | "policy" | "ttl" | "url", unknown>
   >;
   readonly auth: { readonly client_token: string; readonly entity_id: string; readonly lease_duration: number };
 }

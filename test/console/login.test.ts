@@ -20,6 +20,12 @@ const nodes = consoleCluster(async ({ api }) => {
   await api("POST", "sys/auth/userpass", { type: "userpass" });
   await api("POST", "auth/userpass/users/ann", { password: "ann's", token_policies: "app" });
   await api("POST", "auth/userpass/users/bob", { password: "bob's", token_policies: "app" });
+  await api("POST", "sys/policies/acl/issuer", {
+    policy: 'path "auth/token/create*" { capabilities = ["update", "sudo"] }',
+  });
+  await api("POST", "auth/userpass/users/dee", { password: "dee's", token_ttl: "1h" });
+  const { entity_id } = (await api("POST", "auth/userpass/login/dee", { password: "dee's" })).auth;
+  await api("POST", "identity/group", { name: "issuers", policies: ["issuer"], member_entity_ids: [entity_id] });
   await api("POST", "auth/userpass/users/cy", {
     password: "cy's",
     token_policies: "app",
@@ -221,6 +227,65 @@ describe("the end of a login", () => {
     await expect.poll(() => isValid(token)).toBe(false);
     await logInAs(page, "bob");
     await button(page, "Edit").waitFor();
+  });
+
+  /** Dee, whose login lasts an hour, issues a token for 8 hours. */
+  async function issuing() {
+    const page = await newPage();
+    await page.clock.install();
+    await page.goto(url("token"));
+    await logInAs(page, "dee");
+    const token = await tokenOf(page);
+    const { accessor } = (await api("GET", "auth/token/lookup-self", undefined, token)).data;
+    const child = (await api("POST", "auth/token/create", { ttl: "8h", display_name: "job" }, token)).auth.client_token;
+    return { page, token, accessor, child };
+  }
+
+  it("when the user is idle keeps what the login has issued, for as long as that lasts", async () => {
+    const { page, token, accessor, child } = await issuing();
+    await page.clock.fastForward(16 * MINUTE);
+    await sees(page, "Your login ended because you were idle");
+    await page.getByRole("button", { name: "Password", pressed: true }).waitFor();
+    await expect.poll(() => isValid(token)).toBe(false);
+    expect(await isValid(child)).toBe(true);
+    expect((await api("POST", "auth/token/lookup-accessor", { accessor })).data.ttl).toBeGreaterThan(7 * 3600);
+  });
+
+  it("by a logout lists what the login has issued, and asks whether that ends too", async () => {
+    for (const keeps of [true, false]) {
+      const { page, token, child } = await issuing();
+      await button(page, "Log out").click();
+      await sees(page.getByRole("dialog"), "token-job");
+      if (keeps) await inspect(page, "logout");
+      await confirm(page, "Cancel");
+      expect(await isValid(token)).toBe(true);
+      await button(page, "Log out").click();
+      await confirm(page, keeps ? "Log out and keep them" : "Log out and end them");
+      await expect.poll(() => isValid(token)).toBe(false);
+      expect(await isValid(child)).toBe(keeps);
+    }
+  });
+
+  it("does not concern a token for an application, which has only the chosen policies, unlike a child", async () => {
+    const { page } = await issuing();
+    const issue = async (run: () => Promise<void>) => {
+      await page.getByRole("combobox", { name: "Policies" }).fill("app");
+      await page.getByRole("option").first().click();
+      const response = page.waitForResponse(/auth\/token\/create(?:-orphan)?$/);
+      await run();
+      return (await (await response).json()).auth;
+    };
+    await link(page, "Create a token for an application").click();
+    const orphan = await issue(() => button(page, "Create a token for an application").click());
+    expect(orphan).toMatchObject({ orphan: true, policies: ["app", "default"] });
+    await page.goto(url("logins/token/?run=update+create"));
+    await issue(() =>
+      button(page, "Run")
+        .click()
+        .then(() => confirm(page, "Run")),
+    );
+    await sees(page, 'It also gets "issuer"');
+    await sees(page, "This ends earlier if your token does");
   });
 
   it("comes after a warning when the token runs out, and the draft survives the next login", async () => {

@@ -73,7 +73,6 @@ describe("the start page", () => {
     expect(await page.getByRole("main").locator("li strong").allInnerTexts()).toEqual([
       "secret/apps/shop/dev/",
       "secret/home/4",
-      "cubbyhole/",
       "shop",
     ]);
     await inspect(page, "start");

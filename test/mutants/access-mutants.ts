@@ -273,8 +273,37 @@ const CONSUMER_MUTANTS = [
   ]),
 ];
 
+const FOLLOWER_READS = "test/engines/links/follower-readers.test.ts";
+const LOGOUT = `${SYSTEM}/token/logout.test.ts`;
+
+const ENDING_MUTANTS = [
+  ...mutantsOf({ file: `${CORE}/request/request.ts`, test: `${SYSTEM}/offboard/remains.test.ts` }, [
+    ["inner-request-held", "a gate holds a step of an offboarding", "mayWait: _mayWait, "],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/offboard/known-secrets.ts`, test: FOLLOWER_READS }, [
+    [
+      "sources-not-offboarded",
+      "an offboarding leaves out the sources",
+      "await flows.sourcesOf(follower)",
+      "(await flows.sourcesOf(follower)).slice(0, 0)",
+    ],
+  ]),
+  ...mutantsOf({ file: `${SYSTEM}/audit/audit-search.ts`, test: FOLLOWER_READS }, [
+    [
+      "followers-not-searched",
+      "a search misses the readers of followers",
+      "alsoRead: followers.alsoRead",
+      "alsoRead: undefined",
+    ],
+  ]),
+  ...mutantsOf({ file: `${CORE}/token/authenticator.ts`, test: LOGOUT }, [
+    ["logged-out-token-accepted", "a token works after its logout", "entry?.isLoggedOut ? undefined : "],
+  ]),
+];
+
 export const ACCESS_MUTANTS: readonly Mutant[] = [
   ...TOKEN_MUTANTS,
+  ...ENDING_MUTANTS,
   ...POLICY_MUTANTS,
   ...NAMESPACE_MUTANTS,
   ...BATCH_AND_STREAM_MUTANTS,

@@ -81,9 +81,9 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly form?: FormHints;
   /**
    * The route's read, or else its update, is an everyday task that the console offers. `names` is the path that lists the
-   * values of its capture.
+   * values of its capture, if it has one.
    */
-  readonly task?: { readonly title: string; readonly names: string } | undefined;
+  readonly task?: { readonly title: string; readonly names?: string } | undefined;
   /** The path, before the same name, whose update replaces the credential that a read returns. */
   readonly rotatedAt?: string;
   /** Its credentials have leases, so a revocation by its path ends them. */

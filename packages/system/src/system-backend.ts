@@ -115,6 +115,7 @@ import { watchPath } from "./streams/watch.ts";
 import { websocketTicketPath } from "./streams/websocket-ticket.ts";
 import { tokenAccessorsPath } from "./token/accessors.ts";
 import { tokenCreateByRolePath, tokenCreateOrphanPath, tokenCreatePath } from "./token/create.ts";
+import { tokenLogoutPath } from "./token/logout.ts";
 import { tokenLookupAccessorPath, tokenLookupPath, tokenLookupSelfPath } from "./token/lookup.ts";
 import { tokenRenewAccessorPath, tokenRenewPath, tokenRenewSelfPath } from "./token/renew.ts";
 import {
@@ -307,6 +308,7 @@ const TOKEN_PATHS = [
   tokenRevokeOrphanPath,
   tokenRevokePath,
   tokenRevokeSelfPath,
+  tokenLogoutPath,
   tokenRolePath,
   tokenRolesPath,
 ];

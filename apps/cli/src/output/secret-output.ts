@@ -3,7 +3,7 @@
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
-import { displayMember, print, type Row, table } from "./output.ts";
+import { displayMember, print, printWarnings, type Row, table } from "./output.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -67,6 +67,8 @@ export async function printSecret(
   done = "",
 ): Promise<number> {
   const { envelope, data, hidden = {} } = secretFields(body);
+  // A single field hides what else the token has got.
+  if (field !== undefined && body.auth != null) printWarnings(context, body);
   if (field !== undefined && !Object.hasOwn(data, field) && Object.hasOwn(hidden, field)) {
     return print(context, format, { body, fields: hidden }, field);
   }

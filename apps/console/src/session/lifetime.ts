@@ -32,6 +32,17 @@ export interface TokenFacts {
   readonly ttl: number;
 }
 
+/** What a revocation of a token would end, as `auth/token/logout` lists it. */
+export interface Dependents {
+  readonly items: readonly {
+    readonly kind: "lease" | "token" | "batch" | "cubbyhole";
+    readonly name: string;
+    readonly expire_time: string | null;
+  }[];
+  readonly count: number;
+  readonly longest_ttl: number;
+}
+
 /** What the response of a login says about its token. */
 export interface Login {
   readonly entity_id: string;
@@ -67,14 +78,33 @@ export async function begin(token: string, login?: Login): Promise<void> {
   });
 }
 
-/** Ends the session in all tabs, and revokes its token unless the user pasted it. */
-export function end(reason: EndReason): void {
+/**
+ * Ends the session in all tabs, and the use of its token unless the user pasted it. The token's leases and children last
+ * unless `revokes` is set.
+ */
+export function end(reason: EndReason, { revokes = false } = {}): void {
   const session = sessions.current;
   sessions.end(reason);
-  if (session?.isOwned !== true) return;
-  const { token, namespace } = session;
   // If the node is away the token ends with its TTL. No copy of it is left.
-  request({ operation: "update", path: "auth/token/revoke-self", token, namespace }).catch(() => undefined);
+  if (session?.isOwned === true) (revokes ? send(session, "revoke-self") : logOut(session)).catch(() => undefined);
+}
+
+/** Throws `ApiError`. */
+export function dependentsOf({ token, namespace }: Session): Promise<Dependents> {
+  return read<Dependents>("auth/token/logout", { token, namespace });
+}
+
+async function logOut(session: Session): Promise<unknown> {
+  const { count, longest_ttl: increment = 0 } = await dependentsOf(session).catch((): Partial<Dependents> => ({}));
+  if (count === 0) return send(session, "revoke-self");
+  // They end with the token, which nothing renews from now on.
+  if (Date.now() + increment * 1000 > (session.expiresAtMs ?? Infinity))
+    await send(session, "renew-self", { increment: increment + 1 }).catch(() => undefined);
+  return send(session, "logout");
+}
+
+function send({ token, namespace }: Session, action: string, body: object = {}): Promise<unknown> {
+  return request({ operation: "update", path: `auth/token/${action}`, token, namespace, body });
 }
 
 /** Watches the user's activity and the token's lifetime from now on. */

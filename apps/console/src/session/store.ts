@@ -13,7 +13,7 @@ export interface Session {
   readonly identity: string;
   /** Empty if the token belongs to no person. */
   readonly entityId: string;
-  /** True if the console obtained the token, and so revokes it at the end. */
+  /** True if the console obtained the token, and so ends its use at the end. */
   readonly isOwned: boolean;
   readonly expiresAtMs: number | null;
   /** When the token should next be renewed; null if it cannot be. */

@@ -23,7 +23,10 @@ export function Banners({ isDisconnected }: { readonly isDisconnected: boolean }
         </Notice>
       )}
       {!isEnding && session !== undefined && isSoon(session.activeAtMs + IDLE_MS) && (
-        <Notice tone="warn">You are idle, so your login ends within two minutes. Press any key to stay.</Notice>
+        <Notice tone="warn">
+          You are idle, so your login ends within two minutes. Press any key to stay. Credentials and tokens that you
+          have issued stay valid.
+        </Notice>
       )}
     </div>
   );

@@ -1,16 +1,19 @@
+import { useMutation } from "@tanstack/react-query";
 import { ChevronsUpDown, Layers, LogOut, Menu, Search, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { goTo, useNamespace } from "../api/location.ts";
 import { useSealStatus } from "../api/node.ts";
+import { hasStatus } from "../api/request.ts";
 import { Button } from "../components/button.tsx";
 import { lazy } from "../components/lazy.tsx";
-import { end } from "../session/lifetime.ts";
+import { dependentsOf, end } from "../session/lifetime.ts";
 import type { Session } from "../session/store.ts";
 import logo from "./logo.svg";
 import { useUsableSections } from "./sections.ts";
 
 const NamespaceDialog = lazy(() => import("./namespace-dialog.tsx"));
+const LogoutDialog = lazy(() => import("./logout-dialog.tsx"));
 const loadSearch = () => import("../search/dialog.tsx");
 const SearchDialog = lazy(loadSearch);
 
@@ -34,10 +37,6 @@ export function Sidebar({ session, current }: { readonly session: Session; reado
   const [isChoosing, setChoosing] = useState(false);
   const [isMenuOpen, setMenuOpen] = useState(false);
   const closeMenu = (): void => setMenuOpen(false);
-  const logOut = (): void => {
-    end("logout");
-    goTo("/login");
-  };
   return (
     <header className={isMenuOpen ? "sidebar open" : "sidebar"}>
       <a className="skip" href="#main">
@@ -83,9 +82,32 @@ export function Sidebar({ session, current }: { readonly session: Session; reado
         >
           <span className="muted small clipped">Your token</span> <span className="clipped">{session.name}</span>
         </Link>
-        <Button look="quiet" icon={LogOut} label="Log out" onClick={logOut} />
+        <LogoutButton session={session} />
       </div>
     </header>
+  );
+}
+
+/** Asks first if the login has issued something, or may have. */
+function LogoutButton({ session }: { readonly session: Session }): ReactNode {
+  const logOut = (revokes: boolean): void => {
+    end("logout", { revokes });
+    goTo("/login");
+  };
+  const listing = useMutation({
+    mutationFn: () => dependentsOf(session),
+    onSuccess: ({ count }) => count === 0 && logOut(true),
+    // The token is a batch token, has ended, or may not revoke itself.
+    onError: (error) => hasStatus(error, 400, 403) && logOut(false),
+  });
+  const onClick = (): void => (session.isOwned ? listing.mutate() : logOut(false));
+  return (
+    <>
+      <Button look="quiet" icon={LogOut} label="Log out" busy={listing.isPending} onClick={onClick} />
+      {(listing.isSuccess || listing.isError) && (
+        <LogoutDialog dependents={listing.data} onLogOut={logOut} onClose={listing.reset} />
+      )}
+    </>
   );
 }
 

@@ -213,7 +213,7 @@ export const CATALOGUE: Catalogue = [
   {"category":"system","type":"auth/token/","routes":[
     {"pattern":"accessors","operations":["list"]},
     {"pattern":"create/:role_name","operations":["update"],"effects":{"update":{"class":"credential"}}},
-    {"pattern":"create-orphan","operations":["update"],"effects":{"update":{"class":"credential","also":"create"}}},
+    {"pattern":"create-orphan","operations":["update"],"task":{"title":"Create a token for an application"},"effects":{"update":{"class":"credential","also":"create"}}},
     {"pattern":"create","operations":["update"],"effects":{"update":{"class":"credential"}}},
     {"pattern":"lookup-accessor","operations":["update"],"effects":{"update":{"class":"none","sameAs":"lookup","as":"read"}}},
     {"pattern":"lookup","operations":["read","update"],"effects":{"read":{"class":"none","as":"read"},"update":{"class":"none","as":"read"}}},
@@ -226,6 +226,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"revoke-orphan","operations":["update"],"effects":{"update":{"class":"revocation","also":"revoke"}}},
     {"pattern":"revoke","operations":["update"],"effects":{"update":{"class":"revocation"}}},
     {"pattern":"revoke-self","operations":["update"],"effects":{"update":{"class":"revocation"}}},
+    {"pattern":"logout","operations":["read","update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"roles/:role_name","operations":["read","create","update","delete"],"object":{"noun":"token role","list":"roles","grantsLogins":true},"fields":{"allowed_policies":{"namesPolicies":true},"disallowed_policies":{"namesPolicies":true,"restricts":true},"allowed_policies_glob":{"namesPolicies":"patterns"},"disallowed_policies_glob":{"namesPolicies":"patterns","restricts":true},"token_strictly_bind_ip":{"lacking":"refused"}},"effects":{"create":{"class":"access"},"update":{"class":"access"},"delete":{"class":"access"}}},
     {"pattern":"roles","operations":["list"]},
     {"pattern":"tidy","operations":["update"],"effects":{"update":{"class":"session"}}},

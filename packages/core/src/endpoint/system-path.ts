@@ -135,7 +135,10 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       | "object"
       | "comparison"
     >,
-    Pick<PathDefinition<S>, "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form"> {
+    Pick<
+      PathDefinition<S>,
+      "names" | "caseless" | "keepsSpelling" | "requestHeaders" | "emptyIsAbsent" | "form" | "task"
+    > {
   /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
   readonly run: R;
@@ -152,7 +155,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
 ): SystemPath {
   const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect, comparison } =
     definition;
-  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form } = definition;
+  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form, task } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     pattern,
@@ -162,6 +165,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     ...(object && { object }),
     ...(effect && { effect }),
     ...(form && { form }),
+    ...(task && { task }),
     ...(names && { names }),
     ...(caseless && { caseless }),
     ...(keepsSpelling && { keepsSpelling }),

@@ -1,5 +1,5 @@
 /**
- * Authenticates a token. The error is the same whether it is missing, unknown, closing, expired, sent from a network
+ * Authenticates a token. The error is the same whether it is missing, unknown, closing, logged out, expired, sent from a network
  * that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
  */
 import type { Caller } from "@strongroom/logical";
@@ -92,7 +92,10 @@ export class Authenticator {
   }
 
   #find(tx: Transaction, { hash, batch }: Presented, mode: Mode, nowMs: number): TokenEntry | undefined {
-    if (batch === undefined) return this.#tokens.live(tx, hash, mode, nowMs);
+    if (batch === undefined) {
+      const entry = this.#tokens.live(tx, hash, mode, nowMs);
+      return entry?.isLoggedOut ? undefined : entry;
+    }
     if (hasExpired(batch, nowMs)) return undefined;
     if (this.#tokens.isPastBound(tx, batch, nowMs)) return undefined;
     if (this.#cutoffs.endsBatch(tx, batch)) return undefined;

@@ -1,6 +1,7 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
 export type { Bearer } from "./authenticator.ts";
+export { cubbyholeOf } from "./cubbyhole.ts";
 export { hasCutoffs } from "./cutoffs.ts";
 export { liveAccessors, liveTokens } from "./live-accessors.ts";
 export { completeLogin } from "./mfa-login.ts";
@@ -19,7 +20,7 @@ export type { Closing } from "./token-closing.ts";
 export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export type { NewToken } from "./token-issuer.ts";
-export { ACCESSOR_RANGE } from "./token-keys.ts";
+export { ACCESSOR_RANGE, childHashOf, childrenRange } from "./token-keys.ts";
 export { creatorsWith, gatesOfChild, ORIGIN_LIST_MAX } from "./token-origin.ts";
 export { grantPolicies, matcher } from "./token-policies.ts";
 export type { Commands } from "./token-revoker.ts";

@@ -257,4 +257,16 @@ describe("sys/unreported-readers", () => {
     await read(batch, "127.0.0.9");
     expect(await readers()).toMatchObject([{ address: "127.0.0.9" }, { role: "auth/approle/role/web", version: 1 }]);
   });
+
+  it("names the readers of a follower too, until they report it", async () => {
+    const { time, node, write, tokenWith, report, readers } = await world();
+    await write("kv/references/web", { keys: { password: "kv/app/db#password" } });
+    const token = await tokenWith("web", { "kv/data/web": ["read"] });
+    await node.call("read", "kv/data/web", { token });
+    const ofFollower = async () => (await readers()).filter(({ client }) => client !== "root");
+    expect(await ofFollower()).toMatchObject([{ path: "kv/web" }]);
+    time.advance(1000);
+    await report(token, "agent", 1, "kv/data/web");
+    expect(await ofFollower()).toEqual([]);
+  });
 });

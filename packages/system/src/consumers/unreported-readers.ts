@@ -6,6 +6,7 @@ import { type ConsumerReport, refused } from "@strongroom/logical";
 import { readSnapshot } from "@strongroom/storage";
 import { requireAuditAccess } from "../audit/audit-access.ts";
 import { searchMembers, tenantOf } from "../audit/search-members.ts";
+import { followersOf } from "../followers.ts";
 import { pathOf } from "../policies/policy-body.ts";
 import { type Consumed, consumedAt, covers, isOpen, visitReports } from "./reports.ts";
 
@@ -36,21 +37,29 @@ export function unreportedReadersPath(services: Services): SystemPath {
           const { namespace } = context;
           const asked = { ...EVERY_REQUEST, since: fields.get("since"), tenant: tenantOf(services, namespace) };
           const query = parseSearchQuery(asked, services.dependencies.clock.wallMs());
-          const { consumed, reporters } = await reportersOf(services, context, pathOf(fields.get("path") ?? ""));
-          const mount = consumed.namespace.path.slice(namespace.path.length) + consumed.mount.info.path;
+          const { consumed, followers, reporters } = await reportersOf(
+            services,
+            context,
+            pathOf(fields.get("path") ?? ""),
+          );
+          const place = consumed.namespace.path.slice(namespace.path.length);
+          const mount = place + consumed.mount.info.path;
           const prefix = mount + consumed.dataPrefix;
           const pattern = prefix + consumed.name + (consumed.isSecret ? "" : "*");
           const search = { ...query, path: pattern, operations: ["read"], only: "readers", limit: READS_MAX } as const;
-          const pages = await searchMembers(services, search);
+          const alsoRead = followers.size === 0 ? undefined : [...followers.keys()].map((path) => place + path);
+          const pages = await searchMembers(services, { ...search, alsoRead });
           // The token may have been revoked during a long search.
           authorize();
-          const readers = new Map<string, FoundRequest>();
+          const readers = new Map<string, FoundRequest & { readonly secret: string }>();
           for (const read of pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? 1 : -1))) {
             const name = read.path.slice(prefix.length);
             const hasValue = read.error === "" && read.result !== "not found";
-            if (!hasValue || !covers(consumed, name) || reporters.include(name, read)) continue;
-            const key = JSON.stringify([name, read.client, read.entity_id || read.token, read.address]);
-            if (!readers.has(key)) readers.set(key, read);
+            const isAsked = read.path.startsWith(prefix) && covers(consumed, name);
+            const secret = isAsked ? consumed.mount.info.path + name : followers.get(read.path.slice(place.length));
+            if (!hasValue || secret === undefined || reporters.include(secret, read)) continue;
+            const key = JSON.stringify([secret, read.client, read.entity_id || read.token, read.address]);
+            if (!readers.has(key)) readers.set(key, { ...read, secret });
           }
           const isCut = readers.size > READERS_MAX || pages.some(({ more }) => more);
           const cut: SearchGap = {
@@ -61,14 +70,13 @@ export function unreportedReadersPath(services: Services): SystemPath {
           const gaps = [...pages.flatMap((page) => page.gaps), ...(isCut ? [cut] : [])].map((gap) => ({ ...gap }));
           const items = [...readers.values()].slice(0, READERS_MAX).map((read) => {
             const { client, entity_id, role, token, address, version, time } = read;
-            const secret = mount + read.path.slice(prefix.length);
-            return { path: secret, client, entity_id, role, token, address, version, last_read: time };
+            return { path: place + read.secret, client, entity_id, role, token, address, version, last_read: time };
           });
           return { kind: "data", data: { readers: items, since: query.since, complete: gaps.length === 0, gaps } };
         },
       },
     },
-    synopsis: "The readers of a secret that sys/consumers cannot vouch for.",
+    synopsis: "The readers of a secret and of its followers that sys/consumers cannot vouch for.",
     description: "It needs no rule of its own, but read and sudo on sys/audit-tail. The latest reader comes first.",
   });
 }
@@ -95,11 +103,14 @@ class Reporters {
   }
 }
 
-async function reportersOf(
-  services: Services,
-  context: Context,
-  given: string,
-): Promise<{ readonly consumed: Consumed; readonly reporters: Reporters }> {
+interface Reported {
+  readonly consumed: Consumed;
+  /** The paths of its followers as in commands, by those that read them. */
+  readonly followers: ReadonlyMap<string, string>;
+  readonly reporters: Reporters;
+}
+
+async function reportersOf(services: Services, context: Context, given: string): Promise<Reported> {
   const { nowMs, request, pacer } = context;
   const snapshot = await services.dependencies.store.linearizableSnapshot(request);
   try {
@@ -110,10 +121,19 @@ async function reportersOf(
         if (!isOpen(namespace)) throw refused(`the namespace ${namespace.path} is sealed, locked or being deleted`);
         enterNamespace(tx, namespace);
         const [consumed, reporters] = [consumedAt(services, tx, path, nowMs), new Reporters()];
-        await visitReports(services, { tx, nowMs, pacer }, consumed, ({ place, report }) =>
-          reporters.add(place.name, report),
+        const review = { tx, nowMs, pacer };
+        const found = await followersOf(services, review, { ...consumed, covers: (name) => covers(consumed, name) });
+        const all = found.map(({ mount, name }) => ({ ...consumed, mount, name, isSecret: true }));
+        for (const each of [consumed, ...all]) {
+          await pacer.step();
+          await visitReports(services, review, each, ({ place, report }) =>
+            reporters.add(each.mount.info.path + place.name, report),
+          );
+        }
+        const paths = all.map(
+          ({ mount: { info }, dataPrefix, name }) => [info.path + dataPrefix + name, info.path + name] as const,
         );
-        return { consumed, reporters };
+        return { consumed, followers: new Map(paths), reporters };
       },
       pacer,
     );

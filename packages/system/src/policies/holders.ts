@@ -140,7 +140,7 @@ async function* tokens(review: Review, home: Namespace): AsyncGenerator<Holder> 
     )
       continue;
     const identity = inNamespace(tx, home, () => services.identities.ofToken(tx, entry));
-    if (identity === undefined) continue;
+    if (identity === undefined || entry.isLoggedOut) continue;
     yield {
       kind: "token",
       id: accessor,

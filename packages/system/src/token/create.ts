@@ -8,9 +8,10 @@ import {
   type SystemContext,
   type SystemPath,
 } from "@strongroom/core/endpoint";
-import { boundWarning, type Entity, entityOfLogin, withIdentity } from "@strongroom/core/identity";
+import { boundWarning, type Entity, entityOfLogin, type Identity, withIdentity } from "@strongroom/core/identity";
 import { gatesOfChild, matcher, type TokenRole } from "@strongroom/core/token";
 import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import { ROOT_POLICY } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import { requireGatesKept } from "../approvals/kept-gates.ts";
 import { decideToken, type TokenWish } from "./create-token.ts";
@@ -117,19 +118,23 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
       touches: (_context, fields) => (fields.get("no_parent") ? [ORPHAN] : []),
     },
     form: { common: ["policies", "ttl", "display_name"] },
+    ...(orphan && { task: { title: "Create a token for an application" } }),
     access: "policy",
     run: "transaction",
     reply: "envelope",
     fields: FIELDS,
     operations: {
       update: {
-        summary: orphan ? "Create a token without a parent." : "Create a token.",
+        summary: orphan
+          ? "Create a token without a parent, which outlives your login and gets no policy of your groups."
+          : "Create a token.",
         handler: (context, fields) => create(services, context, fields, { orphan, role: undefined }),
       },
     },
     synopsis: orphan ? "Create a token without a parent." : "Create a token.",
-    description:
-      "It is revoked together with its parent, if it has one, and cannot have policies that the parent lacks.",
+    description: orphan
+      ? "It outlives the login that creates it, and has no entity, so it gets no policies of groups. Without sudo, it can have only policies of its creator's token."
+      : "It ends with its parent, and also has the policies of the parent's entity and groups. Without sudo, it can be given only policies of its parent.",
   });
 }
 
@@ -175,9 +180,23 @@ async function create(
   const warnings = [
     ...decided.warnings,
     ...(origin.bounds ? [boundWarning(Math.min(...origin.bounds.map(({ endMs }) => endMs)))] : []),
+    ...(wish.policies.length > 0 || by.role?.role.allowedPolicies.length
+      ? furtherPolicyWarnings(token.policies, identity, alias)
+      : []),
     ...missing.map((name) => `Policy ${JSON.stringify(name)} does not exist`),
   ];
   return warnings.length === 0 ? { kind: "empty" } : { kind: "empty", warnings };
+}
+
+/** As in Vault, a token has the policies of its entity besides the named ones. */
+function furtherPolicyWarnings(policies: readonly string[], identity: Identity, alias: string): readonly string[] {
+  const further = identity.policies.filter((name) => !policies.includes(name)).map((name) => JSON.stringify(name));
+  if (further.length === 0 || policies.includes(ROOT_POLICY)) return [];
+  const cause =
+    alias === ""
+      ? "its creator's entity. An orphan has only the named policies: create it with -orphan, or at auth/token/create-orphan"
+      : "the entity of its alias";
+  return [`The token has more than the named policies. It also gets ${further.join(", ")} from ${cause}`];
 }
 
 /** Creates the entity if it does not exist. Throws `LogicalError` unless the token role allows the alias. */

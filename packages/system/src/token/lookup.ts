@@ -155,6 +155,7 @@ function tokenBody(
           last_renewal_time: Math.floor(entry.issueTimeMs / 1000),
         }
       : undefined),
+    ...(entry.isLoggedOut && { logged_out: true }),
     meta: Object.keys(entry.meta).length === 0 ? null : new RawJson(encodeJson(new Map(Object.entries(entry.meta)))),
     ...(home === ROOT_NAMESPACE ? undefined : { namespace_path: home.path }),
     num_uses: entry.numUses,

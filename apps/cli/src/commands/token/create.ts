@@ -7,9 +7,9 @@ import { printSecret } from "../../output/secret-output.ts";
 
 export const tokenCreate: Command = defineCommand({
   usage: "[options]",
-  description: `Creates a token as a child of the token in use. It can do no more than its parent and is revoked together with it.
+  description: `Creates a token as a child of the token in use. It is revoked together with its parent, and has the policies of the parent's entity and groups besides those of -policy. A token for an application needs -orphan: it has only the named policies, and outlives your login.
 
-  strongroom token create -policy=app -ttl=1h
+  strongroom token create -ttl=1h
   strongroom token create -orphan -period=24h -policy=app
   strongroom token create -role=ci -wrap-ttl=5m`,
   flags: {
@@ -33,7 +33,7 @@ export const tokenCreate: Command = defineCommand({
     ...unsupported(["entity-alias"], "there are no entities."),
     orphan: {
       kind: "switch",
-      help: "Create the token without a parent, so that it is not revoked with the token in use. Requires sudo.",
+      help: "Create the token without a parent, so that it is not revoked with the token in use and gets no policies of its entity. Requires sudo.",
     },
     "no-default-policy": { kind: "switch", help: 'Do not attach the policy "default".' },
     renewable: { kind: "string", value: "BOOL", help: "Whether the token can be renewed.", default: "true" },

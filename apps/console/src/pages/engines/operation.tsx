@@ -11,16 +11,20 @@ import { ActionDialog } from "../../components/dialog.tsx";
 import { Checkbox, Form } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
+import { Moment } from "../../components/time.tsx";
 import { type Endpoint, filled } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
 import { Result } from "../../forms/result.tsx";
 import { bodyOf, durationText, type Edits, type Fields } from "../../forms/values.ts";
 import { formWords, writeCommand } from "../../forms/write.ts";
+import { useSession } from "../../session/store.ts";
 import { RevokeLease } from "./leases.tsx";
 import { NameField } from "./name-field.tsx";
 import type { Runnable } from "./places.ts";
 import type { Task } from "./tasks.ts";
 import { AuthorityLifetime } from "./tuning.tsx";
+
+const MARGIN_MS = 60_000;
 
 interface OperationProps {
   readonly mountPath: string;
@@ -71,7 +75,7 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
             endpoint={endpoint}
             operation={operation}
             parameter={parameter}
-            listPath={task && mountPath + task.names}
+            listPath={task?.names && mountPath + task.names}
             value={names[parameter.name] ?? ""}
             onChange={(value) => setNames({ ...names, [parameter.name]: value })}
           />
@@ -99,7 +103,9 @@ export function Operation({ mountPath, endpoint, operation, task }: OperationPro
           onClose={() => setConfirming(false)}
         >
           <p>
-            {endpoint.operations[operation]} {endpoint.description}
+            {endpoint.description.startsWith(endpoint.operations[operation] ?? "") ||
+              `${endpoint.operations[operation]} `}
+            {endpoint.description}
           </p>
         </ActionDialog>
       )}
@@ -120,17 +126,20 @@ function Outcome({ body, secrets, decodesText }: OutcomeProps): ReactNode {
   const envelope: unknown = isObject(body) && "request_id" in body ? body : { data: body };
   const {
     data,
-    auth,
+    auth = null,
     warnings,
     lease_id: leaseId,
     lease_duration: seconds = 0,
   } = envelope as Envelope<Json> & { auth?: Json };
   const plaintext = isObject(data) && decodesText ? data["plaintext"] : undefined;
   const shown =
-    isObject(data) && typeof plaintext === "string" ? { ...data, ...decoded(plaintext) } : (data ?? auth ?? null);
+    isObject(data) && typeof plaintext === "string" ? { ...data, ...decoded(plaintext) } : (data ?? withDuration(auth));
   return (
     <>
       {warnings?.length ? <Notice tone="warn">{warnings.join(" ")}</Notice> : null}
+      {(leaseId || (isObject(auth) && auth["orphan"] === false)) && (
+        <LoginLimit seconds={isObject(auth) ? Number(auth["lease_duration"]) : seconds} />
+      )}
       {shown === null ? (
         <Notice tone="good">Done.</Notice>
       ) : (
@@ -150,6 +159,20 @@ function Outcome({ body, secrets, decodesText }: OutcomeProps): ReactNode {
   );
 }
 
+/** Warns if the token of the session would expire before a lease or a child that it has issued. */
+function LoginLimit({ seconds }: { readonly seconds: number }): ReactNode {
+  const { expiresAtMs = null, isOwned } = useSession() ?? {};
+  const [nowMs] = useState(Date.now);
+  // Both were counted from a TTL, at different times.
+  if (expiresAtMs === null || nowMs + seconds * 1000 <= expiresAtMs + MARGIN_MS) return null;
+  return (
+    <Notice tone="warn">
+      This ends earlier if your token does, which is valid until <Moment time={new Date(expiresAtMs).toISOString()} />.{" "}
+      {isOwned && "When your login ends, the console renews that token for it, up to the maximum TTL of your login."}
+    </Notice>
+  );
+}
+
 /** Returns the words of a command that sends a query; none while a value is malformed. */
 function queryCommand(operation: Runnable, path: string, fields: Fields, edits: Edits): string[] {
   try {
@@ -159,6 +182,12 @@ function queryCommand(operation: Runnable, path: string, fields: Fields, edits: 
   } catch {
     return [];
   }
+}
+
+function withDuration(auth: Json): Json {
+  if (!isObject(auth)) return auth;
+  const seconds = Number(auth["lease_duration"]);
+  return { ...auth, lease_duration: seconds > 0 ? durationText(seconds) : "unlimited" };
 }
 
 function queryOf(values: JsonObject): Query {

@@ -83,7 +83,10 @@ export class MountPlaces {
         ...CAPABILITIES[operation],
       );
     const uses = this.tasks
-      .filter((task) => this.#path + task.names === listPath && allows(task.endpoint, task.operation))
+      .filter(
+        (task) =>
+          task.names !== undefined && this.#path + task.names === listPath && allows(task.endpoint, task.operation),
+      )
       .map((task) => this.ofTask(task, name));
     const parts = USUAL_PARTS.flatMap((part) => {
       const found = this.endpointAt(`${this.#below(endpoint.pattern)}/${part}`);

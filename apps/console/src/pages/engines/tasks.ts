@@ -7,8 +7,8 @@ export interface Task {
   /** The endpoint below the mount. */
   readonly pattern: string;
   readonly operation: "read" | "update";
-  /** The path below the mount that lists the values of the endpoint's parameter. */
-  readonly names: string;
+  /** The path below the mount that lists the values of the endpoint's parameter, if it has one. */
+  readonly names?: string;
 }
 
 /** Undefined for a type that this release of the console does not know. */

@@ -102,7 +102,10 @@ function ClusterTile(): ReactNode {
 
 function Folders({ stores, rules }: { readonly stores: readonly Mount[]; readonly rules: Rules }): ReactNode {
   const isPrivate = ({ type }: Mount): boolean => type.endsWith("cubbyhole");
+  // The console's own token is out of reach after an idle quarter of an hour.
+  const isOwned = useSession()?.isOwned === true;
   const rows = stores
+    .filter((mount) => !(isOwned && isPrivate(mount)))
     .toSorted((a, b) => Number(isPrivate(a)) - Number(isPrivate(b)))
     .flatMap((mount) =>
       namedPlaces(mount, rules).map(

@@ -15,15 +15,18 @@ type Method = keyof typeof METHODS;
 
 const isMethod = (name: string | undefined): name is Method => Object.hasOwn(METHODS, name ?? "");
 
+/** The method of this page's last login. */
+let lastMethod = "";
+
 interface CredentialsProps {
   readonly accept: (auth: Auth) => Promise<void>;
   readonly onWrapping: (wrapping: Wrapping) => void;
 }
 
-/** The first step of a login. It starts with the method of the parameter `with`, or with the first public one. */
+/** The first step of a login. It starts with the method of the parameter `with`, the last one, or the first public one. */
 export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode {
   const listed = useMounts().data?.logins ?? [];
-  const [chosen, setChosen] = useState<string>(useParameter("with"));
+  const [chosen, setChosen] = useState<string>(useParameter("with") || lastMethod);
   const method = [chosen, ...listed.map(({ type }) => type)].find(isMethod) ?? "token";
   const [typed, setTyped] = useState({ secret: "", username: "", role: "", mount: "", namespace: useNamespace() });
   const input = (name: keyof typeof typed) => ({
@@ -38,6 +41,7 @@ export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode
       query.set("namespace", typed.namespace.trim());
       goTo(`${location.pathname.slice(BASE.length)}?${query}`, { replace: true });
       const mount = typed.mount.split("/").filter(Boolean).join("/") || usualMount;
+      lastMethod = method;
       if (method === "token") await logInWithToken(typed.secret.trim(), onWrapping);
       else if (method !== "oidc") await accept(await logInWithPassword({ ...typed, mount, password: typed.secret }));
       // Leaving the page would lose the drafts. The other tab passes its login to this one.

@@ -8,7 +8,8 @@ import { useRules } from "../../api/rules.ts";
 import { useStream } from "../../api/stream.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
-import { Empty, Loaded, Loading } from "../../components/states.tsx";
+import { Empty, Loaded, Loading, Notice } from "../../components/states.tsx";
+import { useSession } from "../../session/store.ts";
 import type { SectionProps } from "../section-props.ts";
 import { Folder } from "./folder.tsx";
 import { OpenPath } from "./open-path.tsx";
@@ -23,13 +24,21 @@ const Secret = lazy(async () => ({ default: (await import("./secret.tsx")).Secre
 
 export default function SecretsPage({ path }: SectionProps): ReactNode {
   const mounts = useMounts();
+  const isOwned = useSession()?.isOwned === true;
   if (!useRules().isKnown) return <Loading />;
   return (
     <Loaded query={mounts}>
       {({ stores }) => {
         const mount = mountOf(stores, path);
         if (mount === undefined) return <Stores stores={stores} missing={path} />;
-        return <EntryPage entry={entryAt(mount, path.slice(mount.path.length))} />;
+        return (
+          <>
+            {isOwned && isCubbyhole(mount) && (
+              <Notice tone="warn">The cubbyhole is lost when this login ends, also after 15 idle minutes.</Notice>
+            )}
+            <EntryPage entry={entryAt(mount, path.slice(mount.path.length))} />
+          </>
+        );
       }}
     </Loaded>
   );

@@ -59,6 +59,11 @@ function Details({ session }: { readonly session: Session }): ReactNode {
     ));
   const actions = (facts: TokenFacts): ReactNode => (
     <>
+      {isHome && may("auth/token/create-orphan", "update") && (
+        <Link className="button" href="/logins/token/?run=update+create-orphan">
+          Create a token for an application
+        </Link>
+      )}
       {facts.renewable && may(RENEW, "update") && (
         <Button icon={RefreshCw} busy={renewal.isPending} onClick={() => renewal.mutate()}>
           Renew

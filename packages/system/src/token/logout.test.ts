@@ -1,0 +1,130 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { ApprovalWorld } from "../testing/approval-world.ts";
+import { authOf, bodyOf } from "../testing/test-node.ts";
+import { wireCode } from "../testing/wire-code.ts";
+
+const LOGOUT = "auth/token/logout";
+const OWN = 'path "db/*" { capabilities = ["read"] } path "auth/token/create*" { capabilities = ["update"] }';
+
+let world: ApprovalWorld;
+
+async function open(version = 10): Promise<void> {
+  world = await ApprovalWorld.open(version);
+  await world.policy("own", OWN);
+}
+afterEach(() => world.close());
+
+const create = (body: object, path = "auth/token/create") => world.call("ann", "update", path, { body });
+const worksOn = (token: string): Promise<boolean[]> =>
+  Promise.all(
+    world.nodes.map(async (node) => (await wireCode(node.call("read", "auth/token/lookup-self", { token }))) === "ok"),
+  );
+
+/** Ann gets a database user and two children, and logs out. */
+async function issueAndLogOut() {
+  await world.call("ann", "read", "db/creds/app");
+  const children = [
+    authOf(await create({ ttl: "2h" })).token,
+    authOf(await create({ ttl: "1h", type: "batch" })).token,
+  ];
+  const { accessor } = bodyOf(await world.call("ann", "read", "auth/token/lookup-self")) as { accessor: string };
+  expect(await worksOn(world.token("ann"))).toEqual([true, true]);
+  await world.call("ann", "update", LOGOUT);
+  const left = async () => [world.outside.live.size, ...(await Promise.all(children.map(worksOn))).flat()];
+  return { accessor, left };
+}
+
+describe("a logout", () => {
+  it("makes every worker refuse the token, and keeps its leases and children", async () => {
+    await open();
+    const { accessor, left } = await issueAndLogOut();
+    await world.pass(60);
+    expect(await worksOn(world.token("ann"))).toEqual([false, false]);
+    expect(await left()).toEqual([1, true, true, true, true]);
+    expect(await world.write("auth/token/lookup-accessor", { accessor })).toMatchObject({ logged_out: true });
+    await world.write("auth/token/renew-accessor", { accessor });
+    expect(await worksOn(world.token("ann"))).toEqual([false, false]);
+    const { holders } = await world.write("sys/policies/who-can", { path: "db/creds/app", client: "ann" });
+    expect(holders).toContainEqual(expect.objectContaining({ kind: "token" }));
+    expect(holders).not.toContainEqual(expect.objectContaining({ id: accessor }));
+  });
+
+  it.each<[string, (accessor: string) => Promise<unknown>]>([
+    [
+      "an offboarding",
+      async () => expect(await world.write("sys/offboard/ann", {})).toMatchObject({ logins: [{ state: "disabled" }] }),
+    ],
+    ["a revocation by the accessor", (accessor) => world.write("auth/token/revoke-accessor", { accessor })],
+    ["the token's expiry", () => world.pass(33 * 86_400)],
+  ])("leaves nothing after %s", async (_end, end) => {
+    await open();
+    const { accessor, left } = await issueAndLogOut();
+    // An offboarding waits for the leader to revoke the leases.
+    const ending = end(accessor).then(() => true);
+    while (!(await Promise.race([ending, sleep(20, false)]))) await world.pass(0.05);
+    for (let pass = 0; pass < 3; pass++) await world.pass(1);
+    expect(await left()).toEqual([0, false, false, false, false]);
+  });
+
+  it("lists what a revocation would end, and no orphan", async () => {
+    await open();
+    const listed = async () => bodyOf(await world.call("ann", "read", LOGOUT));
+    await create({}, "auth/token/create-orphan");
+    expect(await listed()).toEqual({ items: [], count: 0, longest_ttl: 0 });
+    await world.call("ann", "read", "db/creds/app");
+    await create({ ttl: "9h", display_name: "job" });
+    await create({ ttl: "1h", type: "batch" });
+    await world.call("ann", "update", "cubbyhole/note", { body: { a: "b" } });
+    expect(await listed()).toMatchObject({
+      items: [
+        { kind: "lease", name: expect.stringMatching(/^db\/creds\/app\//) },
+        { kind: "token", name: "token-job" },
+        { kind: "batch" },
+        { kind: "cubbyhole", name: "note", expire_time: null },
+      ],
+      count: 4,
+      longest_ttl: 9 * 3600,
+    });
+  });
+
+  it("is refused for a token that may not revoke itself, for a batch token, and before cluster version 10", async () => {
+    await open(9);
+    await expect(world.call("ann", "update", LOGOUT)).rejects.toThrow("cluster version 10");
+    for (const [body, error] of [
+      [{ no_default_policy: true, policies: ["own"] }, "permission denied"],
+      [{ type: "batch" }, "cannot be logged out"],
+    ] as const) {
+      const { token } = authOf(await create(body));
+      for (const operation of ["read", "update"] as const)
+        await expect(world.nodes[0].call(operation, LOGOUT, { token })).rejects.toThrow(error);
+    }
+    expect(await worksOn(world.token("ann"))).toEqual([true, true]);
+  });
+});
+
+describe("a token that gets more than the named policies", () => {
+  beforeEach(async () => {
+    await open();
+    await world.write("identity/group", {
+      name: "admins",
+      policies: ["admin", "own"],
+      member_entity_ids: [world.id("ann")],
+    });
+    await world.write("auth/token/roles/ci", { allowed_policies: ["own"] });
+  });
+
+  it.each<[string, object, boolean]>([
+    ["create", { policies: ["own"] }, true],
+    ["create", { policies: ["own"], type: "batch" }, true],
+    ["create/ci", {}, true],
+    ["create", {}, false],
+    ["create-orphan", { policies: ["own"] }, false],
+  ])("says so at %s with %j: %s", async (path, body, warns) => {
+    const result = await create(body, `auth/token/${path}`);
+    const warnings = (result.kind === "data" && result.warnings) || [];
+    expect(warnings.filter((text) => text.includes("more than the named"))).toEqual(
+      warns ? [expect.stringMatching(/also gets "admin" from its creator's entity.*create-orphan/)] : [],
+    );
+  });
+});
