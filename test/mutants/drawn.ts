@@ -1,19 +1,21 @@
 /** Tries drawn faults against the compiler and the quick tests, and prints the verdicts. */
 
 import { readFileSync } from "node:fs";
+import { relative } from "node:path";
 import { Coverage } from "./coverage.ts";
 import { type Fault, nameOf } from "./faults.ts";
-import { quickTests, ROOT, RunError, textOf } from "./repository.ts";
+import { CACHE, quickTests, ROOT, RunError, textOf, writeAtomically } from "./repository.ts";
 import { runTests } from "./test-run.ts";
 import { Trial, type Verdict } from "./trial.ts";
 import { TypeCheck } from "./type-check.ts";
 
 const PROGRESS_MS = 30_000;
+const BEYOND_FILE = `${CACHE}/beyond-limit.txt`;
 
 /** Tries the first `count` of `candidates` that compile. Returns whether the tests have noticed them all. */
 export async function tryFaults(
   candidates: readonly Fault[],
-  count: number,
+  { count, maxFiles }: { readonly count: number; readonly maxFiles: number },
   print: (line: string) => void,
 ): Promise<boolean> {
   const { faults, refused } = compiling(candidates, count, print);
@@ -21,6 +23,7 @@ export async function tryFaults(
   let lastLineMs = performance.now();
   await new Trial(faults, {
     tests: quickTests(),
+    maxFiles,
     coverage: new Coverage(),
     async run(plan) {
       const failure = await runTests(plan);
@@ -43,6 +46,12 @@ export async function tryFaults(
   if (missed[0] !== undefined) {
     print(`\nNo test has noticed these:\n${missed.map(describe).join("\n")}`);
     print(`\nTo run one again: npm run mutants -- --only ${nameOf(missed[0].fault)}`);
+  }
+  const beyond = missed.flatMap(({ fault, beyond: tests }) => tests.map((test) => `${nameOf(fault)} ${test}\n`));
+  writeAtomically(BEYOND_FILE, beyond.join(""));
+  if (beyond.length > 0) {
+    print(`The limit for each fault was --files ${maxFiles}. To run the other test files too, add --files all.`);
+    print(`${relative(ROOT, BEYOND_FILE)} lists them, nearest first.`);
   }
   const number = (result: Verdict["result"]): number => verdicts.filter((one) => one.result === result).length;
   print(

@@ -10,9 +10,12 @@ import { tryFaults } from "./drawn.ts";
 import { MutantMismatch } from "./mutant.ts";
 import { ROOT, RunError, UsageError } from "./repository.ts";
 
+/** An unnoticed fault then costs about two minutes of CPU. Hundreds of test files import some sources. */
+const DEFAULT_FILES = "12";
+
 const USAGE = `usage: npm run mutants -- [--only NAME|PATH]...
-       npm run mutants -- --random N [--seed S] [--since COMMIT] [FOLDER...]
-       npm run mutants -- --only FILE:LINE[:COLUMN]...
+       npm run mutants -- --random N [--seed S] [--since COMMIT] [--files N|all] [FOLDER...]
+       npm run mutants -- --only FILE:LINE[:COLUMN]... [--files N|all]
 
 Without options, tries all the chosen mutants of test/mutants. No source changes on disk.
 
@@ -21,6 +24,7 @@ Without options, tries all the chosen mutants of test/mutants. No source changes
   --random N        Draws N faults that compile, and runs the quick tests that reach them.
   --seed S          The same seed and sources give the same draw (default: a random one).
   --since COMMIT    Draws from the lines that have changed since this commit, uncommitted ones too.
+  --files N|all     Tries a fault with at most its N nearest test files (default ${DEFAULT_FILES}).
   FOLDER            Draws from this folder or file (default: all packages and apps).
 
 Exits with 0 if the tests noticed every fault, with 1 if not, and with 2 for a wrong command line.`;
@@ -32,29 +36,43 @@ async function main(): Promise<boolean> {
     print(USAGE);
     return true;
   }
+  const maxFiles = fileLimit(values.files ?? DEFAULT_FILES);
   if (random === undefined) {
     if (positionals.length > 0 || since !== undefined || values.seed !== undefined) {
       throw new UsageError("folders, --seed and --since need --random N");
     }
     const places = only.filter((given) => given.includes(":"));
+    if (places.length === 0 && values.files !== undefined) throw new UsageError("--files needs --random N or a line");
     if (places.length === 0) return tryMutants(chosenMutants(only), print);
     if (places.length < only.length) throw new UsageError("give --only either chosen mutants or lines, not both");
     const faults = places.flatMap((place) => faultsAt(place.replace(/^[^:]*/, fromRoot)));
     const distinct = [...new Map(faults.map((fault) => [`${fault.file} ${fault.probe}`, fault])).values()];
-    return tryFaults(distinct, distinct.length, print);
+    return tryFaults(distinct, { count: distinct.length, maxFiles }, print);
   }
   if (only.length > 0) throw new UsageError("give either --random or --only");
   if (!/^[1-9]\d{0,2}$/.test(random)) throw new UsageError("--random takes a whole number from 1 to 999");
   if (!/^\d{1,9}$/.test(seed)) throw new UsageError("--seed takes a whole number of at most nine digits");
   const faults = faultsIn(positionals.map(fromRoot), since);
   print(`drawing up to ${random} of ${faults.length} possible faults with --seed ${seed}`);
-  return tryFaults(shuffled(faults, Number(seed)), Number(random), print);
+  return tryFaults(shuffled(faults, Number(seed)), { count: Number(random), maxFiles }, print);
+}
+
+function fileLimit(text: string): number {
+  if (!/^(?:[1-9]\d{0,3}|all)$/.test(text)) throw new UsageError('--files takes "all" or a number from 1 to 9999');
+  return text === "all" ? Number.POSITIVE_INFINITY : Number(text);
 }
 
 function parsed() {
   const text = { type: "string" } as const;
   const help = { type: "boolean", short: "h" } as const;
-  const options = { only: { ...text, multiple: true }, random: text, seed: text, since: text, help } as const;
+  const options = {
+    only: { ...text, multiple: true },
+    random: text,
+    seed: text,
+    since: text,
+    files: text,
+    help,
+  } as const;
   try {
     return parseArgs({ options, allowPositionals: true });
   } catch (cause) {

@@ -17,9 +17,10 @@ const faultWith = (text: string): Fault => FAULTS.find(({ change }) => change.in
 type Behaviour = readonly [hits: number[], fails?: (active: number[]) => Failure["kind"] | false];
 
 /** Tries the faults with the probes 1 to `count` against described test files. */
-async function verdictsOf(count: number, tests: Record<string, Behaviour>) {
+async function verdictsOf(count: number, tests: Record<string, Behaviour>, maxFiles = 9) {
   const results: string[] = [];
   const runs: string[] = [];
+  const left: string[] = [];
   const run = async ({ files, faults = [], onPassed }: Plan): Promise<Failure | undefined> => {
     for (const file of files) {
       runs.push(file);
@@ -33,14 +34,16 @@ async function verdictsOf(count: number, tests: Record<string, Behaviour>) {
   };
   await new Trial(FAULTS.slice(0, count), {
     tests: Object.keys(tests),
+    maxFiles,
     coverage: { mayReach: () => true, longestSeconds: () => undefined, cost: () => 1, add() {} },
     run,
-    onVerdict({ fault, result }) {
+    onVerdict({ fault, result, beyond }) {
+      left.push(...beyond);
       results[fault.probe - 1] = result;
     },
     onProgress() {},
   }).run();
-  return { results, runs };
+  return { results, runs, left };
 }
 
 describe("a trial", () => {
@@ -57,6 +60,16 @@ describe("a trial", () => {
     expect(await verdictsOf(1, { "a/far.test.ts": fails, [TEST]: fails })).toEqual({
       results: ["killed"],
       runs: [TEST, TEST],
+      left: [],
+    });
+  });
+
+  it("runs only the nearest files up to its limit, and calls no fault a survivor while others may reach it", async () => {
+    const near = "packages/barrier/src/other.test.ts";
+    expect(await verdictsOf(2, { "a/far.test.ts": [[1, 2]], [near]: [[1]] }, 1)).toEqual({
+      results: ["undecided", "undecided"],
+      runs: [near],
+      left: ["a/far.test.ts", "a/far.test.ts"],
     });
   });
 
@@ -83,6 +96,7 @@ describe("a fault in the real sources", () => {
     const verdicts: unknown[] = [];
     await new Trial([guard], {
       tests: [TEST],
+      maxFiles: 1,
       coverage: new Coverage(directory),
       run: runTests,
       onVerdict: (verdict) => verdicts.push(verdict),

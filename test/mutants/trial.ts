@@ -1,7 +1,7 @@
 /**
  * Finds out which faults the quick tests notice. Test files run nearest first, with all open faults at once, so the
- * survivors together cost one pass over the files that reach them. When a file fails, it runs without any fault and then
- * with fewer of them. Only a failure in which a single fault was hit is a verdict.
+ * survivors together cost one pass over their files. When a file fails, it runs without any fault and then with fewer of
+ * them. Only a failure in which a single fault was hit is a verdict.
  */
 
 import assert from "node:assert/strict";
@@ -12,13 +12,17 @@ import type { Failure, Measured, Plan } from "./test-run.ts";
 
 export interface Verdict {
   readonly fault: Fault;
-  /** `undecided`: no test noticed the fault, but one that may reach it fails without it. */
+  /** `undecided`: no test noticed the fault, but one that may reach it fails without it, or has not run. */
   readonly result: "killed" | "hangs" | "survived" | "not reached" | "undecided";
   readonly why: string;
+  /** The test files that may reach the fault and lie beyond `maxFiles`, nearest first. */
+  readonly beyond: readonly string[];
 }
 
 export interface Surroundings {
   readonly tests: readonly string[];
+  /** Each fault gets at most this many test files. */
+  readonly maxFiles: number;
   readonly coverage: Pick<Coverage, "mayReach" | "longestSeconds" | "cost" | "add">;
   run(plan: Plan): Promise<Failure | undefined>;
   onVerdict(verdict: Verdict): void;
@@ -30,6 +34,7 @@ interface Case {
   readonly pending: Set<string>;
   readonly passed: string[];
   readonly broken: string[];
+  readonly beyond: readonly string[];
 }
 
 /** Longer than vitest's own limit for a test. */
@@ -48,8 +53,10 @@ export class Trial {
   constructor(faults: readonly Fault[], around: Surroundings) {
     this.#around = around;
     for (const fault of faults) {
-      const pending = new Set(around.tests.filter((test) => around.coverage.mayReach(test, fault)));
-      this.#open.set(fault, { pending, passed: [], broken: [] });
+      const reaching = around.tests.filter((test) => around.coverage.mayReach(test, fault));
+      const beyond = this.#ordered(reaching, (test) => distance(test, fault.file));
+      const pending = new Set(beyond.splice(0, around.maxFiles));
+      this.#open.set(fault, { pending, passed: [], broken: [], beyond });
     }
   }
 
@@ -137,16 +144,22 @@ export class Trial {
 
   /** Closes the cases without a pending file, and returns the pending files of the others in their order. */
   #pending(): string[] {
-    for (const [fault, { pending, passed, broken }] of this.#open) {
+    for (const [fault, { pending, passed, broken, beyond }] of this.#open) {
       if (pending.size > 0) continue;
       const others = passed.length > 1 ? ` and ${passed.length - 1} more` : "";
+      const reached = passed.length > 0 ? `reached by ${passed[0]}${others}` : "not reached by the nearest test files";
       if (broken.length > 0) this.#close(fault, "undecided", `fails without a fault: ${broken.join("; ")}`);
-      else if (passed.length > 0) this.#close(fault, "survived", `reached by ${passed[0]}${others}`);
+      else if (beyond.length > 0) this.#close(fault, "undecided", `${reached}; ${beyond.length} more may reach it`);
+      else if (passed.length > 0) this.#close(fault, "survived", reached);
       else this.#close(fault, "not reached", "no quick test executes it in its own process");
     }
     const files = new Set([...this.#open.values()].flatMap(({ pending }) => [...pending]));
-    return [...files]
-      .map((file) => ({ file, rank: this.#around.coverage.cost(file) * STEP_FACTOR ** this.#distance(file) }))
+    return this.#ordered([...files], (file) => this.#distance(file));
+  }
+
+  #ordered(files: readonly string[], distanceOf: (file: string) => number): string[] {
+    return files
+      .map((file) => ({ file, rank: this.#around.coverage.cost(file) * STEP_FACTOR ** distanceOf(file) }))
       .sort((a, b) => a.rank - b.rank || (a.file < b.file ? -1 : 1))
       .map(({ file }) => file);
   }
@@ -157,8 +170,9 @@ export class Trial {
   }
 
   #close(fault: Fault, result: Verdict["result"], why: string): void {
+    const beyond = this.#open.get(fault)?.beyond ?? [];
     this.#open.delete(fault);
-    this.#around.onVerdict({ fault, result, why });
+    this.#around.onVerdict({ fault, result, why, beyond });
   }
 }
 
