@@ -1,4 +1,5 @@
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { startHarness } from "../testing/harness.ts";
 import { DEFAULT_ADVICE, hintFor } from "./advice.ts";
 
 const DENIED = {
@@ -26,4 +27,16 @@ describe("hintFor", () => {
   it("suggests no command of this server for a refusal by another", () => {
     expect(hintFor(DENIED, { ...DEFAULT_ADVICE, token: "Check the other token." })).toBe("Check the other token.");
   });
+});
+
+it("advises -approval-reason alone only for a request that can wait at a gate", async () => {
+  const harness = await startHarness();
+  onTestFinished(() => harness.close());
+  const mount = [200, JSON.stringify({ data: { path: "secret/", type: "kv", options: { version: "2" } } })];
+  const gate = { type: "error", code: "permission_denied", subcode: "approval_required", errors: ["denied"] };
+  const answer = (route: string) => (route.includes("ui/mounts") ? mount : [403, JSON.stringify(gate)]);
+  harness.routes = new Proxy({}, { get: (_routes, route) => answer(String(route)) });
+  expect((await harness.run(["kv", "get", "secret/db"])).err).toContain("Ask for it with -approval-reason");
+  const { err } = await harness.run(["kv", "rollback", "-approval-reason=undo", "-version=1", "secret/db"]);
+  expect(err).toContain("Ask for each step by itself");
 });

@@ -21,6 +21,9 @@ import { unanswered, wrongScheme } from "./unanswered.ts";
 export type { ApiBody, ApiRequest, ApiResponse };
 
 const BATCH_AT_GATE = "A batch cannot wait for an approval. Write that secret alone, with -approval-reason=TEXT.";
+const PREFLIGHT_AT_GATE =
+  "The command needs this response to go on, so it cannot wait for an approval. " +
+  "Ask for each step by itself, with strongroom read or write and -approval-reason=TEXT.";
 
 const TOO_LARGE = 413;
 const FOREIGN_TEXT_MAX = 500;
@@ -127,7 +130,8 @@ export class ServerApi implements Api {
     const { namespace, advice = DEFAULT_ADVICE } = this.#connection;
     const isBatch = request.path.endsWith("sys/batch-write");
     const refused = { ...refusal, method: request.method, path: request.path, namespace, status };
-    const hint = hintFor(refused, isBatch ? { ...advice, gate: BATCH_AT_GATE } : advice);
+    const gate = isBatch ? BATCH_AT_GATE : request.preflight === true ? PREFLIGHT_AT_GATE : undefined;
+    const hint = hintFor(refused, gate === undefined ? advice : { gate, ...advice });
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
     return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }
