@@ -37,12 +37,7 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     ],
   ]),
   ...mutantsOf({ file: "packages/core/src/pipeline/gate.ts", test: SHARED }, [
-    [
-      "hopeless-request-held",
-      "approvers are asked for what the handler refuses",
-      "if (asksPolicies && ",
-      "if (false && ",
-    ],
+    ["hopeless-request-held", "approvers are asked for what the handler refuses", "if (rehearses && ", "if (false && "],
   ]),
   ...mutantsOf(
     { file: "packages/core/src/policies/permission.ts", test: "packages/core/src/policies/permission.test.ts" },

@@ -102,11 +102,13 @@ export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context 
   names?(context: Context, fields: Fields<S>): readonly ObjectName[];
   /** Returns what else the request does. It meets the gates of these requests too. */
   touches?(context: Context, fields: Fields<S>, operation: Operation): readonly Touch[];
-  /**
-   * The handler asks the policies about what it touches. Before a request is held, `prepare` and the handler therefore run
-   * as if it were approved, and their writes are discarded. Their errors reach the client. Neither may call another system.
-   */
+  /** The handler asks the policies about what it touches. It implies `rehearses`. */
   readonly asksPolicies?: true;
+  /**
+   * Before a request is held, `prepare` and the handler run as if it were approved, and their writes are discarded. Their errors
+   * and a `not-found` reach the client. Neither may call another system.
+   */
+  readonly rehearses?: true;
   /** The reason why the operation changes a row of routes whose gates it does not share, such as an index. */
   readonly sharesRows?: string;
 }
@@ -142,7 +144,7 @@ export function effectOf(route: EffectfulPath, operation: Operation): OperationE
   if (isWrite(operation) || own?.writes) return { ...defaultClass(route), ...effect };
   if (own?.effect !== undefined || !operationsOf(route).some(isWrite)) return { class: "none", ...effect };
   // The rest of the route's declaration is about its writes.
-  const { class: _, also: __, asksPolicies: ___, ...shared } = effect;
+  const { class: _, also: __, asksPolicies: ___, rehearses: ____, ...shared } = effect;
   return { ...shared, class: "none" };
 }
 

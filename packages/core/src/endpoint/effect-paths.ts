@@ -18,7 +18,7 @@ import { findMount } from "../mounts/mounts.ts";
 import type { CoreServices } from "./services.ts";
 import { NO_STORAGE } from "./system-context.ts";
 import type { SystemBackend, SystemTouchContext } from "./system-path.ts";
-import { aclPathOf, type Target, targetOf } from "./target.ts";
+import { aclPathOf, type Target, targetBeside, targetOf } from "./target.ts";
 
 export interface EffectScope {
   readonly services: Pick<CoreServices, "mounts" | "namespaces">;
@@ -27,6 +27,8 @@ export interface EffectScope {
   /** The namespace of the policies, where the paths of the result begin. */
   readonly home: Namespace;
 }
+
+type NameScope = Pick<EffectScope, "services" | "tx">;
 
 export interface EffectQuestion {
   readonly namespace: Namespace;
@@ -55,6 +57,24 @@ export function effectPathsOf(scope: EffectScope, question: EffectQuestion): rea
     ...relatedPaths(scope, question),
     ...(touches ?? []).flatMap((touch) => touchedPaths(scope, namespace, touch)),
   ];
+}
+
+/**
+ * Returns the target that a request's object has on another route of its backend, unless the request names none or several.
+ * Throws `LogicalError` for invalid fields.
+ */
+export function objectOn(scope: NameScope, question: EffectQuestion, pattern: string): Target | undefined {
+  const { target, operation } = question;
+  if (target.match === undefined) return undefined;
+  const effect = effectOf(target.match.route, operation);
+  const captured: ObjectName = Object.fromEntries(target.match.captures);
+  const names = ask(scope, question, effect, (context, fields) => effect.names?.(context, fields)) ?? [{}];
+  const [path, ...others] = new Set(names.map((name) => pathOfName(pattern, { ...captured, ...name })));
+  const found = path === undefined || others.length > 0 ? undefined : targetBeside(target, path);
+  if (found?.match?.route.pattern !== pattern) return undefined;
+  // A capture without a value has become a wildcard.
+  const name = { ...captured, ...names[0] };
+  return [...found.match.captures.keys()].every((capture) => name[capture] !== undefined) ? found : undefined;
 }
 
 function relatedPaths(scope: EffectScope, question: EffectQuestion): readonly TouchedPath[] {
@@ -92,7 +112,7 @@ function touchedPaths(scope: EffectScope, from: Namespace, touch: Touch): readon
 
 /** Calls a function of an effect, if it has any. */
 function ask<T>(
-  { services: { mounts }, tx }: EffectScope,
+  { services: { mounts }, tx }: NameScope,
   { namespace, target, operation, request = NO_INPUT }: EffectQuestion,
   effect: OperationEffect,
   call: (context: SystemTouchContext, fields: ReturnType<typeof fieldsOf>) => T,

@@ -62,6 +62,12 @@ function engineTarget(engine: Mount, path: string): EngineTarget {
   return { kind: "engine", mount, backend, below, match, path: resolved, spelling, engine };
 }
 
+/** Returns the target of another path below the same mount. Throws `LogicalError` invalid_path. */
+export function targetBeside(target: Target, below: string): Target | undefined {
+  const path = target.mount.path + below;
+  return target.kind === "engine" ? engineTarget(target.engine, path) : systemTarget([target.system], path);
+}
+
 /** Works like `systemTarget`, in a namespace with a seal of its own. */
 export function sealableSystemTarget(systems: readonly SystemBackend[], path: string): SystemTarget | undefined {
   const target = systemTarget(systems, path);

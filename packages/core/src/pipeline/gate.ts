@@ -1,5 +1,5 @@
 /** The stage for a request that a gate on its path or on its effect has stopped (ADR 65). */
-import { callOf, effectOf } from "@strongroom/logical";
+import { type Call, callOf, effectOf } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
@@ -7,8 +7,9 @@ import { SystemContext } from "../endpoint/system-context.ts";
 import type { Target } from "../endpoint/target.ts";
 import { approvalRequired } from "../request/errors.ts";
 import { type Admitted, admit, noHandler } from "./admit.ts";
+import { grant } from "./answer.ts";
 import { callHandler, prepare, unmetNeed } from "./handler.ts";
-import { MUST_WRITE, type Outcome, type Restart } from "./outcome.ts";
+import { MUST_WRITE, type Outcome } from "./outcome.ts";
 import type { Gated } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
 import type { Resolved } from "./resolve.ts";
@@ -40,22 +41,24 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   state.trail.request(services.auditTable.settings(tx), true);
   const stored = once?.stored(tx);
   if (stored !== undefined) return { kind: "answer", result: stored };
-  const route = admitted.target.match?.route;
-  const asksPolicies = route?.operations[asked.operation] && effectOf(route, asked.operation).asksPolicies;
-  if (asksPolicies && state.isRehearsal !== false) return rehearse(attempt, admitted);
+  // Throws for an unknown path or operation and for an invalid field, which no approval would help.
+  const call = callOf(admitted.target.match, asked);
+  const { asksPolicies, rehearses = asksPolicies } = effectOf(call.route, asked.operation);
+  if (rehearses && state.isRehearsal !== false) return rehearse(attempt, admitted, call);
   const held = services.gatekeeper.hold(gated);
   once?.store(tx, held.result);
   return { kind: "answer", ...held };
 }
 
 /** Runs the handler as if the request were approved, so that no approver is asked for what it would refuse. */
-async function rehearse(attempt: Attempt, admitted: Admitted): Promise<Restart> {
-  const call = callOf(admitted.target.match, admitted.asked);
+async function rehearse(attempt: Attempt, admitted: Admitted, call: Call): Promise<Outcome> {
   const need = unmetNeed(attempt, call);
   if (need !== undefined) return need;
   attempt.state.isRehearsal = true;
-  await callHandler(attempt, admitted, call);
-  return { kind: "restart", reason: "rehearsed" };
+  const response = await callHandler(attempt, admitted, call);
+  if (response.kind !== "not-found") return { kind: "restart", reason: "rehearsed" };
+  attempt.tx.discardWrites();
+  return grant(attempt, admitted, response);
 }
 
 /** Refuses an approved write that would now do something else. */

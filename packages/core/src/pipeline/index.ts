@@ -2,6 +2,7 @@
 
 export { requestCommands } from "./request-commands.ts";
 export {
+  atObject,
   type InspectedWrite,
   type InspectorServices,
   mayRead,

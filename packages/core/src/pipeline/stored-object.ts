@@ -1,13 +1,16 @@
 /**
- * The object that a write would change, as its route's own read returns it. The read is no request: no policy decides about
- * it, and it is not audited. All functions need a transaction in the namespace of the target, which has not written yet.
+ * The object that a write would change, as a read returns it. The read is no request: no policy decides about it, and it is
+ * not audited. All functions need a transaction in the namespace of the target, which has not written yet.
  */
 import {
   callOf,
+  effectOf,
   encodeJson,
   type JsonNode,
+  type JsonObject,
   LogicalError,
   type LogicalStorage,
+  type Operation,
   parseJson,
   type RequestContext,
   refused,
@@ -16,7 +19,7 @@ import {
 } from "@strongroom/logical";
 import { CompiledAcl } from "@strongroom/policy";
 import { enclosingOwner, namespaceOf } from "../common/namespace.ts";
-import { effectPathsOf } from "../endpoint/effect-paths.ts";
+import { effectPathsOf, objectOn } from "../endpoint/effect-paths.ts";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
@@ -44,6 +47,27 @@ export type StoredObject = JsonNode | "absent" | "unknown";
 /** A read adds its own members to what is stored. */
 const LIMITS = { ...STORED_JSON_LIMITS, maxBytes: 2 * STORED_JSON_LIMITS.maxBytes };
 const NO_ACCESS = new CompiledAcl([]);
+
+/**
+ * Returns the write as one to the route that reads its object. If its own route has no read, that is the route that its effect
+ * names, provided that it sets fields of the object or deletes from it. A use of the object, such as a rotation, has none.
+ */
+export function atObject(write: InspectedWrite, operation: Operation, body: JsonObject | undefined): InspectedWrite {
+  const { target, request, tx } = write;
+  if (target.match === undefined || hasPlainRead(target)) return write;
+  const { class: kind, sameAs, partOf, also, as } = effectOf(target.match.route, operation);
+  const owner = sameAs ?? partOf;
+  const pattern = as === "delete" || kind === "setting" ? (owner ?? also) : kind === "access" ? owner : undefined;
+  if (pattern === undefined) return write;
+  try {
+    const question = { namespace: namespaceOf(tx), target, operation, request: { body, query: new Map() } };
+    const object = objectOn(write, question, pattern);
+    return object === undefined ? write : { ...write, target: object, request: { ...request, path: object.path } };
+  } catch (error) {
+    if (error instanceof LogicalError) return write;
+    throw error;
+  }
+}
 
 export async function storedObject(write: InspectedWrite): Promise<StoredObject> {
   const { target, request, bearer } = write;

@@ -12,13 +12,16 @@ const COMMANDS: Readonly<Record<Operation, string>> = {
 
 const ROOTS: ReadonlySet<string> = new Set(["data", "delete", "destroy", "metadata", "subkeys", "undelete"]);
 
+/** A gate on the mount asks no approver for a path that does not exist. */
+const effect = { class: "none", rehearses: true } as const;
+
 export const pathUnversioned: PathDefinition = definePath({
   pattern: "*path",
-  effect: "none",
+  effect,
   fields: { path: { type: "string", description: "Any path that is none of the others." } },
   operations: {
-    read: { summary: "Not found.", handler: (_c, request) => advise(request.path, "read") },
-    list: { summary: "Not found.", handler: (_c, request) => advise(request.path, "list") },
+    read: { summary: "Not found.", effect, handler: (_c, request) => advise(request.path, "read") },
+    list: { summary: "Not found.", effect, handler: (_c, request) => advise(request.path, "list") },
     update: { summary: "Not found.", handler: (_c, request) => advise(request.path, "update") },
     patch: { summary: "Not found.", handler: (_c, request) => advise(request.path, "patch") },
     delete: { summary: "Not found.", handler: (_c, request) => advise(request.path, "delete") },

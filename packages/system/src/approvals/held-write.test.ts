@@ -3,9 +3,10 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import type { Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { UNPACED } from "@strongroom/storage";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ApprovalWorld } from "../testing/approval-world.ts";
 import { wrapOf } from "../testing/test-node.ts";
+import { GATEKEEPER } from "./gatekeeper.ts";
 import { PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 
 type User = "ann" | "bob" | "cat";
@@ -106,6 +107,30 @@ describe("the change of a held write", () => {
     expect((await changeOf("cat", id))["entries"]).toEqual([written, changed]);
   });
 
+  it("is that of the object that its effect names, if its path has no read", async () => {
+    const id = await hold("update", "auth/userpass/users/Eve/policies", { token_policies: "admin" });
+    const changed = { name: "token_policies", kind: "changed", after: "admin" };
+    // The old values need a read of the user, not of the path that is written.
+    await world.policy("reader", reads("auth/userpass/users/eve"));
+    const before = expect.arrayContaining(["own"]);
+    expect(await changeOf("bob", id)).toMatchObject({ exists: true, entries: [{ ...changed, before }] });
+    await world.policy("reader", reads("auth/userpass/users/eve/policies"));
+    expect((await changeOf("bob", id))["entries"]).toEqual([changed]);
+  });
+
+  it("does not call a write without fields harmless, if its path has no read", async () => {
+    expect(await changeOf("bob", await hold("update", "auth/userpass/users/eve/policies", {}))).toMatchObject({
+      entries: null,
+    });
+  });
+
+  it("does not take a key of a secret for a field of the write that destroys its versions", async () => {
+    await world.write(DB, { data: { versions: "hunter2" } });
+    const shown = await world.send("bob", REQUEST, await hold("update", "secret/destroy/db", { versions: [1] }));
+    expect(shown).toMatchObject({ change: { exists: true, entries: null } });
+    expect(JSON.stringify(shown)).not.toContain("hunter2");
+  });
+
   it.each<[Operation, string, Body | undefined, string]>([
     ["update", "sys/policies/acl/more", { policy: btoa(reads("other")) }, reads("other")],
     ["update", "sys/policy/More", { rules: reads("other") }, reads("other")],
@@ -155,6 +180,7 @@ describe("the change of a held write", () => {
 
 describe("an approved write", () => {
   const USER = "auth/userpass/users/eve";
+  const GROUP = "identity/group/name";
   const POLICY = "sys/policies/acl/reader";
   const data = (more: Body): Body => ({ data: { ...STORED, ...more } });
   type Case = [Operation, string, Body | undefined, string, Body];
@@ -167,6 +193,10 @@ describe("an approved write", () => {
     ["delete", "secret/metadata/db", undefined, DB, data({})],
     ["update", USER, { token_policies: "mine" }, USER, { token_policies: "theirs" }],
     ["update", POLICY, { policy: reads("mine") }, POLICY, { policy: reads("theirs") }],
+    ["update", `${USER}/policies`, { policies: "mine" }, USER, { token_policies: "theirs" }],
+    ["update", "identity/group", { name: "Security", policies: "mine" }, `${GROUP}/security`, { policies: "theirs" }],
+    ["update", "identity/group", { name: "fresh", policies: "mine" }, `${GROUP}/fresh`, {}],
+    ["update", "secret/destroy/db", { versions: [1] }, DB, data({ host: "theirs" })],
   ])("does not run once it would do something else: %s %s %j", async (operation, path, body, other, theirs) => {
     const id = await hold(operation, path, body);
     await world.send("cat", AUTHORIZE, id);
@@ -199,6 +229,30 @@ describe("an approved write", () => {
     expect(await world.send("bob", AUTHORIZE, id)).toMatchObject({ change: { entries: [{ kind: "changed" }] } });
     await world.send("ann", RUN, id);
     expect(await world.read(path)).toMatchObject({ member_entity_ids: [world.id("cat")] });
+  });
+
+  it("does not disable another mount than its approvers saw", async () => {
+    const id = await hold("delete", "sys/mounts/secret");
+    await world.send("cat", AUTHORIZE, id);
+    await world.write("sys/remount", { from: "secret", to: "old" });
+    await world.write("sys/mounts/secret", { type: "kv-v2" });
+    await expect(world.send("ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
+  });
+
+  it("counts the bytes of both sides as work before it compares them", async () => {
+    const text = "x".repeat(20_000);
+    await world.write(DB, { data: { text } });
+    const id = await hold("update", DB, { data: { text } });
+    await world.send("cat", AUTHORIZE, id);
+    const { requireUnchanged } = GATEKEEPER;
+    let counts: readonly number[] = [];
+    vi.spyOn(GATEKEEPER, "requireUnchanged").mockImplementationOnce(async (run, held) => {
+      using step = vi.spyOn(run.tx.pacer, "step");
+      await requireUnchanged(run, held);
+      counts = step.mock.calls.map(([count = 1]) => count);
+    });
+    await world.send("ann", RUN, id);
+    expect(Math.max(...counts)).toBeGreaterThan(2 * text.length);
   });
 
   it("takes no approval while its mount is gone", async () => {

@@ -3,11 +3,13 @@ import { createHash } from "node:crypto";
 import { inNamespaceAsync } from "@strongroom/core/common";
 import type { SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import {
+  atObject,
   type InspectedWrite,
   type InspectorServices,
   type StoredObject,
   storedObject,
 } from "@strongroom/core/pipeline";
+import { effectOf } from "@strongroom/logical";
 import { toHex, utf8 } from "@strongroom/runtime";
 import { type Comparison, compareWrite, type Write } from "./compared-write.ts";
 import type { FoundRequest } from "./held-requests.ts";
@@ -16,6 +18,8 @@ import { bodyOf, fieldsOf, heldTarget } from "./shown-parameters.ts";
 
 export interface HeldWrite extends InspectedWrite, Write {
   readonly payload: Payload;
+  /** The write at the path that reads its object. */
+  readonly object: InspectedWrite;
   readonly stored: StoredObject;
   /** Undefined if the write cannot be compared with an object. */
   readonly comparison: Comparison | undefined;
@@ -62,21 +66,30 @@ export async function heldWrite(
   const route = target.match?.route;
   if (route === undefined || !isWrite(held)) return undefined;
   const write = { route, fields: fieldsOf(target), operation: held.subject.operation, body: bodyOf(payload) };
-  const stored = await storedObject(inspected);
+  const object = atObject(inspected, write.operation, write.body);
+  const stored = await storedObject(object);
   const size = (payload.body?.length ?? 0) + (typeof stored === "string" ? 0 : stored.bytes().length);
   await tx.pacer.step(size);
-  // A recovery replaces all of a secret with what a snapshot has.
-  const recovers = payload.query.some(([name]) => name === "recover_snapshot_id");
+  const whole = wholeWrite(write, object, payload);
   const compared =
-    stored === "unknown"
-      ? undefined
-      : compareWrite(recovers ? { ...write, body: undefined } : write, stored === "absent" ? undefined : stored);
+    stored === "unknown" ? undefined : compareWrite(whole ?? write, stored === "absent" ? undefined : stored);
   const digest = createHash("sha256")
     .update(JSON.stringify([held.id, target.mount.uuid, compared?.basis]))
     .digest("hex");
   const basis = toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
-  const comparison = recovers ? undefined : compared;
-  return { services, tx, nowMs, bearer, request, target, ...write, payload, stored, comparison, basis };
+  // A write without fields to another route's object does something that no entry would show.
+  const isSilent = object !== inspected && compared?.entries.length === 0;
+  const comparison = whole !== undefined || isSilent ? undefined : compared;
+  return { services, tx, nowMs, bearer, request, target, ...write, payload, object, stored, comparison, basis };
+}
+
+/** For a write whose fields do not say what it replaces, returns one that replaces all of its object. */
+function wholeWrite(write: Write, { target }: InspectedWrite, { query }: Payload): Write | undefined {
+  // A recovery replaces all of a secret with what a snapshot has.
+  if (query.some(([name]) => name === "recover_snapshot_id")) return { ...write, body: undefined };
+  const route = target.match?.route ?? write.route;
+  if (route === write.route || effectOf(write.route, write.operation).as !== "delete") return undefined;
+  return { route, fields: fieldsOf(target), operation: "delete", body: undefined };
 }
 
 export function isWrite(request: HeldRequest): request is HeldRequest & { readonly subject: HeldCall } {

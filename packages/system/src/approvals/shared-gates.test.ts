@@ -160,6 +160,8 @@ describe("a gate covers an effect", () => {
     ["identity/entity/name/leaver", "delete", ["update", "identity/entity/merge", { from_entity_ids: ["<leaver>"] }]],
     ["identity/group/name/root", undefined, ["update", "identity/group/id/<devs>", { name: "Root" }]],
     ["identity/group/name/admins", undefined, ["update", "identity/membership/<Admins>/<leaver>"]],
+    ["identity/group/name/admins", "read", ["update", "identity/lookup/group", { id: "<Admins>" }]],
+    ["identity/entity/id/*", "read", ["update", "identity/lookup/entity", { name: "Leaver" }]],
     ["sys/auth/*", undefined, ["update", "sys/mounts/auth/userpass/tune"]],
     ["sys/leases/*", undefined, ["update", "sys/revoke-force/db", { sync: false }]],
     ["sys/leases/revoke/db/creds/app/*", undefined, ["update", "sys/revoke-prefix/db", { sync: false }]],
@@ -181,6 +183,7 @@ describe("a gate covers an effect", () => {
 
   it.each<[string, string, Request]>([
     ["another name", gated("identity/group/name/admins"), ["update", "identity/group/id/<devs>"]],
+    ["a lookup of another", gated("identity/group/name/admins"), ["update", "identity/lookup/group", { name: "devs" }]],
     ["a new object", gated("identity/group/id/<Admins>"), ["update", "identity/group", { name: "new" }]],
     ["another part", gated("auth/approle/role/+/policies"), ["delete", "auth/approle/role/ci/token-ttl"]],
     ["another action", gated("secret/data/*", "delete"), ["update", "secret/data/db", { data: {} }]],
@@ -257,6 +260,30 @@ describe("an approved request", () => {
 });
 
 describe("a request that could never run is not held", () => {
+  it.each<[Request, string]>([
+    [["update", "auth/approle/nonsense", {}], "unsupported path"],
+    [["delete", "secret/destroy/db"], "unsupported operation"],
+    [["update", "auth/approle/role/ci", { token_ttl: "soon" }], 'field "token_ttl"'],
+    [["update", "sys/policies/acl/x", { policy: "path {" }], "failed to parse policy"],
+    [["update", "sys/policy/root", RULE], 'cannot update "root" policy'],
+  ])("if it is malformed: %j", async (request, error) => {
+    await withPolicies(gated("*"), open("other"));
+    await expect(send(request)).rejects.toThrow(error);
+  });
+
+  it.each<Operation>(["read", "update"])("if it is the %s of a secret without data/", async (operation) => {
+    await withPolicies(gated("secret/*"), open("other"));
+    expect(await send([operation, "secret/db"])).toMatchObject({ status: 404 });
+  });
+
+  it("but a valid write of a policy is, and so is a read of one that does not exist", async () => {
+    await withPolicies(gated("sys/policies/acl/*"), open("other"));
+    const path = "sys/policies/acl/new";
+    for (const held of [await send(["update", path, RULE]), await send(["read", path])])
+      await world.send("ann", "approvals/withdraw", wrapOf(held).accessor);
+    expect((await world.nodes[0].call("read", path)).kind).toBe("not-found");
+  });
+
   it.each<[Request, string]>([
     [
       ["update", "secret/references/web", { keys: { a: "secret/db#password" } }],

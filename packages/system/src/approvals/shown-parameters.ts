@@ -8,6 +8,7 @@ import {
   HIDDEN_VALUE,
   JsonError,
   type JsonNode,
+  type JsonObject,
   type JsonValue,
   parseJson,
   publicText,
@@ -76,7 +77,7 @@ export function fieldLookup(
 }
 
 /** Undefined unless the call has a JSON object as its body. */
-export function bodyOf({ body }: Payload): JsonNode | undefined {
+export function bodyOf({ body }: Payload): JsonObject | undefined {
   try {
     return body ? parseJson(Buffer.from(body, "base64"), DEFAULT_JSON_LIMITS).object() : undefined;
   } catch (error) {

@@ -34,7 +34,7 @@ export async function shownRequest(
   const body = { ...requestBody(requests, request, systems), change: null };
   const shown = await withHeldWrite(inspector, found, async (write): Promise<JsonMembers> => {
     const { target, comparison, stored, payload } = write;
-    const isReader = mayRead(write, systems);
+    const isReader = mayRead(write.object, systems);
     if (values && !isReader) throw denied("only a client that may read the object without an approval sees its values");
     if (!isReader && !isApprover) return body;
     const explain = target.kind === "system" ? target.declared?.explain : undefined;

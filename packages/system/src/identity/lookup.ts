@@ -1,7 +1,14 @@
 /** `identity/lookup`: finds an entity or a group by its name, id or alias. */
 
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import {
+  type FieldSchemas,
+  type Fields,
+  LogicalError,
+  type LogicalResponse,
+  type ObjectName,
+} from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
 import { entityBody, groupBody } from "./identity-body.ts";
 import { aliasNameAt } from "./mount-alias.ts";
 
@@ -37,15 +44,35 @@ interface Query {
   readonly accessor: string;
 }
 
+interface Store<T> {
+  get(tx: Transaction, id: string): T | undefined;
+  byName(tx: Transaction, name: string): T | undefined;
+  byAliasId(tx: Transaction, id: string): T | undefined;
+  byAliasName(tx: Transaction, alias: ReturnType<typeof aliasNameAt>): T | undefined;
+}
+
 export function lookupPaths(
   services: Pick<CoreServices, "dependencies" | "identities" | "mounts">,
 ): readonly SystemPath[] {
   const { identities, mounts } = services;
   const { entities, groups } = identities;
+  const find = <T>(store: Store<T>, context: Pick<SystemContext, "transaction">, fields: Fields<typeof FIELDS>) => {
+    const { transaction } = context;
+    const { by, value, accessor } = queryOf(fields);
+    if (by === "name") return store.byName(transaction, value);
+    if (by === "id") return store.get(transaction, value);
+    if (by === "aliasId") return store.byAliasId(transaction, value);
+    return store.byAliasName(transaction, aliasNameAt(services, context, accessor, value));
+  };
   return [
     defineSystemPath({
       pattern: "lookup/entity",
-      effect: "none",
+      effect: {
+        class: "none",
+        also: "entity/id/:id",
+        as: "read",
+        names: (context, fields) => namesOf(find(entities, context, fields)),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -55,15 +82,7 @@ export function lookupPaths(
           summary: "Find an entity.",
           handler: (context, fields): LogicalResponse => {
             const { transaction } = context;
-            const query = queryOf(fields);
-            const entity =
-              query.by === "name"
-                ? entities.byName(transaction, query.value)
-                : query.by === "id"
-                  ? entities.get(transaction, query.value)
-                  : query.by === "aliasId"
-                    ? entities.byAliasId(transaction, query.value)
-                    : entities.byAliasName(transaction, aliasNameAt(services, context, query.accessor, query.value));
+            const entity = find(entities, context, fields);
             if (entity === undefined) return { kind: "empty" };
             const found = groups.ofEntity(transaction, entity);
             return { kind: "data", data: entityBody(mounts.table(transaction, "read"), entity, found) };
@@ -75,7 +94,12 @@ export function lookupPaths(
     }),
     defineSystemPath({
       pattern: "lookup/group",
-      effect: "none",
+      effect: {
+        class: "none",
+        also: "group/id/:id",
+        as: "read",
+        names: (context, fields) => namesOf(find(groups, context, fields)),
+      },
       access: "policy",
       run: "transaction",
       reply: "envelope",
@@ -85,15 +109,7 @@ export function lookupPaths(
           summary: "Find a group.",
           handler: async (context, fields): Promise<LogicalResponse> => {
             const { transaction } = context;
-            const query = queryOf(fields);
-            const group =
-              query.by === "name"
-                ? groups.byName(transaction, query.value)
-                : query.by === "id"
-                  ? groups.get(transaction, query.value)
-                  : query.by === "aliasId"
-                    ? groups.byAliasId(transaction, query.value)
-                    : groups.byAliasName(transaction, aliasNameAt(services, context, query.accessor, query.value));
+            const group = find(groups, context, fields);
             if (group === undefined) return { kind: "empty" };
             const data = await groupBody(services, context, group);
             services.dependencies.barrier.answeredList(transaction);
@@ -105,6 +121,10 @@ export function lookupPaths(
       description: "Returns 204 if there is none.",
     }),
   ];
+}
+
+function namesOf(found: { readonly id: string; readonly name: string } | undefined): readonly ObjectName[] {
+  return found === undefined ? [] : [{ id: found.id, name: found.name }];
 }
 
 /** Throws `LogicalError` unless the request names exactly one thing to look for. */

@@ -90,6 +90,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
       sharesRows: "one row holds all mounts",
       touches: (_context, fields, operation) => otherSpelling(category, fields.get("path"), operation),
     },
+    comparison: { dependsOn: { delete: ["uuid"] } },
     names: { path: withoutTrailingSlash },
     // Enabling an auth method decides who can log in.
     access: auth ? "sudo" : "policy",

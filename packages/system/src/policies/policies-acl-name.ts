@@ -41,7 +41,7 @@ export function policiesAclNamePath(services: Services, systems: () => readonly 
     pattern: "policies/acl/*name",
     repeatable: true,
     object: { noun: "policy", list: "policies/acl" },
-    effect: "access",
+    effect: { class: "access", rehearses: true },
     access: "policy",
     run: "transaction",
     reply: "envelope",
@@ -97,7 +97,7 @@ export function policyNamePath(services: Services, systems: () => readonly Syste
   return defineSystemPath({
     pattern: "policy/*name",
     repeatable: true,
-    effect: { class: "access", sameAs: "policies/acl/*name" },
+    effect: { class: "access", sameAs: "policies/acl/*name", rehearses: true },
     access: "policy",
     run: "transaction",
     reply: "top-level",

@@ -16,9 +16,10 @@ it("lists the keys, and their values if the server has sent them", () => {
 it("says that nothing changes only of a write that was compared", () => {
   expect(changeText(CHANGE, "update")).toContain("No key or field changes.");
   expect(changeText(CHANGE, "delete")).toContain("It deletes the object.");
-  expect(changeText({ ...CHANGE, entries: null }, "update")).toBe(
-    "\nThe request is not compared with a stored object.\n",
+  expect(changeText({ ...CHANGE, exists: null, entries: null }, "update")).toBe(
+    "\nThe changes of this request are not listed: see its parameters.\n",
   );
+  expect(changeText({ ...CHANGE, entries: null }, "update")).toMatch(/not listed.*Change ID: c1/s);
 });
 
 it("shows the lines of a policy that differ, and who gains", () => {

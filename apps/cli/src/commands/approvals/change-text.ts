@@ -44,13 +44,13 @@ export function changeText(change: Change, operation: string): string {
       ? "approvals show -values prints the values, and is audited as a read.\n"
       : "",
     ...(policy ? policyParagraphs(policy) : []),
-    entries === null ? "" : `Change ID: ${id}\n`,
+    change.exists === null ? "" : `Change ID: ${id}\n`,
   ];
   return paragraphs.map((text) => text && `\n${text}`).join("");
 }
 
 function summaryOf({ exists, entries, policy }: Change, operation: string): string {
-  if (entries === null) return "The request is not compared with a stored object.\n";
+  if (entries === null) return "The changes of this request are not listed: see its parameters.\n";
   if (operation === "delete") return exists ? "It deletes the object.\n" : "The object does not exist.\n";
   if (!exists) return "The object does not exist yet.\n";
   return entries.length === 0 && policy === undefined ? "No key or field changes.\n" : "";

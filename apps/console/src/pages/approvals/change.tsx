@@ -59,7 +59,7 @@ export function ChangeCard({ request, change }: ChangeProps): ReactNode {
 }
 
 function summaryOf({ request, change: { exists, entries, policy } }: ChangeProps): string {
-  if (entries === null) return "The request is not compared with a stored object.";
+  if (entries === null) return "The changes of this request are not listed: see its parameters.";
   if (request.request_operation === "delete") return exists ? "It deletes the object." : "The object does not exist.";
   if (!exists) return "The object does not exist yet.";
   return entries.length === 0 && policy === undefined ? "No key or field changes." : "";
