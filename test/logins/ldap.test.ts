@@ -1,4 +1,4 @@
-import { wireCode } from "@strongroom/system/testing";
+import { setClusterVersion, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { dnOf, group, membership, PASSWORD, PEOPLE, person, Slapd } from "../engines/directory/slapd.ts";
@@ -11,7 +11,7 @@ const LOCKED = "permission_denied: permission denied";
 const DIRECT = { binddn: "", bindpass: "" };
 
 const slapd = new Slapd([
-  ...["bob", "leaver", "admins"].map((uid) => person(uid)),
+  ...["bob", "leaver", "admins", "searcher"].map((uid) => person(uid)),
   person("JMuller"),
   group("My_LDAP_Group", dnOf("JMuller")),
   person(ODD_NAME, ODD_DN),
@@ -199,5 +199,41 @@ describe("the settings of the ldap method", () => {
     const query = new Map(Object.entries({ after: ["a/b"], limit: ["1"] }));
     expect(await world.call("list", "auth/ldap/groups/", { query })).toEqual({ keys: ["admins"] });
     await expect(world.write("auth/ldap/users/ada", { policies: " Root" })).rejects.toThrow("root policy");
+  });
+});
+
+describe("config/rotate-root", () => {
+  const rotate = () => world.write("auth/ldap/config/rotate-root");
+  beforeEach(() => setClusterVersion(world.node, 10));
+
+  it("sets a password by the policy, while logins and renewals go on", async () => {
+    const policy = 'length = 20\nrule "charset" { charset = "0123456789" }';
+    await world.write("sys/policies/password/digits", { policy });
+    const settings = { password_policy: "digits", rotation_url: slapd.url, schema: "openldap" };
+    await configure({ binddn: dnOf("searcher"), bindpass: PASSWORD, ...settings });
+    const { token } = await login("bob");
+    let isRotating = true;
+    const clients = [() => login("ada"), () => login("bob"), () => world.renew(token)].map(async (request) => {
+      do await request();
+      while (isRotating);
+    });
+    for (let rotations = 0; rotations < 10; rotations++) await rotate();
+    isRotating = false;
+    await Promise.all(clients);
+    expect(slapd.accepts(dnOf("searcher"), PASSWORD)).toBe(false);
+    expect(await world.call("read", "auth/ldap/config")).toMatchObject(settings);
+    await world.call("delete", "sys/policies/password/digits");
+    await expect(rotate()).rejects.toThrow("digits");
+  });
+
+  it.each([
+    [DIRECT, "nothing to rotate"],
+    [{ schema: "RACF" }, "only the schemas"],
+    [{ rotation_url: "ldap://127.0.0.1:1" }, "cannot connect"],
+    [{}, "no entry for"],
+  ])("is refused with %j, and logins go on", async (settings, message) => {
+    await configure(settings);
+    await expect(rotate()).rejects.toThrow(message);
+    await login("ada");
   });
 });

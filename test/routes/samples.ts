@@ -102,6 +102,7 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   },
   "rabbitmq/roles/:name": { tags: "management" },
   "aws/roles/:name": { credential_type: "assumed_role", role_arns: ["arn:aws:iam::123456789012:role/r"] },
+  "aws/static-roles/:name": { username: "app", rotation_period: "1h", paused: true, access_key: "a", secret_key: "s" },
   "azure/config": {
     tenant_id: "t",
     client_id: "c",

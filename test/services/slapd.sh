@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # OpenLDAP on 127.0.0.1:PORT with the entries of FOLDER/seed.ldif below dc=example,dc=org, and StartTLS with FOLDER/tls.crt and
-# tls.key. cn=admin has the password $PASSWORD (parts). cn=strongroom may write everything except ou=protected.
+# tls.key. cn=admin has the password $PASSWORD (parts). cn=strongroom may write everything except ou=protected,
+# and each entry its own password.
 # Like Active Directory, the server accepts binds with an empty password and limits searches without paging.
 . "$(dirname "$0")/lib.sh"
 need slapd slapd
@@ -28,7 +29,7 @@ overlay memberof
 overlay ppolicy
 ppolicy_default cn=password-policy,$suffix
 access to dn.subtree=ou=protected,$suffix by * read
-access to attrs=userPassword by dn=cn=strongroom,$suffix write by * auth
+access to attrs=userPassword by dn=cn=strongroom,$suffix write by self =wx by * auth
 access to * by dn=cn=strongroom,$suffix write by * read
 CONF
 own openldap

@@ -1,4 +1,5 @@
 /** Connections to LDAP directories, and the text formats of LDAP. */
+export { findBindDn, PASSWORD_LENGTH, SCHEMAS, searchDn, setPassword } from "./accounts.ts";
 export type { Directory } from "./directory.ts";
 export { DirectoryError, RESULT } from "./directory-error.ts";
 export { type LdifRecord, parseLdif } from "./ldif.ts";

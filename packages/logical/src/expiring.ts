@@ -17,6 +17,8 @@ export interface JobSubject extends Reported {
   readonly dueMs?: number;
   /** Says why the object is due, if its age is not the reason. */
   readonly detail?: string;
+  /** The job replaces the credential with which the mount itself logs in, so a restored one may be dead. */
+  readonly rotatesRoot?: true;
 }
 
 /** The certificate of a CA. */

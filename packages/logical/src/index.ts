@@ -43,6 +43,7 @@ export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory } from "./budgets.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
+export { requireClusterVersion } from "./cluster-version.ts";
 export { coerceField } from "./coerce.ts";
 export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
 export {
@@ -57,6 +58,7 @@ export {
   shortHash,
   stateOfReport,
 } from "./consumers.ts";
+export { parseSchedule } from "./cron.ts";
 export type {
   DelegatingLogin,
   DelegatingToken,
@@ -136,6 +138,7 @@ export { flatMapPaced } from "./paced.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";
+export { randomAlphanumeric, randomPassword } from "./random-text.ts";
 export { unusedSettings } from "./read-back.ts";
 export type {
   Caller,
@@ -165,8 +168,10 @@ export type {
   StreamResponse,
 } from "./response.ts";
 export { listResponse, NEEDS_PREPARE, withWarnings } from "./response.ts";
+export { type RootCredential, rootRotated, scheduledRoot } from "./root-schedule.ts";
 export type { Rotatable, RotationContext } from "./rotation.ts";
 export { claimRotation, completeRotation, rotatePassword, rotationBusyError, rotationFreeMs } from "./rotation.ts";
+export { changedTimes, MIN_ROTATION_SECONDS, nextRotationAfter, type RotationTimes } from "./rotation-times.ts";
 export type { RouteMatch } from "./router.ts";
 export { checkPath, Router } from "./router.ts";
 export { JsonRow, type RowFormat } from "./rows/json-row.ts";

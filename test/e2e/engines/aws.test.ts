@@ -3,7 +3,7 @@
 import { keysOf, signIdentityRequest } from "@strongroom/cloud/aws";
 import { ACCOUNT, type Keys, Moto, policyAllowing } from "@strongroom/secrets/testing";
 import { beforeAll, describe, expect, it } from "vitest";
-import { commandsOf, fieldsOf, runScript } from "../../docs/guide.ts";
+import { commandsOf, exampleOf, fieldsOf, runScript } from "../../docs/guide.ts";
 import { DevApi, refusal } from "../dev-api.ts";
 
 const SERVER_ID = "secrets.test";
@@ -234,5 +234,12 @@ describe("the guide", () => {
     });
     const printed = await runScript(`strongroom secrets disable aws\n${script}`, { environment: api.environment });
     for (const field of ["access_key", "secret_key", "session_token"]) expect(printed).toContain(`\n${field} `);
+  });
+
+  it("of a static role gets a key", async () => {
+    await moto.createUser("batch");
+    expect(await runScript(exampleOf("engines/aws.md", {}, 1), { environment: api.environment })).toMatch(
+      /^secret_key /m,
+    );
   });
 });

@@ -77,6 +77,25 @@ describe("database users of a cluster", () => {
     await expect(works(first)).rejects.toThrow("password authentication failed");
   });
 
+  it("are still created when the connection's password rotates on a schedule under two leaders", async () => {
+    const leader = await cluster.leader();
+    const other = (leader + 1) % 3;
+    const rotated = async () => {
+      const { json } = await cluster.request(other, { method: "GET", path: "database/config/main" });
+      return json?.data?.["last_vault_rotation"];
+    };
+    await post(other, "database/config/main", { rotation_period: "5s" });
+    await expect.poll(rotated, { timeout: 60_000 }).toEqual(expect.any(String));
+    await cluster.kill(leader);
+    await cluster.leader();
+    const first = await rotated();
+    await expect.poll(rotated, { timeout: 90_000 }).not.toBe(first);
+    await post(other, "database/config/main", { rotation_period: 0 });
+    await cluster.restart(leader);
+    await cluster.openNode(leader);
+    for (const index of [0, 1, 2]) await works(await get(index, "database/creds/reader"));
+  }, 240_000);
+
   it("cannot log in after role, connection and mount were deleted in this order", async () => {
     const user = await get(1, "database/creds/reader");
     for (const path of ["database/roles/reader", "database/config/main", "sys/mounts/database"]) {

@@ -250,6 +250,27 @@ describe("an import of a whole server", () => {
     expect(await read("new/ldap/static-cred/batch")).toMatchObject({ last_password: password });
   });
 
+  it("pauses the schedule of a root credential, also one that comes later, and the static roles of AWS", async () => {
+    for (const name of ["first", "second"]) await here(`sys/namespaces/${name}`);
+    for (const type of ["aws", "ldap"]) await here(`first/sys/mounts/${type}`, { type });
+    await here("first/ldap/config", { ...slapd.engineConfig, rotation_period: "1h" });
+    await here("first/aws/config/root", { region: "eu-west-1" });
+    const key = { access_key: "AKIAFIRST", secret_key: SECRET };
+    await here("first/aws/static-roles/app", { username: "app", rotation_period: "1h", paused: true, ...key });
+    const again = () => imported("-replace -remote-namespace=first -ns=second", { source: ours });
+    const paused = ["aws/static-roles/app", "ldap/config"];
+    expect(await again()).toMatchObject({ code: 0, paused });
+    expect(await read("second/aws/static-creds/app")).toMatchObject(key);
+    await expect(here("second/ldap/rotate-root")).rejects.toThrow("the rotation is paused");
+
+    await here("first/aws/config/root", { rotation_schedule: "0 0 1 1 *" });
+    expect(await again()).toMatchObject({ code: 0, paused: ["aws/config/root", ...paused] });
+    expect(await command("cut-over -only=second/ldap -rotate")).toMatchObject({ code: 0 });
+    const resumed = { rotation_period: 3600, last_vault_rotation: null, next_vault_rotation: expect.any(String) };
+    expect(await read("second/ldap/config")).toMatchObject(resumed);
+    expect(await again()).toMatchObject({ code: 0, paused: ["aws/config/root", "aws/static-roles/app"] });
+  });
+
   it("refuses its own namespace as the source", async () => {
     expect(await command(`import ${ours.address}`)).toMatchObject({
       code: 1,

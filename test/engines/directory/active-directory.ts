@@ -4,6 +4,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { startService } from "@strongroom/network/testing";
+import { setClusterVersion } from "@strongroom/system/testing";
 import { isSandboxed, raiseLoopback, run, runSandboxed } from "../../chaos/sandbox.ts";
 import { World } from "./world.ts";
 
@@ -64,6 +65,13 @@ async function checkDomain(world: World): Promise<void> {
     await world.write("ldap/config", { ...DOMAIN, schema: "ad", binddn: "manager", bindpass: PASSWORD });
     await world.write("ldap/rotate-root");
     await assert.rejects(login("manager"), /failed to bind/);
+  });
+  await check("a rotation of the search account", async () => {
+    await setClusterVersion(world.node, 10);
+    await world.write("auth/ldap/config", { schema: "ad", binddn: `CN=Administrator,${USERS}`, bindpass: PASSWORD });
+    await world.write("auth/ldap/config/rotate-root");
+    await assert.rejects(login("administrator"), /failed to bind/);
+    await login("Ada");
   });
   await check("a static role", async () => {
     await world.write("ldap/static-role/app", { username: "app@example.org", rotation_period: "1h" });

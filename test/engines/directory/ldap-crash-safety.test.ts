@@ -1,3 +1,4 @@
+import { ldapAuthFactory } from "@strongroom/auth";
 import type { LogicalStorage } from "@strongroom/logical";
 import { ldapFactory } from "@strongroom/secrets";
 import { EffectMount, MortalNode } from "@strongroom/secrets/testing";
@@ -7,7 +8,7 @@ import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts"
 /** Longer than a claim lasts. */
 const LATER_MS = 60_000;
 
-const slapd = new Slapd([person("app"), person("lent")]);
+const slapd = new Slapd([person("app"), person("lent"), person("searcher")]);
 // Every LDAP message begins with the byte of "0".
 const node = new MortalNode(slapd, /^0/);
 const mount = new EffectMount(ldapFactory);
@@ -23,26 +24,29 @@ mount.caller = {
 
 const passwordOf = async (request: string) => ((await mount.data(request)) as { password: string }).password;
 
+let url: string;
+
 beforeAll(async () => {
-  await mount.ask("POST config", { ...slapd.engineConfig, url: `ldap://127.0.0.1:${await node.listen()}` });
+  url = `ldap://127.0.0.1:${await node.listen()}`;
+  await mount.ask("POST config", { ...slapd.engineConfig, url });
   await mount.ask("POST role/web", DYNAMIC_ROLE);
   await mount.ask("POST static-role/app", { username: "app", rotation_period: "30d" });
   await mount.ask("POST library/pool", { service_account_names: "lent" });
 });
 
 /** Runs `operation` with a node that lives one step longer each time. The next leader first finds the directory down. */
-async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unknown): Promise<number> {
+async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unknown, at = mount): Promise<number> {
   for (let steps = 0; ; steps++) {
     node.live(steps);
     await operation().catch(() => undefined);
     const { isDead } = node;
     node.live();
     for (const isUp of [false, true]) {
-      mount.restart();
-      mount.nowMs += LATER_MS;
+      at.restart();
+      at.nowMs += LATER_MS;
       node.isSystemUp = isUp;
-      await mount.revoke().catch(() => undefined);
-      await mount.tick().catch(() => undefined);
+      await at.revoke().catch(() => undefined);
+      await at.tick().catch(() => undefined);
     }
     await check();
     if (!isDead) return steps;
@@ -85,6 +89,50 @@ describe("a node that dies between any two steps at a directory", () => {
     const check = async () => expect(await mount.ask("POST rotate-role/app")).toMatchObject({ status: 204 });
     expect(await dieAtEachStep(() => mount.ask("POST rotate-root"), check)).toBe(9);
     expect(slapd.accepts(`cn=strongroom,${SUFFIX}`, PASSWORD)).toBe(false);
+  });
+
+  it("rotates the password of the bind account once for each period", async () => {
+    mount.clusterVersion = 10;
+    await mount.ask("POST config", { rotation_period: "1h" });
+    const rotatedMs = async () =>
+      Date.parse(
+        ((await mount.data("GET config")) as { last_bind_password_rotation: string }).last_bind_password_rotation,
+      );
+    let dueMs = 0;
+    const rotateWhenDue = () => {
+      dueMs = mount.nowMs += 3_600_000;
+      return mount.tick();
+    };
+    const check = async () => {
+      const atMs = await rotatedMs();
+      mount.nowMs += LATER_MS;
+      await mount.tick();
+      expect([atMs >= dueMs, await rotatedMs()]).toEqual([true, atMs]);
+      expect(await mount.ask("POST rotate-role/app")).toMatchObject({ status: 204 });
+    };
+    expect(await dieAtEachStep(rotateWhenDue, check)).toBe(10);
+    await mount.ask("POST config", { rotation_period: 0 });
+  });
+
+  it("lets users log in at any step of a rotation of the search account", async () => {
+    const login = new EffectMount(ldapAuthFactory);
+    [login.beforeCommit, login.clusterVersion] = [node.step, 10];
+    const account = { binddn: dnOf("searcher"), bindpass: PASSWORD };
+    await login.ask("POST config", { ...slapd.loginConfig, ...account, rotation_url: url, rotation_period: "1h" });
+    const logIn = () => login.respond("POST login/ada", { password: PASSWORD });
+    let interrupted: unknown;
+    const rotateWhenDue = async () => {
+      login.nowMs += 3_600_000;
+      await login.tick().catch(() => undefined);
+      interrupted = await logIn();
+    };
+    const check = async () => {
+      expect([interrupted, await logIn()]).toMatchObject([{ kind: "auth" }, { kind: "auth" }]);
+      expect(Buffer.from(login.storage.get("config") ?? []).includes('"pending"')).toBe(false);
+      expect(slapd.accepts(account.binddn, PASSWORD)).toBe(false);
+      interrupted = undefined;
+    };
+    expect(await dieAtEachStep(rotateWhenDue, check, login)).toBe(12);
   });
 
   it("never lends a password twice", async () => {

@@ -77,7 +77,7 @@ const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN o
 const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
   import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, certificates with their revocations, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command: it reads only the secrets that have changed.
 
-It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
+It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles and schedules for rotate-root are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
 
 The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails or differs; -only asks for less. Keys that the source does not hand out are only listed.
 

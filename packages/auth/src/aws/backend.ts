@@ -1,11 +1,12 @@
 /** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
-import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/engines";
+import { rootAccessKey, rotationRecovery } from "@strongroom/cloud/engines";
 import {
   type Backend,
   type BackendFactory,
   defineBackend,
   type LogicalStorage,
   type PastLogin,
+  scheduledRoot,
 } from "@strongroom/logical";
 import { roleHooks } from "../common/login-roles.ts";
 import { pathRoleId } from "../common/path-role-id.ts";
@@ -17,13 +18,14 @@ import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleLists } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
+const root = scheduledRoot(pathConfigClient, rootAccessKey(CONNECTION_ROWS, pathConfigClient.pattern));
+
 const aws: Backend = defineBackend({
   type: "aws",
   title: "AWS",
   help: 'The "aws" method lets IAM users and roles log in with their credentials of AWS.',
   paths: [
-    pathConfigClient,
-    pathRotateRoot(CONNECTION_ROWS, "config/client"),
+    ...root.paths,
     pathConfigIdentity,
     pathConfigStsList,
     pathConfigSts,
@@ -53,7 +55,7 @@ const aws: Backend = defineBackend({
   prepareRenewal,
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
-  jobs: [rotationRecovery(CONNECTION_ROWS, "config/client")],
+  jobs: [rotationRecovery(CONNECTION_ROWS, "config/client"), root.job],
 });
 
 export const awsAuthFactory: BackendFactory = { type: "aws", category: "auth", create: () => aws };

@@ -1,7 +1,7 @@
 /** The azure auth method: managed identities and other principals log in with an access token of Entra ID. */
 import { azureRootRotation } from "@strongroom/cloud/engines";
 import { PerMount } from "@strongroom/cloud/providers";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { workloadLogin } from "../common/workload-login.ts";
 import { admit } from "./admit.ts";
 import { FIELDS, identify, type Subject } from "./identify.ts";
@@ -23,12 +23,13 @@ function create(): Backend {
     admit: (attempt, subject: Subject) => admit(tenant.of(attempt.config, attempt.mount), attempt, subject),
   });
   const rotation = azureRootRotation(CONFIG);
+  const root = scheduledRoot(pathConfig, rotation);
   return defineBackend({
     type: "azure",
     title: "Azure",
     help: 'The "azure" method lets managed identities and other principals of Entra ID log in.',
-    jobs: [rotation.job],
-    paths: [pathConfig, rotation.path, ROLES.listPath("role", { paged: true }), pathRole, login.path],
+    jobs: [rotation.job, root.job],
+    paths: [...root.paths, ROLES.listPath("role", { paged: true }), pathRole, login.path],
     ...login.hooks,
     release: () => tenant.clear(),
   });

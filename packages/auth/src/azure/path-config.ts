@@ -1,5 +1,5 @@
 /** `config`: the tenant, the audience of its tokens, and the credentials for look-ups at Azure. */
-import { FEDERATION_FIELDS } from "@strongroom/cloud/engines";
+import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
 import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
 import {
   definePath,
@@ -46,7 +46,8 @@ export const pathConfig: PathDefinition = definePath({
         const { client_secret: _secret, rotation: _rotation, expiry: _expiry, ...data } = config;
         // Vault shows these two in nanoseconds, and Terraform depends on it.
         const delays = { retry_delay: data.retry_delay * 1e9, max_retry_delay: data.max_retry_delay * 1e9 };
-        return { kind: "data", data: { ...data, ...delays } };
+        const root_password_ttl = data.root_password_ttl || ROOT_PASSWORD_SECONDS;
+        return { kind: "data", data: { ...data, ...delays, root_password_ttl } };
       },
     },
     delete: {

@@ -10,6 +10,11 @@ export const LOGIN_FIELDS = {
   max_retries: { type: "int", default: 3, description: "Repetitions of a throttled or failed call; -1 for none." },
   retry_delay: { type: "duration", default: 4, description: "The pause before the first repetition." },
   max_retry_delay: { type: "duration", default: 60, description: "The longest pause before a repetition." },
+  root_password_ttl: {
+    type: "duration",
+    restricts: false,
+    description: "The lifetime of the secret that rotate-root creates (default 4380h).",
+  },
 } as const;
 
 export type AzureConfig = AzureAccess & RotationState & SettingsOf<typeof LOGIN_FIELDS>;

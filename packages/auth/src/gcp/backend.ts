@@ -1,13 +1,14 @@
 /** The gcp auth method: service accounts and instances of Google Cloud log in with a signed JWT. */
+import { googleRootRotation } from "@strongroom/cloud/engines";
 import { PerMount } from "@strongroom/cloud/providers";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { WORKLOAD_FIELDS, workloadLogin } from "../common/workload-login.ts";
 import { admit } from "./admit.ts";
 import { Google } from "./google.ts";
 import { identify, type Subject } from "./identify.ts";
 import { pathConfig } from "./path-config.ts";
 import { rolePaths } from "./path-role.ts";
-import { configOf, type GcpConfig, ROLES } from "./rows.ts";
+import { CONFIG, configOf, type GcpConfig, ROLES } from "./rows.ts";
 
 export const gcpAuthFactory: BackendFactory = { type: "gcp", category: "auth", create };
 
@@ -21,11 +22,14 @@ function create(): Backend {
     identify: (attempt, fields) => identify(google.of(attempt.config, attempt.mount), attempt, fields.get("jwt") ?? ""),
     admit: (attempt, subject: Subject) => admit(google.of(attempt.config, attempt.mount), attempt, subject),
   });
+  const rotation = googleRootRotation(CONFIG);
+  const root = scheduledRoot(pathConfig, rotation, { clusterVersion: 10 });
   return defineBackend({
     type: "gcp",
     title: "Google Cloud",
     help: 'The "gcp" method lets service accounts and instances of Google Cloud log in.',
-    paths: [pathConfig, ...rolePaths, login.path],
+    jobs: [rotation.job, root.job],
+    paths: [...root.paths, ...rolePaths, login.path],
     ...login.hooks,
     release: () => google.clear(),
   });

@@ -38,6 +38,7 @@ export const pathConfig: PathDefinition = definePath({
         checkChoice(identity, "iam_alias", IDENTITY_FIELDS.iam_alias.choices);
         checkChoice(identity, "gce_alias", IDENTITY_FIELDS.gce_alias.choices);
         CONFIG.write(storage, {
+          ...before,
           ...changedGoogleAccess(before, fields),
           ...identity,
           iam_metadata: chosenFacts("iam_metadata", { given: identity.iam_metadata, known: IAM_FACTS }),
@@ -51,7 +52,13 @@ export const pathConfig: PathDefinition = definePath({
   description: "The credentials must be able to read the service accounts and instances that log in.",
 });
 
-function bodyOf({ credentials, custom_endpoint: endpoints, ...identity }: GcpConfig) {
+function bodyOf({
+  credentials,
+  custom_endpoint: endpoints,
+  rotation: _rotation,
+  expiry: _expiry,
+  ...identity
+}: GcpConfig) {
   // Terraform fails on a service that the method does not call, and takes an empty map for a change.
   const shown = Object.entries(endpoints).filter(([service]) => service !== "iamcredentials");
   const settings = { ...identity, ...(shown.length > 0 && { custom_endpoint: Object.fromEntries(shown) }) };

@@ -1,4 +1,5 @@
 /** The rows of a gcp mount. Their settings have the names of the API. */
+import type { RotationState } from "@strongroom/cloud/engines";
 import type { GoogleAccess } from "@strongroom/cloud/providers";
 import { NamedRows, type RowReader, type SettingsOf, SingleRow } from "@strongroom/logical";
 import type { TokenSettings } from "../common/token-settings.ts";
@@ -28,7 +29,7 @@ export const IDENTITY_FIELDS = {
   gce_metadata: { type: "comma-string-slice", description: "The facts to record for a gce role, or default for all." },
 } as const;
 
-export type GcpConfig = GoogleAccess & SettingsOf<typeof IDENTITY_FIELDS>;
+export type GcpConfig = GoogleAccess & RotationState & SettingsOf<typeof IDENTITY_FIELDS>;
 
 export const BOUND_FIELDS = {
   bound_service_accounts: {

@@ -78,7 +78,7 @@ async function prepare({ storage, nowMs, signal, mount }: PrepareContext, token:
   if (name.some((part) => part === "" || part.includes("/"))) throw denied("the principal's name is ambiguous");
   const username = (config.remove_instance_name ? name.slice(0, 1) : name).join("/");
   const groups = await withDirectory(settings, { ...boundedWait(signal), mount }, async (directory) => {
-    await bindSearchAccount(directory, settings);
+    await bindSearchAccount(directory, ldap);
     const entry = await findUser(directory, settings, username);
     if (entry === undefined) throw denied(`the directory has no single user ${JSON.stringify(username)}`);
     if (settings.upndomain === "") checkSpelling(textValues(entry, settings.userattr), username);

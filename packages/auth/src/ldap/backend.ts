@@ -1,17 +1,20 @@
 /** The ldap auth method: users log in with their password in a directory, whose groups give them policies. */
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { LOCKOUT_HOOKS } from "../common/external-password.ts";
 import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathLdapConfig } from "./path-config.ts";
 import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { ROTATION_RECOVERY, ROTATION_SETTINGS, SEARCH_ACCOUNT } from "./root-rotation.ts";
 import { CONFIG, GROUPS, USERS } from "./rows.ts";
+
+const root = scheduledRoot(pathLdapConfig(CONFIG, ROTATION_SETTINGS), SEARCH_ACCOUNT, { clusterVersion: 10 });
 
 const ldap: Backend = defineBackend({
   type: "ldap",
   title: "LDAP",
   users: "external",
   help: 'The "ldap" method lets users log in with their password in an LDAP directory.',
-  paths: [pathLdapConfig(CONFIG), ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
+  paths: [...root.paths, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
   aliasCase: (storage) => (USERS.isCaseSensitive(storage) ? "significant" : "ignored"),
   prepareRenewal,
   ...mappedRoleHooks({
@@ -21,6 +24,7 @@ const ldap: Backend = defineBackend({
     settingsOf: (storage) => CONFIG.read(storage),
   }),
   renewLogin,
+  jobs: [ROTATION_RECOVERY, root.job],
   ...LOCKOUT_HOOKS,
 });
 

@@ -2,6 +2,8 @@
 import {
   defaultSettings,
   definePath,
+  type FieldSchemas,
+  type Fields,
   type PathDefinition,
   publicPem,
   type SingleRow,
@@ -12,7 +14,15 @@ import { checkLdapSettings, LDAP_FIELDS, type LdapConfig, type LdapSettings } fr
 
 const DEFAULTS: LdapConfig = { settings: defaultSettings(LDAP_FIELDS), token: DEFAULT_TOKEN_SETTINGS };
 
-export function pathLdapConfig(row: SingleRow<LdapConfig>): PathDefinition {
+/** The fields that only one of the two methods has. */
+export interface ConfigExtension {
+  readonly fields: FieldSchemas;
+  shown(config: LdapConfig): Readonly<Record<string, string>>;
+  /** Returns the row to store. `after` has the other changes of the request. Throws `LogicalError`. */
+  changed(change: { before: LdapConfig; after: LdapConfig; nowMs: number }, fields: Fields): LdapConfig;
+}
+
+export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExtension): PathDefinition {
   return definePath({
     pattern: row.path,
     object: { noun: row.path === "config" ? "settings" : "directory settings", grantsLogins: true },
@@ -30,28 +40,35 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>): PathDefinition {
         "token_ttl",
       ],
     },
-    fields: { ...LDAP_FIELDS, ...TOKEN_FIELDS },
+    fields: { ...LDAP_FIELDS, ...TOKEN_FIELDS, ...extension?.fields },
     operations: {
       read: {
         summary: "Show the settings, without bindpass and client_tls_key.",
         handler: ({ storage }) => {
-          const { settings, token } = row.read(storage) ?? DEFAULTS;
+          const config = row.read(storage) ?? DEFAULTS;
+          const { settings, token } = config;
           const { bindpass: _password, client_tls_key: _key, ...shown } = settings;
           return {
             kind: "data",
-            data: { ...shown, client_tls_cert: publicPem(shown.client_tls_cert) ?? "", ...settingsBody(token) },
+            data: {
+              ...shown,
+              client_tls_cert: publicPem(shown.client_tls_cert) ?? "",
+              ...settingsBody(token),
+              ...extension?.shown(config),
+            },
           };
         },
       },
       update: {
         summary: "Change the settings; omitted ones are kept.",
-        handler: async ({ storage }, _request, fields) => {
+        handler: async ({ storage, nowMs }, _request, fields) => {
           const before = row.read(storage) ?? DEFAULTS;
           const given = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
           // Directories ignore the case of an attribute's name, and Terraform expects it back in lower case.
           const settings = { ...given, userattr: given.userattr.toLowerCase() };
           await checkLdapSettings(settings, before.settings);
-          row.write(storage, { settings, token: changedSettings(before.token, fields) });
+          const after = { settings, token: changedSettings(before.token, fields) };
+          row.write(storage, extension?.changed({ before, after, nowMs }, fields) ?? after);
           return { kind: "empty" };
         },
       },

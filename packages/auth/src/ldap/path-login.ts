@@ -1,9 +1,11 @@
 /** `login/NAME`: exchanges a directory password for a token. A renewal repeats the login. */
+import { DirectoryError, RESULT } from "@strongroom/ldap";
 import {
   type AuthResponse,
   boundedWait,
   definePath,
   type HeldLogin,
+  LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
@@ -29,10 +31,18 @@ import { CONFIG, GROUPS, USERS } from "./rows.ts";
 import type { LdapConfig } from "./settings.ts";
 import { type Verdict, verifyPassword } from "./verify-password.ts";
 
-interface Prepared extends Verdict {
+interface Verified extends Verdict {
   readonly config: LdapConfig;
   readonly credentials: Credentials;
 }
+
+/** The directory has rejected the search account, whose password may have been rotated since `config` was read. */
+interface Rejected {
+  readonly config: LdapConfig;
+  readonly rejection: string;
+}
+
+type Prepared = Verified | Rejected;
 
 export const pathLogin: PathDefinition = definePath({
   pattern: "login/*username",
@@ -55,32 +65,52 @@ export const pathLogin: PathDefinition = definePath({
   description: "Too many failed logins in a row lock the user out for a while.",
 });
 
-export async function prepareRenewal({ storage, signal, mount }: PrepareContext, login: HeldLogin): Promise<Prepared> {
+export function prepareRenewal({ storage, signal, mount }: PrepareContext, login: HeldLogin): Promise<Prepared> {
   const config = CONFIG.require(storage);
   const credentials = login.internal as Credentials;
-  const verdict = await verifyPassword(config.settings, credentials, { wait: { ...boundedWait(signal), mount } });
-  return { ...verdict, config, credentials };
+  return preparedBy(
+    verifyPassword(config, credentials, { wait: { ...boundedWait(signal), mount } }),
+    config,
+    credentials,
+  );
 }
 
 export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
   return isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, responseOf(context)?.grant);
 }
 
-async function prepareLogin(context: PrepareContext, { username, password }: Credentials): Promise<Prepared> {
+function prepareLogin(context: PrepareContext, { username, password }: Credentials): Promise<Prepared> {
   const config = CONFIG.require(context.storage);
   const credentials = { username: config.settings.case_sensitive_names ? username : username.toLowerCase(), password };
-  const verdict = await delayRefusal(() =>
-    verifyPassword(config.settings, credentials, {
+  const verdict = delayRefusal(() =>
+    verifyPassword(config, credentials, {
       wait: { ...boundedWait(context.signal), mount: context.mount },
       beforeBind: ({ name, exists }) => new Lockout(context, name, exists).check(),
     }),
   );
-  return { ...verdict, config, credentials };
+  return preparedBy(verdict, config, credentials);
+}
+
+async function preparedBy(verdict: Promise<Verdict>, config: LdapConfig, credentials: Credentials): Promise<Prepared> {
+  try {
+    return { ...(await verdict), config, credentials };
+  } catch (error) {
+    if (error instanceof DirectoryError && error.result === RESULT.invalidCredentials)
+      return { config, rejection: error.message };
+    throw error;
+  }
+}
+
+/** Throws `LogicalError` if the directory has rejected the search account. A stale preparation is repeated before. */
+function verified(prepared: unknown): Verified {
+  const result = prepared as Prepared;
+  if ("rejection" in result) throw new LogicalError("external_error", result.rejection, { fromState: true });
+  return result;
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
   if (isStale(context)) return NEEDS_PREPARE;
-  const { name, exists } = (context.prepared as Prepared).account;
+  const { name, exists } = verified(context.prepared).account;
   return concludeLogin(context, new Lockout(context, name, exists), {
     granted: responseOf(context, remoteAddress),
     refusal: "ldap operation failed: failed to bind as user",
@@ -93,7 +123,7 @@ function isStale({ storage, prepared }: RequestContext): boolean {
 
 /** Undefined if the directory has refused the user. */
 function responseOf({ storage, prepared }: RequestContext, remoteAddress?: string): AuthResponse | undefined {
-  const { config, credentials, user } = prepared as Prepared;
+  const { config, credentials, user } = verified(prepared);
   if (user === undefined) return undefined;
   const { username } = credentials;
   const own = readMappings(storage, USERS, [username]);

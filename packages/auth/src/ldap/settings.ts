@@ -62,6 +62,10 @@ export type LdapSettings = SettingsOf<typeof LDAP_FIELDS>;
 export interface LdapConfig {
   readonly settings: LdapSettings;
   readonly token: TokenSettings;
+  /** The settings of `rotate-root`, which only the method ldap has. */
+  readonly rotation?: Readonly<Record<"password_policy" | "rotation_url" | "schema", string>>;
+  /** A new `bindpass` that the directory may have received. Until `busyUntilMs` a node may still be sending it. */
+  readonly pending?: { readonly password: string; readonly busyUntilMs: number } | undefined;
 }
 
 interface FilterValues {

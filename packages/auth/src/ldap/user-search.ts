@@ -1,14 +1,17 @@
 /** Finds the entry of a user. */
 import { type Directory, type Entry, escapeDnValue } from "@strongroom/ldap";
-import { type LdapSettings, renderFilter } from "./settings.ts";
+import { type LdapConfig, type LdapSettings, renderFilter } from "./settings.ts";
 
 export function hasSearchAccount({ binddn, bindpass }: LdapSettings): boolean {
   return binddn !== "" && bindpass !== "";
 }
 
-/** Binds as the search account. Without a search account the connection keeps its identity. */
-export async function bindSearchAccount(directory: Directory, settings: LdapSettings): Promise<void> {
-  if (hasSearchAccount(settings)) await directory.bind({ dn: settings.binddn, password: settings.bindpass });
+/** Binds as the search account, with either password of a rotation. Without one the connection keeps its identity. */
+export async function bindSearchAccount(directory: Directory, { settings, pending }: LdapConfig): Promise<void> {
+  if (!hasSearchAccount(settings)) return;
+  const { binddn: dn, bindpass: password } = settings;
+  if (pending === undefined) await directory.bind({ dn, password });
+  else if (!(await directory.accepts({ dn, password }))) await directory.bind({ dn, password: pending.password });
 }
 
 /** The name to bind with if users are not searched for first. */

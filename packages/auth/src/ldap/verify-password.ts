@@ -9,7 +9,7 @@ import {
 } from "@strongroom/ldap";
 import type { Credentials } from "../common/external-password.ts";
 import { findGroups } from "./group-search.ts";
-import type { LdapSettings } from "./settings.ts";
+import type { LdapConfig, LdapSettings } from "./settings.ts";
 import { bindNameOf, bindSearchAccount, findUser, hasSearchAccount, spellingOf } from "./user-search.ts";
 
 /** The subject of a lockout. */
@@ -27,13 +27,14 @@ export interface Verdict {
 
 /** `beforeBind` may throw, so that guesses at a locked account do not reach the directory. Throws `DirectoryError`. */
 export function verifyPassword(
-  settings: LdapSettings,
+  config: LdapConfig,
   { username, password }: Credentials,
   { wait, beforeBind }: { readonly wait: DirectoryWait; readonly beforeBind?: (account: Account) => void },
 ): Promise<Verdict> {
+  const { settings } = config;
   return withDirectory(settings, wait, async (directory) => {
     const searchesFirst = settings.discoverdn || hasSearchAccount(settings);
-    await bindSearchAccount(directory, settings);
+    await bindSearchAccount(directory, config);
     const found = searchesFirst ? await findUser(directory, settings, username) : undefined;
     // All names that find one entry share its lockout.
     const name = (found && textValues(found, settings.userattr)[0]) || username;
@@ -48,7 +49,7 @@ export function verifyPassword(
     if (!(await directory.accepts({ dn: found?.dn ?? bindNameOf(settings, username), password }))) return refused;
     const entry = found ?? (await findBoundUser(directory, settings, { username, password }));
     if (entry === undefined) return refused;
-    await bindSearchAccount(directory, settings);
+    await bindSearchAccount(directory, config);
     const spelling = spellingOf(textValues(entry, settings.userattr), username);
     const groups = await findGroups(directory, settings, { dn: entry.dn, username: spelling ?? username });
     return { account, user: { aliasName: aliasNameOf(settings, entry, spelling ?? username.toLowerCase()), groups } };

@@ -11,7 +11,10 @@ import {
   LogicalError,
   NEEDS_PREPARE,
   type PathDefinition,
+  type RequestContext,
+  type RootCredential,
   refused,
+  rootRotated,
   WAIT_LIMIT_MS,
 } from "@strongroom/logical";
 import { AwsError, ignoreMissing, keysOf, withIam } from "../aws/clients.ts";
@@ -26,7 +29,22 @@ type Rotating = AwsConnection & { readonly rotation: KeyRotation };
 type KeyOwner = Pick<KeyRotation, "userName" | "otherKeys"> & Pick<AwsConnection, "accessKey">;
 
 /** `configPattern` is the route that writes the key. */
-export function pathRotateRoot(rows: ConnectionRows, configPattern: string): PathDefinition {
+export function rootAccessKey(rows: ConnectionRows, configPattern: string): RootCredential {
+  return {
+    path: pathRotateRoot(rows, configPattern),
+    check: (storage) => withKey(rows.read(storage)),
+    async rotate(context, isDue) {
+      const connection = await context.read((storage) => rotatable(rows.read(storage)));
+      const owner = await findOwner(connection, boundedWait(context.signal).signal);
+      const begun = await context.write(
+        (storage) => isDue(storage) && begin({ storage, nowMs: context.nowMs() }, rows, owner),
+      );
+      if (begun) await rotate(context, rows, begun);
+    },
+  };
+}
+
+function pathRotateRoot(rows: ConnectionRows, configPattern: string): PathDefinition {
   return definePath({
     pattern: "config/rotate-root",
     effect: { class: "root-rotation", also: configPattern },
@@ -35,12 +53,9 @@ export function pathRotateRoot(rows: ConnectionRows, configPattern: string): Pat
       update: {
         summary: "Replace the configured access key by a new one, whose secret is never shown.",
         prepare: ({ storage, signal }) => findOwner(rotatable(rows.read(storage)), boundedWait(signal).signal),
-        handler: ({ storage, nowMs, prepared }) => {
-          const before = rotatable(rows.read(storage));
-          const { accessKey, ...owner } = prepared as KeyOwner;
-          if (accessKey !== before.accessKey) return NEEDS_PREPARE;
-          const begun = { ...before, rotation: { ...owner, startedMs: nowMs, busyUntilMs: nowMs + CLAIM_MS } };
-          rows.write(storage, begun);
+        handler: (context) => {
+          const begun = begin(context, rows, context.prepared as KeyOwner);
+          if (begun === undefined) return NEEDS_PREPARE;
           return {
             kind: "effect",
             run: async (effect) => ({ kind: "data", data: { access_key: await rotate(effect, rows, begun) } }),
@@ -75,11 +90,26 @@ export function rotationRecovery(rows: ConnectionRows, configPath: string): JobK
   };
 }
 
+/** Claims the rotation, unless the connection has got another key since its owner was found. */
+function begin(
+  { storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">,
+  rows: ConnectionRows,
+  { accessKey, ...owner }: KeyOwner,
+): Rotating | undefined {
+  const before = rotatable(rows.read(storage));
+  if (accessKey !== before.accessKey) return undefined;
+  const begun = { ...before, rotation: { ...owner, startedMs: nowMs, busyUntilMs: nowMs + CLAIM_MS } };
+  rows.write(storage, begun);
+  return begun;
+}
+
+function withKey(connection: AwsConnection): AwsConnection {
+  if (connection.accessKey !== "") return connection;
+  throw refused("there is no access key to rotate: configure access_key and secret_key");
+}
+
 function rotatable(connection: AwsConnection): AwsConnection {
-  if (connection.accessKey === "") {
-    throw refused("there is no access key to rotate: configure access_key and secret_key");
-  }
-  if (connection.rotation === undefined) return connection;
+  if (withKey(connection).rotation === undefined) return connection;
   throw new LogicalError("overloaded", "the access key is being rotated: try again in a minute", { fromState: true });
 }
 
@@ -137,6 +167,7 @@ function advance(
     const holds =
       stored.accessKey === expected.accessKey && stored.rotation?.busyUntilMs === expected.rotation.busyUntilMs;
     if (holds) rows.write(storage, { ...stored, ...change });
+    if (holds && change.accessKey !== undefined) rootRotated(storage, context.nowMs());
     return holds;
   });
 }

@@ -6,14 +6,17 @@
 import { createHash } from "node:crypto";
 import {
   definePath,
-  type EffectContext,
   type EffectResult,
   type EngineTransactions,
   type JobContext,
   type JobKind,
   LogicalError,
   type PathDefinition,
+  type RequestContext,
+  type RootCredential,
+  type RowReader,
   refused,
+  rootRotated,
   type SingleRow,
 } from "@strongroom/logical";
 import { boundedWork, CLAIM_MS, hadNoEffect, newMark, WORK_MS, type Work } from "./provider-calls.ts";
@@ -36,7 +39,7 @@ interface Rotation {
   readonly isAbandoned?: true;
 }
 
-export interface RootCredential<Config> {
+interface ProviderCredential<Config> {
   readonly pattern: string;
   /** The field that holds the credential. */
   readonly field: string;
@@ -60,14 +63,15 @@ interface NewCredential<Config> {
 
 const DAY_MS = 86_400_000;
 
-export class RootRotation<Config extends RotationState> {
+export class RootRotation<Config extends RotationState> implements RootCredential {
   readonly path: PathDefinition;
+  readonly limitMs: number = WORK_MS + 10_000;
   /** Ends an interrupted rotation, and reports it and the credential's end to `sys/expiring`. */
   readonly job: JobKind;
   readonly #row: SingleRow<Config>;
-  readonly #credential: RootCredential<Config>;
+  readonly #credential: ProviderCredential<Config>;
 
-  constructor(row: SingleRow<Config>, credential: RootCredential<Config>) {
+  constructor(row: SingleRow<Config>, credential: ProviderCredential<Config>) {
     this.#row = row;
     this.#credential = credential;
     const { pattern, field } = credential;
@@ -78,12 +82,9 @@ export class RootRotation<Config extends RotationState> {
       operations: {
         update: {
           summary: `Replace the configured ${field}. The new secret is never shown.`,
-          handler: ({ storage, nowMs, entropy }) => {
-            const config = this.#rotatable(row.read(storage));
-            const identity = credential.identityOf(config);
-            const rotation = { identity, busyUntilMs: nowMs + CLAIM_MS, surplus: newMark(entropy) };
-            row.write(storage, { ...config, rotation });
-            return { kind: "effect", run: (effect) => this.#rotate(effect, config, rotation) };
+          handler: (context) => {
+            const begun = this.#begin(context);
+            return { kind: "effect", run: (effect) => this.#complete(effect, ...begun) };
           },
         },
       },
@@ -92,7 +93,7 @@ export class RootRotation<Config extends RotationState> {
     });
     this.job = {
       rows: row.path,
-      limitMs: WORK_MS + 10_000,
+      limitMs: this.limitMs,
       plan: (storage) => {
         const config = row.read(storage);
         const dueMs = config?.rotation?.busyUntilMs ?? this.#endOf(config);
@@ -110,18 +111,35 @@ export class RootRotation<Config extends RotationState> {
     };
   }
 
+  check(storage: RowReader): Config {
+    const config = this.#row.read(storage);
+    if (config !== undefined && this.#credential.secretOf(config) !== "") return config;
+    throw refused(`there is nothing to rotate: configure ${this.#credential.field}`);
+  }
+
+  async rotate(context: EngineTransactions, isDue: (storage: RowReader) => boolean): Promise<void> {
+    const { entropy } = context;
+    const begun = await context.write(
+      (storage) => isDue(storage) && this.#begin({ storage, nowMs: context.nowMs(), entropy }),
+    );
+    if (begun) await this.#complete(context, ...begun);
+  }
+
   #endOf(config: Config | undefined): number | undefined {
     return config?.expiry && config.expiry.digest === this.#digestOf(config) ? config.expiry.timeMs : undefined;
   }
 
-  #rotatable(config: Config | undefined): Config {
-    if (config === undefined || this.#credential.secretOf(config) === "")
-      throw refused(`there is nothing to rotate: configure ${this.#credential.field}`);
-    if (config.rotation === undefined) return config;
-    throw new LogicalError("overloaded", "a rotation has not ended: try again in a few minutes", { fromState: true });
+  #begin({ storage, nowMs, entropy }: Pick<RequestContext, "storage" | "nowMs" | "entropy">): [Config, Rotation] {
+    const config = this.check(storage);
+    if (config.rotation !== undefined)
+      throw new LogicalError("overloaded", "a rotation has not ended: try again in a few minutes", { fromState: true });
+    const identity = this.#credential.identityOf(config);
+    const rotation = { identity, busyUntilMs: nowMs + CLAIM_MS, surplus: newMark(entropy) };
+    this.#row.write(storage, { ...config, rotation });
+    return [config, rotation];
   }
 
-  async #rotate(context: EffectContext, before: Config, rotation: Rotation): Promise<EffectResult> {
+  async #complete(context: EngineTransactions, before: Config, rotation: Rotation): Promise<EffectResult> {
     const credential = this.#credential;
     const work = boundedWork(context);
     const end = () => this.#advance(context, rotation, (stored) => ({ ...stored, rotation: undefined }));
@@ -185,8 +203,10 @@ export class RootRotation<Config extends RotationState> {
       const holds =
         stored?.rotation?.busyUntilMs === held.busyUntilMs && stored.rotation.isAbandoned === held.isAbandoned;
       const changed = holds ? change(stored) : undefined;
-      if (changed !== undefined) this.#row.write(storage, changed);
-      return changed !== undefined;
+      if (stored === undefined || changed === undefined) return false;
+      this.#row.write(storage, changed);
+      if (this.#digestOf(changed) !== this.#digestOf(stored)) rootRotated(storage, context.nowMs());
+      return true;
     });
   }
 

@@ -1,12 +1,14 @@
 import { keysOf } from "@strongroom/cloud/aws";
 import { present } from "@strongroom/runtime";
-import { beforeAll, describe, expect, it } from "vitest";
+import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { MortalNode } from "../testing/mortal-node.ts";
 import { awsFactory } from "./backend.ts";
 import { CONNECTION_ROWS } from "./config-rows.ts";
 import { ROLES } from "./role-row.ts";
 import { sessionPolicies } from "./session-policies.ts";
+import { EXPOSED_KEY } from "./static/path-creds.ts";
+import { STATIC_ROLES } from "./static/role-row.ts";
 import { ACCOUNT, type Keys, Moto, policyAllowing } from "./testing/moto.ts";
 
 const moto = new Moto();
@@ -14,6 +16,7 @@ const node = new MortalNode(moto, /^POST /);
 const mount = new EffectMount(awsFactory);
 mount.beforeCommit = node.step;
 mount.nowMs = Date.now();
+mount.clusterVersion = 10;
 
 const PERMISSIONS = {
   policy_document: policyAllowing("iam:ListUsers"),
@@ -186,6 +189,18 @@ describe("the engine's access key", () => {
     expect((await mount.ask("GET config/root")).text).not.toContain(stored().secretKey);
   }, 300_000);
 
+  it("is rotated once when its period has passed, even by two leaders", async () => {
+    await write("config/root", { rotation_period: "1h" });
+    mount.nowMs += 3_600_000;
+    const [before, commits] = [stored().accessKey, new Set<string>()];
+    mount.beforeCommit = () => commits.add(stored().accessKey);
+    await Promise.allSettled([mount.tick(), mount.tick()]);
+    await mount.tick();
+    mount.beforeCommit = node.step;
+    expect([[...commits], await keyIds()]).toEqual([[before, stored().accessKey], [stored().accessKey]]);
+    await write("config/root", { rotation_period: 0 });
+  });
+
   it("is rotated by one request at a time", async () => {
     mount.beforeEffect = async () => expect(await mount.ask("POST config/rotate-root")).toMatchObject({ status: 429 });
     expect(await mount.data("POST config/rotate-root")).toEqual({ access_key: stored().accessKey });
@@ -197,6 +212,143 @@ describe("the engine's access key", () => {
     const before = await keyIds();
     expect((await mount.ask("POST config/rotate-root")).error).toContain("LimitExceeded");
     expect([await keyIds(), stored().rotation]).toEqual([before, undefined]);
+  });
+});
+
+describe("a static role", () => {
+  const HOUR_MS = 3_600_000;
+  const ROLE = { username: "batch", rotation_period: "1h" };
+  const held = async () => (await creds("GET static-creds/batch")).accessKey;
+  const addKey = async () => keysOf((await moto.iam((iam) => iam.createAccessKey({ UserName: "batch" }))).AccessKey);
+  const keyIds = async () =>
+    ((await moto.iam((iam) => iam.listAccessKeys({ UserName: "batch" }))).AccessKeyMetadata ?? []).map(
+      ({ AccessKeyId }) => AccessKeyId ?? "",
+    );
+  const after = async (waitMs: number) => {
+    mount.nowMs += waitMs;
+    await mount.tick();
+  };
+  /** The key that the user had before the role. */
+  let own: Keys;
+
+  beforeEach(async () => {
+    own = await moto.createUser("batch");
+    return async () => {
+      await after(60_000);
+      expect(await mount.ask("DELETE static-roles/batch")).toMatchObject({ status: 204 });
+      for (const AccessKeyId of await keyIds())
+        await moto.iam((iam) => iam.deleteAccessKey({ UserName: "batch", AccessKeyId }));
+      await moto.iam((iam) => iam.deleteUserPolicy({ UserName: "batch", PolicyName: "all" }));
+      await moto.iam((iam) => iam.deleteUser({ UserName: "batch" }));
+    };
+  });
+
+  it("hands out a key that stays valid for two periods, and deletes its keys with it", async () => {
+    const shown = { id: expect.stringMatching(/\w/), name: "batch", username: "batch", rotation_period: 3600 };
+    expect(await mount.data("POST static-roles/batch", ROLE)).toEqual(shown);
+    const first = await creds("GET static-creds/batch");
+    await moto.strictly(async () => void (await moto.iam((iam) => iam.listUsers(), first)));
+    await after(HOUR_MS - 1);
+    expect(await keyIds()).toEqual([own.accessKey, first.accessKey]);
+    await after(1);
+    expect(await keyIds()).toEqual([first.accessKey, await held()]);
+    const { expiration } = (await mount.data("GET static-creds/batch")) as { expiration: string };
+    expect(Date.parse(expiration)).toBe(mount.nowMs + HOUR_MS);
+    await write("rotate-role/batch", {});
+    expect(await keyIds()).not.toContain(first.accessKey);
+    await mount.ask("DELETE static-roles/batch");
+    expect([await keyIds(), (await mount.ask("GET static-creds/batch")).status]).toEqual([[], 404]);
+  });
+
+  it("keeps the key that clients have, and no lost one, wherever the node fails in a rotation", async () => {
+    await mount.ask("POST static-roles/batch", ROLE);
+    let before = await held();
+    const steps = await dieAtEachStep(
+      () => after(HOUR_MS),
+      async () => {
+        expect(await keyIds()).toEqual(expect.arrayContaining([before, await held()]));
+        await after(60_000);
+        expect(await keyIds()).toEqual([before, await held()]);
+        before = await held();
+      },
+    );
+    expect(steps).toBe(10);
+  }, 300_000);
+
+  it("is whole or gone, wherever the node fails in its creation or deletion", async () => {
+    const life = async (): Promise<void> => {
+      await mount.respond("POST static-roles/batch", ROLE);
+      await mount.respond("DELETE static-roles/batch");
+    };
+    const steps = await dieAtEachStep(life, async () => {
+      await after(60_000);
+      if ((await mount.ask("GET static-roles/batch")).status === 200) expect(await keyIds()).toContain(await held());
+      await mount.ask("DELETE static-roles/batch");
+      expect((await keyIds()).filter((id) => id !== own.accessKey)).toEqual([]);
+    });
+    expect(steps).toBe(17);
+  }, 300_000);
+
+  it("leaves the keys alone while it is paused, and gets one if its own is gone when the pause ends", async () => {
+    const paused = { ...ROLE, paused: true, access_key: own.accessKey, secret_key: own.secretKey };
+    await mount.ask("POST static-roles/batch", paused);
+    await after(9 * HOUR_MS);
+    expect((await mount.ask("POST rotate-role/batch")).error).toContain("paused");
+    await mount.ask("DELETE static-roles/batch");
+    await mount.ask("POST static-roles/batch", paused);
+    await mount.ask("POST static-roles/batch", { paused: false });
+    await after(HOUR_MS - 1);
+    expect([await keyIds(), await held()]).toEqual([[own.accessKey], own.accessKey]);
+    await mount.ask("POST static-roles/batch", { paused: true });
+    await moto.iam((iam) => iam.deleteAccessKey({ UserName: "batch", AccessKeyId: own.accessKey }));
+    await mount.ask("POST static-roles/batch", { paused: false });
+    expect(await keyIds()).toEqual([await held()]);
+  });
+
+  it("does not touch a new user with the name of its own", async () => {
+    await mount.ask("POST static-roles/batch", ROLE);
+    const role = STATIC_ROLES.require(mount.storage, "batch");
+    STATIC_ROLES.write(mount.storage, "batch", { ...role, userId: "of-a-deleted-user" });
+    const before = await keyIds();
+    expect((await mount.ask("POST rotate-role/batch")).error).toContain("another user now");
+    await mount.ask("DELETE static-roles/batch");
+    expect([await keyIds(), STATIC_ROLES.read(mount.storage, "batch")]).toEqual([before, undefined]);
+  });
+
+  it("replaces the older of two keys, and has one user that no other role has", async () => {
+    const newer = await addKey();
+    await mount.ask("POST static-roles/batch", ROLE);
+    for (const [name, fields, message] of [
+      ["other", { ...ROLE, username: "BATCH", paused: true }, "already rotates"],
+      ["other", { ...ROLE, username: "engine" }, "the engine's own user"],
+      ["other", { ...ROLE, username: "nobody" }, "no user nobody"],
+      ["other", { rotation_period: "1h" }, "username must be"],
+      ["batch", { rotation_period: 59 }, "60 seconds or more"],
+      ["batch", { username: "engine" }, "cannot be changed"],
+      ["batch", { access_key: "a", secret_key: "b" }, "only a paused role"],
+    ] as const)
+      expect(await mount.ask(`POST static-roles/${name}`, fields)).toMatchObject({
+        status: 400,
+        error: expect.stringContaining(message),
+      });
+    expect([await keyIds(), await mount.data("LIST static-roles")]).toEqual([
+      [newer.accessKey, await held()],
+      { keys: ["batch"] },
+    ]);
+  });
+
+  it("counts a key that a client has read as exposed until it is deleted", async () => {
+    await mount.ask("POST static-roles/batch", ROLE);
+    const read = { timeMs: mount.nowMs + 5000, version: 0, isWebhook: false };
+    const known = () =>
+      [...EXPOSED_KEY.seen({ storage: mount.storage, name: "batch", nowMs: mount.nowMs }, read)].flatMap(({ values }) =>
+        values.map(({ digest }) => digest),
+      );
+    const first = await held();
+    for (const expected of [[first], [first], []]) {
+      expect(known()).toEqual(expected);
+      await after(HOUR_MS);
+    }
   });
 });
 

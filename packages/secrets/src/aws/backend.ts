@@ -1,28 +1,46 @@
-/** Credentials of AWS on demand: IAM users that end with their leases, and temporary keys of STS. The API is Vault's. */
-import { pathRotateRoot, rotationRecovery } from "@strongroom/cloud/engines";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+/** Credentials of AWS: IAM users that end with their leases, temporary keys of STS, and rotated keys. The API is Vault's. */
+import { rootAccessKey, rotationRecovery } from "@strongroom/cloud/engines";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
+import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { CONNECTION_ROWS, RETIRED } from "./config-rows.ts";
 import { renewUser, revokeUser } from "./iam-user.ts";
 import { pathLease, pathRoot } from "./path-config.ts";
 import { pathCreds, pathSts } from "./path-creds.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
+import { staticRoleJob } from "./static/key-rotation.ts";
+import { EXPOSED_KEY, pathRotateRole, pathStaticCreds } from "./static/path-creds.ts";
+import { pathStaticRoleList, pathStaticRoles } from "./static/path-roles.ts";
+import { keysLeftBehind } from "./static/role-row.ts";
 
 export const awsFactory: BackendFactory = { type: "aws", category: "secret", create: (): Backend => aws };
+
+const root = scheduledRoot(pathRoot, rootAccessKey(CONNECTION_ROWS, pathRoot.pattern));
 
 const aws: Backend = defineBackend({
   type: "aws",
   title: "AWS credentials",
-  help: "This backend creates access keys of AWS for clients.",
+  help: "This backend creates access keys of AWS for clients, and rotates those of existing users.",
   paths: [
-    pathRoot,
-    pathRotateRoot(CONNECTION_ROWS, pathRoot.pattern),
+    ...root.paths,
     pathLease,
     pathRoleList,
     pathRoles,
     pathCreds,
     pathSts,
+    pathStaticRoleList,
+    pathStaticRoles,
+    pathStaticCreds,
+    pathRotateRole,
   ],
   renew: renewUser,
   revoke: revokeUser,
-  jobs: [rotationRecovery(CONNECTION_ROWS, "config/root"), RETIRED.job],
+  jobs: [
+    rotationRecovery(CONNECTION_ROWS, "config/root"),
+    RETIRED.job,
+    root.job,
+    staticRoleJob,
+    exposureJob(EXPOSED_KEY),
+  ],
+  exposures: exposureHooks(EXPOSED_KEY),
+  leftBehind: keysLeftBehind,
 });

@@ -1,7 +1,7 @@
 /** Service principals of Azure and their passwords, which end with their leases. The API is that of Vault's engine. */
 import { AzureAssignments, AzureDirectory, azureRootRotation } from "@strongroom/cloud/engines";
 import { type AzureAccess, azureApi, PerMount } from "@strongroom/cloud/providers";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
 import { pathConfig } from "./path-config.ts";
 import { pathCreds, renewCredential, revokeCredential } from "./path-creds.ts";
@@ -24,14 +24,15 @@ function create(): Backend {
     };
   };
   const [rotation, persisted] = [azureRootRotation(CONFIG), persistedObjects(connect)];
+  const root = scheduledRoot(pathConfig(), rotation);
   return defineBackend({
     type: "azure",
     title: "Azure credentials",
     help: "This backend creates service principals of Azure, and passwords of existing ones, for clients.",
-    paths: [pathConfig(), rotation.path, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
+    paths: [...root.paths, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
     renew: renewCredential,
     revoke: (context, lease) => revokeCredential(context, lease, connect),
-    jobs: [rotation.job, persisted.job, RETIRED.job],
+    jobs: [rotation.job, persisted.job, RETIRED.job, root.job],
     leftBehind: (storage, limit) => persisted.names(storage, limit),
     release: () => apis.clear(),
   });

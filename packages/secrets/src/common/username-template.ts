@@ -1,6 +1,6 @@
 /** Names of users in other systems by a template, with the functions of Vault's `username_template`. */
 import { createHash } from "node:crypto";
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, randomAlphanumeric } from "@strongroom/logical";
 import { type Budget, type Entropy, fromUtf8, randomUuid, utf8 } from "@strongroom/runtime";
 import {
   bytesOf,
@@ -19,7 +19,6 @@ import {
   type Value,
   variadic,
 } from "@strongroom/template";
-import { randomAlphanumeric } from "./random-text.ts";
 
 export interface UsernameInput {
   /** Of the token, such as `userpass-ada`. */

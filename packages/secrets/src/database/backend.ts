@@ -2,7 +2,7 @@
  * Users of databases, made on demand and removed with their leases, and passwords of existing users, rotated on schedule.
  * The API is that of Vault's database engine.
  */
-import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
@@ -13,7 +13,7 @@ import { pathConfig, pathConfigList } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
 import { pathReload, pathReset } from "./path-reset.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
-import { pathRotateRoot } from "./path-rotate-root.ts";
+import { rootPassword } from "./path-rotate-root.ts";
 import { pathRotateRole, pathStaticCreds } from "./path-static-creds.ts";
 import { pathStaticRoleList, pathStaticRoles } from "./path-static-roles.ts";
 import { rootRotationJob } from "./root-rotation.ts";
@@ -26,16 +26,16 @@ export const databaseFactory: BackendFactory = {
 };
 
 function createBackend(connections: Connections): Backend {
+  const root = scheduledRoot(pathConfig(connections), rootPassword(connections));
   return defineBackend({
     type: "database",
     title: "Database users",
     help: "This backend creates users of databases for clients, and rotates the passwords of existing users.",
     paths: [
       pathConfigList,
-      pathConfig(connections),
+      ...root.paths,
       pathReset,
       pathReload,
-      pathRotateRoot(connections),
       pathRoleList,
       pathRoles,
       pathCreds(connections),
@@ -60,6 +60,7 @@ function createBackend(connections: Connections): Backend {
       RETIRED.job,
       exposureJob(EXPOSED_PASSWORD),
       REPORTS_JOB,
+      root.job,
     ],
     currentVersion: currentPassword,
     release: () => connections.release(),

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../testing/effect-mount.ts";
 import { MortalNode } from "../testing/mortal-node.ts";
 import { databaseFactory } from "./backend.ts";
+import { CONNECTIONS } from "./connection-row.ts";
 import { Postgres } from "./testing/postgres.ts";
 
 const postgres = new Postgres();
@@ -94,6 +95,30 @@ describe("a node that dies between any two steps", () => {
       },
     );
     expect(steps).toBe(7);
+  });
+
+  it("knows the password of the connection when its schedule rotates it", async () => {
+    const password = () => CONNECTIONS.require(mount.storage, "main").password;
+    mount.clusterVersion = 10;
+    await mount.ask("POST static-roles/batch", { rotation_period: "1000h" });
+    await mount.ask("POST config/main", { rotation_period: "1h" });
+    let before = password();
+    const steps = await dieAtEachStep(
+      () => {
+        mount.nowMs += 3_600_000;
+        return mount.tick();
+      },
+      async () => {
+        expect(password()).not.toBe(before);
+        before = password();
+        await mount.tick();
+        expect(password()).toBe(before);
+        expect(await postgres.query("SELECT 1", { user: "admin", password: before })).toEqual([1]);
+      },
+    );
+    expect(steps).toBe(8);
+    await mount.ask("POST config/main", { rotation_period: 0 });
+    mount.clusterVersion = 8;
   });
 
   it("knows the password of a static role when it rotates it", async () => {

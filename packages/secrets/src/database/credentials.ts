@@ -1,9 +1,8 @@
 /** New credentials: what the client gets, and what the database is told. */
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X509Certificate } from "node:crypto";
 import { promisify } from "node:util";
-import { type EngineTransactions, LogicalError, type RequestContext } from "@strongroom/logical";
+import { type EngineTransactions, LogicalError, type RequestContext, randomPassword } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import { randomPassword } from "../common/random-text.ts";
 import { signClientCertificate } from "./client-certificate.ts";
 import type { ConnectionRow } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";

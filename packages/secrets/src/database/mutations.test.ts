@@ -1,7 +1,6 @@
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError, parseSchedule } from "@strongroom/logical";
 import { parseTextMutations } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { parseSchedule } from "./cron.ts";
 import type { ConnectionSettings } from "./driver.ts";
 import { readConnectionUrl as readMysqlUrl } from "./drivers/mysql/connection-url.ts";
 import { readConnectionUrl as readPostgresqlUrl } from "./drivers/postgresql/connection-url.ts";

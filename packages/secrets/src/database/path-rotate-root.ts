@@ -1,5 +1,12 @@
 /** `rotate-root/:name`: gives the user of a connection a password that only this server knows. */
-import { definePath, type LogicalError, type PathDefinition, refused } from "@strongroom/logical";
+import {
+  boundedWait,
+  definePath,
+  type LogicalError,
+  type PathDefinition,
+  type RootCredential,
+  refused,
+} from "@strongroom/logical";
 import { shownUrl } from "./connection-account.ts";
 import { type ConnectionRow, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
@@ -7,7 +14,20 @@ import { CONNECTION_NAME, nameOf } from "./fields.ts";
 import { missingCredential } from "./missing-placeholders.ts";
 import { rotateRoot } from "./root-rotation.ts";
 
-export function pathRotateRoot(connections: Connections): PathDefinition {
+export function rootPassword(connections: Connections): RootCredential {
+  return {
+    path: pathRotateRoot(connections),
+    check: (storage, name) => checkRotatable(requireConnection(storage, name)),
+    async rotate(context, isDue, name) {
+      const row = await context.read((storage) => requireConnection(storage, name));
+      // A database that is down then costs no writes, and leaves no rotation open.
+      await connections.use(context, { name, row }, (database) => database.verify(boundedWait(context.signal)));
+      await rotateRoot(context, { name, row, connections, isDue });
+    },
+  };
+}
+
+function pathRotateRoot(connections: Connections): PathDefinition {
   return definePath({
     pattern: "rotate-root/:name",
     effect: { class: "root-rotation", also: "config/:name" },

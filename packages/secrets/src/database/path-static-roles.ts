@@ -1,5 +1,6 @@
 /** `static-roles` and `static-roles/:name`: existing users whose passwords are rotated. */
 import {
+  changedTimes,
   claimRotation,
   completeRotation,
   definePath,
@@ -11,11 +12,13 @@ import {
   type JsonValue,
   type LogicalError,
   type LogicalResponse,
+  MIN_ROTATION_SECONDS,
   NEEDS_PREPARE,
   noEffect,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
+  type RotationTimes,
   refused,
   rotationBusyError,
   withWarnings,
@@ -35,7 +38,6 @@ import {
   shownCredential,
 } from "./credential-fields.ts";
 import { newSecret, prepareSecret } from "./credentials.ts";
-import { parseSchedule } from "./cron.ts";
 import { nameOf, ROLE_NAME } from "./fields.ts";
 import { warnAboutUsers } from "./login-check.ts";
 import { credentialWarnings, missingCredential } from "./missing-placeholders.ts";
@@ -69,6 +71,7 @@ const FIELDS = {
   rotation_period: { type: "duration", description: "The time between two rotations, 5 seconds or more." },
   rotation_schedule: {
     type: "string",
+    meaning: "trimmed-lower-case",
     description: "The times of rotations in place of a period, as five fields of cron in UTC, such as 0 0 * * SAT.",
   },
   rotation_window: {
@@ -106,7 +109,6 @@ interface Prepared {
   readonly key: string | undefined;
 }
 
-const MIN_PERIOD_S = 5;
 const MIN_WINDOW_S = 3600;
 const MAX_USERNAME = 1024;
 
@@ -322,29 +324,21 @@ function merge(before: StaticRoleRow, fields: Given): StaticRoleRow {
   return withAlternate(role, fields.get("alternate_username"));
 }
 
-function mergeTimes(
-  before: StaticRoleRow,
-  fields: Given,
-): Pick<StaticRoleRow, "periodSeconds" | "schedule" | "windowSeconds"> {
-  const period = fields.get("rotation_period") ?? 0;
-  const schedule = fields.get("rotation_schedule") ?? "";
-  if (period !== 0 && schedule !== "") throw invalidField("rotation_period and rotation_schedule exclude each other");
-  const windowSeconds = fields.get("rotation_window") ?? (period === 0 ? before.windowSeconds : 0);
-  if (windowSeconds !== 0 && windowSeconds < MIN_WINDOW_S) {
+function mergeTimes(before: StaticRoleRow, fields: Given): RotationTimes {
+  const times = changedTimes(before, {
+    periodSeconds: fields.get("rotation_period"),
+    schedule: fields.get("rotation_schedule") || undefined,
+    windowSeconds: fields.get("rotation_window"),
+  });
+  if (times.windowSeconds !== 0 && times.windowSeconds < MIN_WINDOW_S) {
     throw invalidField(`rotation_window must be ${MIN_WINDOW_S} seconds or more`);
   }
-  if (schedule !== "") {
-    parseSchedule(schedule);
-    return { periodSeconds: 0, schedule, windowSeconds };
-  }
-  if (period === 0 && before.schedule !== "") return { periodSeconds: 0, schedule: before.schedule, windowSeconds };
-  const periodSeconds = fields.has("rotation_period") ? period : before.periodSeconds;
-  if (periodSeconds === 0 && !fields.has("rotation_period")) {
-    throw invalidField("rotation_period or rotation_schedule is required to create static accounts");
-  }
-  if (periodSeconds < MIN_PERIOD_S) throw invalidField(`rotation_period must be ${MIN_PERIOD_S} seconds or more`);
-  if (windowSeconds !== 0) throw invalidField("rotation_window needs a rotation_schedule");
-  return { periodSeconds, schedule: "", windowSeconds: 0 };
+  if (times.periodSeconds !== 0 || times.schedule !== "") return times;
+  throw invalidField(
+    fields.has("rotation_period")
+      ? `rotation_period must be ${MIN_ROTATION_SECONDS} seconds or more`
+      : "rotation_period or rotation_schedule is required to create static accounts",
+  );
 }
 
 function shown(role: StaticRoleRow): { readonly [name: string]: JsonValue } {

@@ -4,6 +4,8 @@ import {
   type JobKind,
   type LogicalStorage,
   type Rotatable,
+  type RowReader,
+  rootRotated,
   rotatePassword,
   rotationBusyError,
 } from "@strongroom/logical";
@@ -18,10 +20,13 @@ interface Parts {
   readonly name: string;
   readonly row: ConnectionRow;
   readonly connections: Connections;
+  /** Asked in the transaction that claims the rotation. */
+  readonly isDue?: (storage: RowReader) => boolean;
 }
 
 /** Rotates the password that `row` has. A rotation that another request completes meanwhile counts. */
-export async function rotateRoot(context: EngineTransactions, { name, row: seen, connections }: Parts): Promise<void> {
+export async function rotateRoot(context: EngineTransactions, parts: Parts): Promise<void> {
+  const { name, row: seen, connections, isDue = () => true } = parts;
   const { entropy } = context;
   const [names, retired] = await context.read((storage) =>
     Promise.all([storage.list(CONNECTIONS.folder), RETIRED.names(storage)]),
@@ -43,13 +48,15 @@ export async function rotateRoot(context: EngineTransactions, { name, row: seen,
         name,
         password === undefined ? row : { ...row, rotation: { password, busyUntilMs } },
       ),
-    confirm: (storage, { rotation: _ended, ...own }, { password }) => {
-      for (const { other, row } of sharers(storage)) writeConnection({ storage, entropy }, other, { ...row, password });
+    confirm: (storage, { rotation: _ended, ...own }, { password, nowMs }) => {
+      for (const { other, row } of [...sharers(storage), { other: name, row: own }]) {
+        writeConnection({ storage, entropy }, other, { ...row, password });
+        rootRotated(storage, nowMs, other);
+      }
       for (const other of retired)
         RETIRED.update(storage, other, (row) =>
           shares(row) ? { ...row, password, revision: own.revision } : undefined,
         );
-      writeConnection({ storage, entropy }, name, { ...own, password });
     },
     set: (row, value, wait) => {
       const user = { username: accountOf(row).username, credential: { type: "password", value } as const };
@@ -61,6 +68,7 @@ export async function rotateRoot(context: EngineTransactions, { name, row: seen,
     accepts: async (row, password, wait) => (await connections.findPassword(context, { name, row }, wait)) === password,
   };
   const isWanted = (row: ConnectionRow, storage: LogicalStorage): boolean => {
+    if (!isDue(storage)) return false;
     // Two rotations of one account would leave open which password the database has.
     if (row.rotation === undefined && sharers(storage).some((sharer) => sharer.row.rotation)) throw rotationBusyError();
     return row.password === seen.password;

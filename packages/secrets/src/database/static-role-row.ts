@@ -1,21 +1,14 @@
 /** A stored static role: `static-roles/NAME`. It holds the password of an existing user, which the engine rotates. */
-import { NamedRows, type Rotatable } from "@strongroom/logical";
+import { NamedRows, nextRotationAfter, type Rotatable, type RotationTimes } from "@strongroom/logical";
 import { forgetExposure } from "../common/exposures.ts";
-import { nextTime, parseSchedule } from "./cron.ts";
 import type { CredentialConfig } from "./role-row.ts";
 
-export interface StaticRoleRow {
+export interface StaticRoleRow extends RotationTimes {
   /** The name of the connection. */
   readonly connection: string;
   readonly username: string;
   /** The second user. While it is active, `password` is its password. */
   readonly alternate?: { readonly username: string; readonly isActive: boolean };
-  /** 0 if there is a schedule. */
-  readonly periodSeconds: number;
-  /** "" if there is a period. */
-  readonly schedule: string;
-  /** How long after its time a scheduled rotation may begin; 0: at any time. */
-  readonly windowSeconds: number;
   readonly statements: readonly string[];
   readonly credential: CredentialConfig;
   /** Or the private key. "" until the first rotation, unless the client has given one. */
@@ -108,9 +101,5 @@ export function userDigest(username: string): string {
 
 /** When the next rotation is due; it may be in the past. */
 export function nextRotationMs(role: StaticRoleRow, nowMs: number): number {
-  if (role.paused) return Infinity;
-  if (role.schedule === "") return role.rotatedMs + role.periodSeconds * 1000;
-  // A rotation whose window has passed is left out.
-  const fromMs = role.windowSeconds === 0 ? 0 : nowMs - role.windowSeconds * 1000;
-  return nextTime(parseSchedule(role.schedule), Math.max(role.rotatedMs, fromMs)) ?? Infinity;
+  return role.paused ? Infinity : nextRotationAfter(role, { sinceMs: role.rotatedMs, nowMs });
 }

@@ -1,7 +1,7 @@
 /** Access tokens and keys of Google Cloud's service accounts. The API is that of Vault's engine. */
 import { GoogleAccounts, GooglePolicies, googleRootRotation } from "@strongroom/cloud/engines";
 import { googleApi, PerMount } from "@strongroom/cloud/providers";
-import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { accountObjects } from "./account-objects.ts";
 import { ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
@@ -22,14 +22,14 @@ function create(): Backend {
     return { accounts: new GoogleAccounts(api, access, work), policies: new GooglePolicies(api, access, work) };
   };
   const rotation = googleRootRotation(CONFIG);
+  const root = scheduledRoot(pathConfig(), rotation);
   const [rolesets, staticAccounts] = [accountObjects(ROLESETS, connect), accountObjects(STATIC_ACCOUNTS, connect)];
   return defineBackend({
     type: "gcp",
     title: "Google Cloud credentials",
     help: "This backend creates access tokens and keys of Google Cloud's service accounts for clients.",
     paths: [
-      pathConfig(),
-      rotation.path,
+      ...root.paths,
       ...impersonationPaths(connect),
       ...staticAccountPaths(staticAccounts, connect),
       ...rolesetPaths(rolesets, connect),
@@ -38,7 +38,7 @@ function create(): Backend {
     ],
     renew: renewKey,
     revoke: (context, lease) => revokeKey(context, lease, connect),
-    jobs: [rotation.job, rolesets.job, staticAccounts.job, RETIRED.job],
+    jobs: [rotation.job, rolesets.job, staticAccounts.job, RETIRED.job, root.job],
     leftBehind: async (storage, limit) => [
       ...(await rolesets.names(storage, limit)),
       ...(await staticAccounts.names(storage, limit)),

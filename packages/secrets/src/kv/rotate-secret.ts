@@ -15,13 +15,13 @@ import {
   type RequestContext,
   type Rotatable,
   type RowReader,
+  randomPassword,
   refused,
   rotatePassword,
   rotationFreeMs,
   type StandingContext,
 } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
-import { randomPassword } from "../common/random-text.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows, storedMetadata } from "./kv-rows.ts";
 import { STOPPED_CHECK_MS } from "./ownership.ts";

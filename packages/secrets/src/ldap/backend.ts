@@ -1,5 +1,5 @@
 /** Accounts of an LDAP directory: created on demand, rotated on schedule, or lent. The API is that of Vault's LDAP engine. */
-import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB } from "@strongroom/logical";
+import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { CONFIG } from "./config-row.ts";
 import { revokeUser, type UserLease, userGrant } from "./dynamic/leased-user.ts";
@@ -10,7 +10,7 @@ import { pathCheckIn } from "./library/path-check-in.ts";
 import { pathCheckOut } from "./library/path-check-out.ts";
 import { pathSet } from "./library/path-set.ts";
 import { pathStatus } from "./library/path-status.ts";
-import { pathConfig, pathRotateRoot } from "./path-config.ts";
+import { pathConfig, ROOT_PASSWORD } from "./path-config.ts";
 import { RETIRED } from "./root-session.ts";
 import { accountJob } from "./rotation.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./static/exposed-password.ts";
@@ -25,13 +25,13 @@ export const ldapFactory: BackendFactory = {
 };
 
 function createBackend(): Backend {
+  const root = scheduledRoot(pathConfig, ROOT_PASSWORD);
   return defineBackend({
     type: "ldap",
     title: "LDAP accounts",
     help: "This backend creates users in an LDAP directory, rotates the passwords of existing ones, and lends accounts.",
     paths: [
-      pathConfig,
-      pathRotateRoot,
+      ...root.paths,
       pathRole,
       pathCreds,
       pathStaticRole,
@@ -62,7 +62,7 @@ function createBackend(): Backend {
       if (!hasSettings) CONFIG.require(context.storage);
     },
     exposures: exposureHooks(EXPOSED_PASSWORD),
-    jobs: [accountJob, RETIRED.job, exposureJob(EXPOSED_PASSWORD), REPORTS_JOB],
+    jobs: [accountJob, RETIRED.job, exposureJob(EXPOSED_PASSWORD), REPORTS_JOB, root.job],
     currentVersion: currentPassword,
   });
 }

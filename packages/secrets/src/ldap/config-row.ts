@@ -1,5 +1,5 @@
 /** The row `config`. The password of `binddn` is in the root account, where it is rotated like any other. */
-import { CONNECTION_FIELDS } from "@strongroom/ldap";
+import { CONNECTION_FIELDS, SCHEMAS } from "@strongroom/ldap";
 import { type SettingsOf, SingleRow } from "@strongroom/logical";
 
 const ENGINE_FIELDS = {
@@ -13,7 +13,7 @@ const ENGINE_FIELDS = {
   },
   schema: {
     type: "string",
-    choices: ["openldap", "ad"],
+    choices: SCHEMAS as readonly string[],
     default: "openldap",
     description: "How passwords are set: openldap or ad.",
   },

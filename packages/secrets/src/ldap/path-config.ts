@@ -14,6 +14,7 @@ import {
   type PrepareContext,
   publicPem,
   type RequestContext,
+  type RootCredential,
   readBack,
   refused,
   updatedSettings,
@@ -21,7 +22,7 @@ import {
 import { ACCOUNTS, accountId, ROOT, removeAccount, requireAccount } from "./account-row.ts";
 import { CONFIG, CONFIG_FIELDS, type ConfigRow, userAttribute } from "./config-row.ts";
 import { asRoot, findRootDn, RETIRED } from "./root-session.ts";
-import { rotate } from "./rotation.ts";
+import { rotate, rotateIfUp } from "./rotation.ts";
 
 const LOGINS_ONLY = "Only the auth method uses it.";
 
@@ -75,7 +76,7 @@ export const pathConfig: PathDefinition = definePath({
   description: "The directory is first contacted for a role, a set or a rotation.",
 });
 
-export const pathRotateRoot: PathDefinition = definePath({
+const pathRotateRoot: PathDefinition = definePath({
   pattern: "rotate-root",
   effect: { class: "root-rotation", also: "config" },
   fields: {},
@@ -88,6 +89,12 @@ export const pathRotateRoot: PathDefinition = definePath({
   synopsis: "Rotates the password that the engine binds with.",
   description: "Give each mount an account of its own: the old password stops working everywhere.",
 });
+
+export const ROOT_PASSWORD: RootCredential = {
+  path: pathRotateRoot,
+  check: (storage) => CONFIG.require(storage),
+  rotate: (context, isDue) => rotateIfUp(context, ROOT, (_account, storage) => isDue(storage)),
+};
 
 function read({ storage }: RequestContext): LogicalResponse {
   const config = CONFIG.read(storage);

@@ -1,5 +1,5 @@
 /** A connection as `binddn`, and the entries that it finds. All functions throw `LogicalError`. */
-import { type Directory, DirectoryError, escapeFilterValue, parseDn, withDirectory } from "@strongroom/ldap";
+import { type Directory, DirectoryError, findBindDn, searchDn, withDirectory } from "@strongroom/ldap";
 import {
   boundedWait,
   type PrepareContext,
@@ -84,7 +84,8 @@ export async function requireManagedDn(session: RootSession, name: AccountName):
 async function requireDn(session: RootSession, { dn, username }: AccountName): Promise<string> {
   const { directory, config } = session;
   const attribute = userAttribute(config);
-  const found = dn === "" ? await searchDn(session, { attribute, value: username }) : (await directory.read(dn))?.dn;
+  const search = { base: config.userdn, attribute, value: username };
+  const found = dn === "" ? await searchDn(directory, search) : (await directory.read(dn))?.dn;
   if (found !== undefined) return found;
   throw refused(
     `the directory has no single entry ${dn || `with ${attribute}=${username} below userdn "${config.userdn}"`}`,
@@ -97,19 +98,8 @@ export async function requireRootDn(session: RootSession): Promise<string> {
   throw refused(`unable to rotate root credentials: the directory has no entry for "${session.config.binddn}"`);
 }
 
-export async function findRootDn(session: RootSession): Promise<string | undefined> {
-  const name = bindName(session.config);
-  if (parseDn(name) !== undefined) return (await session.directory.read(name))?.dn;
-  return searchDn(session, { attribute: "userPrincipalName", value: name });
-}
-
-async function searchDn(
-  { directory, config }: RootSession,
-  { attribute, value }: { readonly attribute: string; readonly value: string },
-): Promise<string | undefined> {
-  if (config.userdn === "") return undefined;
-  const entries = await directory.search({ base: config.userdn, filter: `(${attribute}=${escapeFilterValue(value)})` });
-  return entries.length === 1 ? entries[0]?.dn : undefined;
+export function findRootDn({ directory, config }: RootSession): Promise<string | undefined> {
+  return findBindDn(directory, { base: config.userdn, name: bindName(config) });
 }
 
 function bindName({ binddn, upndomain }: ConfigRow): string {

@@ -1,21 +1,23 @@
 /** Rotates the passwords of accounts: on request, when they are due, and at the end of a loan. */
-import { DirectoryError } from "@strongroom/ldap";
+import { DirectoryError, setPassword } from "@strongroom/ldap";
 import {
   boundedWait,
   type EngineTransactions,
   type JobKind,
   type Rotatable,
   type RotationContext,
+  type RowReader,
+  rootRotated,
   rotatePassword,
 } from "@strongroom/logical";
 import { ACCOUNTS, type AccountRow, ROOT, rotated } from "./account-row.ts";
 import { CONFIG } from "./config-row.ts";
-import { newPassword, setPassword } from "./passwords.ts";
+import { newPassword } from "./passwords.ts";
 import { asRoot, type RootSession, type RootSource, requireManagedDn, requireRootDn } from "./root-session.ts";
 import { announceRotation } from "./static/role-row.ts";
 
 /** Asked in the transaction that claims the account. If it returns false, nothing happens. */
-type IsWanted = (account: AccountRow) => boolean;
+type IsWanted = (account: AccountRow, storage: RowReader) => boolean;
 
 /** Generates a password for the account, and sets it with `rotateTo`. Throws `LogicalError` if either step fails. */
 export async function rotate(context: EngineTransactions, id: string, isWanted: IsWanted = () => true): Promise<void> {
@@ -45,9 +47,12 @@ export function rotateTo(
     confirm: (storage, account, done) => {
       ACCOUNTS.write(storage, id, rotated(account, done));
       announceRotation(storage, account, done.nowMs);
+      if (id === ROOT) rootRotated(storage, done.nowMs);
     },
     set: (account, password, wait) =>
-      asRoot(context, wait, async (session) => setPassword(session, { dn: await dnOf(session, account), password })),
+      asRoot(context, wait, async (session) =>
+        setPassword(session.directory, { schema: session.config.schema, dn: await dnOf(session, account), password }),
+      ),
     accepts: (account, password, wait) =>
       asRoot(context, wait, async (session) =>
         session.directory.accepts({ dn: await dnOf(session, account), password }),
@@ -68,12 +73,14 @@ export const accountJob: JobKind = {
     const atMs = dueMs(ACCOUNTS.read(storage, id));
     return atMs < Infinity ? { dueMs: atMs } : undefined;
   },
-  run: async (context, id) => {
-    // A directory that is down then costs no writes, and leaves no rotation open.
-    await asRoot(context, boundedWait(context.signal), () => Promise.resolve());
-    await rotate(context, id, (account) => dueMs(account) <= context.nowMs());
-  },
+  run: (context, id) => rotateIfUp(context, id, (account) => dueMs(account) <= context.nowMs()),
 };
+
+/** Works like `rotate`, for a job. A directory that is down then costs no writes, and leaves no rotation open. */
+export async function rotateIfUp(context: EngineTransactions, id: string, isWanted: IsWanted): Promise<void> {
+  await asRoot(context, boundedWait(context.signal), () => Promise.resolve());
+  await rotate(context, id, isWanted);
+}
 
 function dueMs(account: AccountRow | undefined): number {
   if (account?.paused) return Infinity;

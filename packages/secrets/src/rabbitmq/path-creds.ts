@@ -13,9 +13,9 @@ import {
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
+  randomAlphanumeric,
 } from "@strongroom/logical";
 import { nameOf } from "../common/name-field.ts";
-import { randomAlphanumeric } from "../common/random-text.ts";
 import { makeUsername } from "../common/username-template.ts";
 import { CONNECTION, LEASE, RETIRED } from "./connection-row.ts";
 import { RabbitmqError } from "./management-api.ts";

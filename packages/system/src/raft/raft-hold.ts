@@ -13,7 +13,7 @@ import { deleteTasks, type Task, tasksBody } from "./hold-tasks.ts";
 
 const MAX_LISTED = 1000;
 const MAX_COUNTED = 100_000;
-/** The paths of the static roles of the database and LDAP engines. */
+/** The paths of the static roles of the database, LDAP and AWS engines. */
 const STATIC_ROLE = /^static-roles?\/(.+)$/;
 
 export function raftHoldPath(
@@ -97,6 +97,10 @@ interface DueJob {
 /** The old cluster has probably made a rotation that was due before the restore. */
 function passwordTask({ namespace, mount, subject, dueMs }: DueJob): readonly Task[] {
   const [at = ""] = subject?.paths ?? [];
+  if (subject?.rotatesRoot) {
+    const remedy = "Its rotation was due, so its root credential may be dead: replace it in that system and here";
+    return [{ kind: "password", path: namespace + mount + at, remedy, time: formatTimestamp(dueMs) }];
+  }
   const role = STATIC_ROLE.exec(at)?.[1];
   const isRotatedSecret = subject?.paths.at(-1)?.startsWith("rotation/") === true && subject.dueMs === undefined;
   if (role === undefined && !isRotatedSecret) return [];

@@ -228,7 +228,7 @@ export class Copier {
     // A mount that was here before keeps its description, and a role that rotates here has its own password.
     const isOwnMount = isMount(kind) && found !== undefined && this.#ends.record.get(item.path)?.created === undefined;
     const rotates = kind.pauses === true && found !== undefined && found.body["paused"] !== true;
-    const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? ["password"] : [];
+    const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? (kind.handsOut ?? []) : [];
     const body = without(settings, own);
     if (kind.write !== undefined || (this.#plans && found === undefined)) return { body, lost: [] };
     const apart = fieldsApart(kind);
@@ -285,6 +285,7 @@ export class Copier {
         ...mark,
         ...placeholders,
         ...(kind.pauses && isFirst && { paused: true }),
+        ...(kind.schedulesRoot && hasSchedule(body) && !hasSchedule(found?.body) && { paused: true }),
       };
       const data = await put(target, found?.path ?? creationPath(item), request);
       id = data["id"] ?? data["method_id"];
@@ -359,6 +360,10 @@ export class Copier {
 
 function isMount(kind: Kind): boolean {
   return kind === MOUNTS || kind === AUTH_MOUNTS;
+}
+
+function hasSchedule(body: Body = {}): boolean {
+  return isSet(body["rotation_period"]) || isSet(body["rotation_schedule"]);
 }
 
 function isDefaultOf({ kind, name }: Item, body: Body): boolean {

@@ -47,10 +47,13 @@ function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
   const isMissing = (body: Body, name: string, sign = fields[name]?.shownBy): boolean =>
     !isSet(body[name]) && (!sign || isSet(body[sign]));
   const { noun, stays } = object;
+  const hasRootCredential = backend.routes.some(
+    ({ effects }) => effects?.update?.class === "root-rotation" && effects.update.also === pattern,
+  );
   return {
     what: object.list === undefined && category !== "system" ? "settings" : pluralOf(noun, object.list !== undefined),
     path,
-    computed: object.computed ?? [],
+    computed: [...(object.computed ?? []), ...(route.pauses ? ["paused"] : [])],
     policyFields: having(({ namesPolicies, restricts }) => namesPolicies === true && !restricts),
     policyPatterns: having(({ namesPolicies, restricts }) => namesPolicies === "patterns" && !restricts),
     harmless: having(({ restricts }) => restricts === false),
@@ -65,7 +68,7 @@ function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
     ...(object.computesPolicies && { computesPolicies: true }),
     ...((object.dropsSecrets ?? route.rewrite === "whole") && { replacesAll: true }),
     ...(route.takesImports && { bridged: true }),
-    ...(route.pauses && { pauses: true }),
+    ...(route.pauses && (hasRootCredential ? { schedulesRoot: true } : { pauses: true })),
     ...(!("role_id" in fields) &&
       routeOf(backend, `${path}name/role-id`)?.pattern.endsWith("/role-id") && { hasRoleIdPath: true }),
     ...(stays !== undefined && {

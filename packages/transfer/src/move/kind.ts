@@ -75,6 +75,10 @@ export interface Kind {
   readonly isLookedUp?: true;
   /** Another server rotates the password until the cut-over. */
   readonly pauses?: true;
+  /** The fields with the credential that such a role hands out. */
+  readonly handsOut?: readonly string[];
+  /** The settings may have a schedule for `rotate-root`, which another server follows until the cut-over. */
+  readonly schedulesRoot?: true;
   /** Without the object, the logins of its mount, or of its namespace for `sys/`, would have more access. */
   readonly restricts?: true;
   /** Why the object cannot move. Without `body`, such objects are only listed, and not read. */

@@ -37,22 +37,22 @@ const unexportable = (what: string, path: string, advice: (item: Place) => strin
   unexportable: true,
 });
 
-/** Vault's own schedule for the credential of a connection. Strongroom rotates it only on request. */
-const ROOT_ROTATION = ["last_bind_password_rotation", "disable_automated_rotation"];
+const ROOT_ROTATION = ["last_bind_password_rotation"];
 const CONNECTION: Partial<Kind> = { computed: ROOT_ROTATION };
 /** A random text is no file of credentials. */
 const GOOGLE: Partial<Kind> = { ...CONNECTION, placeholders: [] };
 
-const staticRoles = (credentials: string): Partial<Kind> => ({
-  computed: ["last_vault_rotation", "next_vault_rotation", "skip_import_rotation", "paused"],
+const staticRoles = (credentials: string, handsOut: readonly [string, ...string[]] = ["password"]): Partial<Kind> => ({
+  handsOut,
+  computed: ["last_vault_rotation", "next_vault_rotation", "skip_import_rotation"],
   // The password belongs to the active one of two users.
   body: ({ active_username: active, ...data }) =>
     active === undefined || active === data["username"]
       ? data
       : { ...data, username: active, alternate_username: data["username"] },
-  more: async (read, name) => pick((await read(credentials + name)) ?? {}, ["password"]),
+  more: async (read, name) => pick((await read(credentials + name)) ?? {}, handsOut),
   credential: (body, { mount, name }) =>
-    isSet(body["password"])
+    isSet(body[handsOut[0]])
       ? undefined
       : `The role has no credential until it rotates. After the cut-over: ${command("write", "-f", `${mount}rotate-role/${name}`)}`,
 });
@@ -201,7 +201,7 @@ const KV_SETTINGS = ["max_versions", "cas_required", "delete_version_after"];
 const ENGINES: Readonly<Record<string, Particulars>> = {
   aws: {
     "config/root": CONNECTION,
-    "static-roles/": { what: "static roles", obstacle: () => "Strongroom's AWS engine has none" },
+    "static-roles/": staticRoles("static-creds/", ["access_key", "secret_key"]),
   },
   azure: AZURE,
   database: DATABASE,

@@ -152,7 +152,7 @@ export function moveReport(
       listed("Withheld, so that no client gains access. Remove the cause, and import again", reasonLines(withheld)),
       listed(STILL_HERE, removed.map(deletionLine)),
       listed("Credentials to enter again, unless you did so after an earlier import", reasonLines(credentials), ALL),
-      listed(`Static roles that do not rotate until \`${command("cut-over")}\``, paused),
+      listed(`Static roles and root credentials that do not rotate until \`${command("cut-over")}\``, paused),
       subjects === 0
         ? ""
         : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${verdict}\n`,

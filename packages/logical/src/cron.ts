@@ -1,5 +1,5 @@
 /** Schedules of cron with five fields (minute, hour, day, month, weekday), in UTC. */
-import { LogicalError } from "@strongroom/logical";
+import { LogicalError } from "@strongroom/runtime";
 
 /** The allowed values of each field. */
 export interface Schedule {
