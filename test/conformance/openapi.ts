@@ -3,12 +3,11 @@
  * servers, mounts everything that OpenBao has built in, and looks up each operation of OpenBao's OpenAPI description in
  * Strongroom's router. Named areas also list their missing operations, and fail the command if they have any.
  */
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { freePort } from "@strongroom/network/testing";
 import { DevServer } from "../e2e/dev-process.ts";
-import { type CoveredOperation, coveredOperations } from "./vault/coverage.ts";
+import { type CoveredOperation, coveredOperations, raftFlags } from "./vault/coverage.ts";
 
 async function mountBuiltIns(bao: DevServer, own: DevServer): Promise<void> {
   const { auth, secret } = await bao.ask<{ auth: string[]; secret: string[] }>("GET", "sys/plugins/catalog");
@@ -48,16 +47,7 @@ function report(operations: readonly CoveredOperation[], names: readonly string[
 const home = mkdtempSync(join(tmpdir(), "strongroom-openapi-"));
 let [bao, own]: (DevServer | undefined)[] = [];
 try {
-  // Only a server with this storage describes sys/storage/raft.
-  const config = join(home, "raft.json");
-  writeFileSync(
-    config,
-    JSON.stringify({
-      cluster_addr: `https://127.0.0.1:${await freePort()}`,
-      storage: { raft: { path: home, performance_multiplier: 1 } },
-    }),
-  );
-  bao = await DevServer.start(home, "OpenBao", { flags: [`-config=${config}`] });
+  bao = await DevServer.start(home, "OpenBao", { flags: await raftFlags(home) });
   own = await DevServer.start(home);
   await mountBuiltIns(bao, own);
   process.exitCode = report(await coveredOperations(bao, own), process.argv.slice(2));

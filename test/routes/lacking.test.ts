@@ -132,6 +132,22 @@ describe("the value of a field without an effect", () => {
   });
 });
 
+it("a password policy shows its entropy_source only if it was written", async () => {
+  const table = await opened();
+  const policy = 'length = 8 rule "charset" { charset = "abcdef" }';
+  for (const body of [{ policy, entropy_source: "platform" }, { policy }]) {
+    await table.call("update", "sys/policies/password/own", body);
+    expect((await table.send("read", "sys/policies/password/own")).data).toEqual(body);
+  }
+});
+
+it("the Azure engine without a configuration shows only the five settings that hvac expects", async () => {
+  const table = await opened("azure/");
+  await table.call("delete", "azure/config");
+  const empty = { subscription_id: "", tenant_id: "", client_id: "", environment: "", root_password_ttl: 0 };
+  expect((await table.send("read", "azure/config")).data).toEqual(empty);
+});
+
 describe("a member of an object", () => {
   const ITEM = { input: "dGV4dA==" };
   const ENTRY = { serial_number: "1", revocation_time: "2020-01-01T00:00:00Z" };

@@ -29,7 +29,7 @@ export interface Answer {
   readonly code?: string;
 }
 
-const MOUNTS = [
+export const MOUNTS = [
   ...BACKENDS.map(({ type, category }) => ({ type, category, name: type, options: {} })),
   { type: "kv", category: "secret", name: "kv2", options: { version: "2" } },
 ].map((mount) => ({ ...mount, path: `${mount.category === "auth" ? "auth/" : ""}${mount.name}/` }));

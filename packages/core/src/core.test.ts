@@ -71,7 +71,7 @@ describe("init and unseal", () => {
       n: 3,
       progress: 0,
       nonce: "",
-      version: "1.17.0",
+      version: "2.0.1",
       strongroom_version: "0.1.0",
       build_date: "2030-01-01T00:00:00Z",
       migration: false,

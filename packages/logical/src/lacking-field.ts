@@ -38,7 +38,7 @@ export function decidedValue(schema: FieldSchema, name: string, input: FieldInpu
   if (schema.lacking !== "refused" && schema.lenient !== true) return fieldValue(schema, name, input);
   const value = fieldValueIfValid(schema, name, input);
   if (schema.lacking !== "refused") return value;
-  if (isVaultDefault(schema, input, value)) return undefined;
+  if (isVaultDefault(schema, input, value)) return value === schema.default ? value : undefined;
   throw new LogicalError("invalid_field", `${name} is not supported. ${schema.description}`);
 }
 

@@ -11,6 +11,7 @@ import type { EngineTransactions } from "./effect.ts";
 import { refused } from "./errors.ts";
 import type { Fields } from "./field.ts";
 import type { JobKind, RowReader } from "./job.ts";
+import { noEffect, readBack } from "./lacking-field.ts";
 import type { Operation } from "./operation.ts";
 import { type OperationEffect, pathOfName } from "./operation-effect.ts";
 import type { RequestContext } from "./request.ts";
@@ -68,6 +69,7 @@ const FIELDS = {
     restricts: false,
     description: "Whether another server still follows the period or schedule, so that even rotate-root is refused.",
   },
+  ...readBack({ rotation_policy: noEffect("string", "A failed rotation is always tried again.") }),
 } as const;
 
 const COMPUTED = ["last_vault_rotation", "next_vault_rotation"];

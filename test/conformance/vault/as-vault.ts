@@ -6,7 +6,7 @@ import { freePort } from "@strongroom/network/testing";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 
 /** The tests choose what they expect by this version. */
-const VERSION_LINE = "Vault v1.17.0\n";
+const VERSION_LINE = "Vault v2.0.1\n";
 
 /** The tests configure storage in memory, which only a development server has. */
 async function withRaftStorage(file: string): Promise<string> {

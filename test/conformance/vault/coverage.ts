@@ -1,47 +1,80 @@
-/** Looks up OpenBao's operations in Strongroom. It asks for each path's help, so that no operation is executed. */
+/** Reads the operations of a peer from its OpenAPI document, and looks them up in Strongroom without executing them. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "@strongroom/network/testing";
 import type { DevServer } from "../../e2e/dev-process.ts";
 
-export interface CoveredOperation {
-  readonly area: string;
+export interface DescribedOperation {
+  /** With a leading slash, and parameters in braces. */
   readonly path: string;
   readonly operation: string;
+  readonly fields: Readonly<Record<string, Schema>>;
+}
+
+export interface CoveredOperation extends DescribedOperation {
+  readonly area: string;
   readonly isCovered: boolean;
 }
 
-interface Parameter {
-  readonly name: string;
-  readonly required?: boolean;
+interface Schema {
+  readonly $ref?: string;
+  readonly default?: string | number | boolean;
+  readonly properties?: Readonly<Record<string, Schema>>;
+}
+
+interface Verb {
+  readonly parameters?: readonly { name: string; in: string; required?: boolean; schema?: Schema }[];
+  readonly requestBody?: { readonly content: Readonly<Record<string, { readonly schema: Schema }>> };
 }
 
 interface Description {
-  readonly paths: Readonly<Record<string, PathItem>>;
+  readonly paths: Readonly<Record<string, Partial<Record<"get" | "post" | "patch" | "delete", Verb>>>>;
+  readonly components?: { readonly schemas: Readonly<Record<string, Schema>> };
 }
 
-type PathItem = Partial<Record<"get" | "post" | "patch" | "delete", { readonly parameters?: readonly Parameter[] }>>;
+/** Returns the flags that give a peer's development server Raft storage. Only then does it describe sys/storage/raft. */
+export async function raftFlags(home: string): Promise<string[]> {
+  const config = join(home, "raft.json");
+  const storage = { raft: { path: home, performance_multiplier: 1 } };
+  writeFileSync(config, JSON.stringify({ cluster_addr: `https://127.0.0.1:${await freePort()}`, storage }));
+  return [`-config=${config}`];
+}
+
+export async function describedOperations(peer: DevServer): Promise<readonly DescribedOperation[]> {
+  const { paths, components } = await get<Description>(peer, "/sys/internal/specs/openapi");
+  const fieldsOf = ({ parameters = [], requestBody }: Verb): DescribedOperation["fields"] => {
+    const bodies = Object.values(requestBody?.content ?? {}).map(
+      ({ schema }) => components?.schemas[schema.$ref?.split("/").at(-1) ?? ""] ?? schema,
+    );
+    return Object.fromEntries([
+      ...parameters.filter((each) => each.in === "query").map(({ name, schema = {} }) => [name, schema]),
+      ...bodies.flatMap(({ properties = {} }) => Object.entries(properties)),
+    ]);
+  };
+  return Object.entries(paths).flatMap(([path, item]) => {
+    // A GET with an optional parameter `list` stands for a read and a list.
+    const list = item.get?.parameters?.find(({ name }) => name === "list");
+    const read = list?.required === true ? undefined : item.get;
+    const verbs = { read, list: list && item.get, update: item.post, patch: item.patch, delete: item.delete };
+    return Object.entries(verbs).flatMap(([operation, verb]) =>
+      verb ? [{ path, operation, fields: fieldsOf(verb) }] : [],
+    );
+  });
+}
 
 export async function coveredOperations(bao: DevServer, own: DevServer): Promise<readonly CoveredOperation[]> {
-  const { paths } = await get<Description>(bao, "/sys/internal/specs/openapi");
   const all: CoveredOperation[] = [];
-  for (const [path, item] of Object.entries(paths)) {
+  for (const [path, described] of Map.groupBy(await describedOperations(bao), (each) => each.path)) {
     const served = await servedOperations(own, path);
     const area = /^\/(auth\/[^/]+|identity\/(?:mfa|oidc)|[^/]+)/.exec(path)?.[1] ?? "";
-    for (const operation of operationsOf(item))
-      all.push({ area, path, operation, isCovered: served.includes(operation) });
+    all.push(...described.map((each) => ({ ...each, area, isCovered: served.includes(each.operation) })));
   }
   return all;
 }
 
-/** A GET with an optional parameter `list` stands for a read and a list. */
-function operationsOf(item: PathItem): readonly string[] {
-  const list = item.get?.parameters?.find(({ name }) => name === "list");
-  const described = {
-    read: item.get && list?.required !== true,
-    list,
-    update: item.post,
-    patch: item.patch,
-    delete: item.delete,
-  };
-  return Object.entries(described).flatMap(([operation, exists]) => (exists ? [operation] : []));
+/** False if a parameter of our route, such as a name, has matched a fixed word that means something else. */
+export function isSameEndpoint(theirs: string, ours: string): boolean {
+  return fixedWords(theirs).endsWith(fixedWords(ours));
 }
 
 async function servedOperations(own: DevServer, path: string): Promise<readonly string[]> {
@@ -50,8 +83,7 @@ async function servedOperations(own: DevServer, path: string): Promise<readonly 
     `${path.replace(/\{\w+\}/g, "x")}?help=1`,
   );
   const [route = ""] = Object.keys(openapi?.paths ?? {});
-  // A parameter of our route, such as a name, also matches a fixed word that means something else.
-  if (!fixedWords(path).endsWith(fixedWords(route))) return [];
+  if (!isSameEndpoint(path, route)) return [];
   const section = /## OPERATIONS(.*?)## PARAMETERS/s.exec(help)?.[1] ?? "";
   return [...section.matchAll(/^ +(\w+):/gm)].map(([, operation = ""]) => operation);
 }

@@ -10,7 +10,15 @@ import { namespaceOf } from "../common/namespace.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 
 const DIRECTORY = "core/policies/password";
-const ROW = new JsonRow<{ readonly text: string }>("a password policy's row", { version: 1 });
+
+interface StoredPasswordPolicy {
+  /** As written. */
+  readonly text: string;
+  /** Kept only so that it reads back: there is one source. */
+  readonly entropySource?: string | undefined;
+}
+
+const ROW = new JsonRow<StoredPasswordPolicy>("a password policy's row", { version: 1 });
 
 export class PasswordPolicyStore {
   readonly #barrier: BarrierViews;
@@ -19,15 +27,14 @@ export class PasswordPolicyStore {
     this.#barrier = barrier;
   }
 
-  /** The text as written. Names are in canonical form and have one segment. */
-  get(tx: Transaction, name: string): string | undefined {
-    const bytes = this.#view(tx).get(pathOf(name));
-    return bytes === undefined ? undefined : ROW.decode(bytes).text;
+  /** Names are in canonical form and have one segment. */
+  get(tx: Transaction, name: string): StoredPasswordPolicy | undefined {
+    return ROW.read(this.#view(tx), pathOf(name));
   }
 
   /** A new password by the policy. Throws `LogicalError` if there is no policy with this name. */
   generate(tx: Transaction, name: string, entropy: Entropy): string {
-    const text = this.get(tx, requirePlainPolicyName(name));
+    const text = this.get(tx, requirePlainPolicyName(name))?.text;
     if (text === undefined) {
       throw refused(`there is no password policy "${name}"`);
     }
@@ -40,9 +47,9 @@ export class PasswordPolicyStore {
   }
 
   /** Stores a policy. Throws `PasswordPolicyError` for an invalid one. */
-  put(tx: Transaction, name: string, text: string): void {
-    parsePasswordPolicy(text);
-    this.#view(tx).put(pathOf(name), ROW.encode({ text }));
+  put(tx: Transaction, name: string, policy: StoredPasswordPolicy): void {
+    parsePasswordPolicy(policy.text);
+    this.#view(tx).put(pathOf(name), ROW.encode(policy));
   }
 
   /** Deleting what is not there is no error. */

@@ -1,7 +1,7 @@
 /** `config`: the credentials with which the engine calls Azure. */
 import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
 import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
-import { definePath, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
+import { definePath, encodeJson, type OperationDefinition, type PathDefinition, RawJson } from "@strongroom/logical";
 import { CONFIG, RETIRED } from "./config-row.ts";
 
 const FIELDS = {
@@ -41,7 +41,6 @@ export function pathConfig(): PathDefinition {
       read: {
         summary: "Show the configuration, without the secret.",
         handler: ({ storage }) => {
-          // Without a configuration, Vault's clients expect empty settings.
           const row = CONFIG.read(storage);
           const {
             subscription_id = "",
@@ -54,6 +53,8 @@ export function pathConfig(): PathDefinition {
             (name) => (row?.[name] ? [[name, row[name]] as const] : []),
           );
           const settings = { subscription_id, tenant_id, client_id, environment, root_password_ttl };
+          // Without a configuration, Vault's clients expect exactly these empty settings. Nothing is added to raw JSON.
+          if (row === undefined) return { kind: "data", data: new RawJson(encodeJson(settings)) };
           return { kind: "data", data: { ...settings, ...Object.fromEntries(addresses) } };
         },
       },

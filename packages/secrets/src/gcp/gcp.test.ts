@@ -200,6 +200,7 @@ describe("config/rotate-root", () => {
       "identity_token_audience",
       "identity_token_ttl",
       "service_account_email",
+      "rotation_policy",
     ]);
   });
 });

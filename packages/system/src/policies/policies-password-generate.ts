@@ -18,7 +18,7 @@ export function policiesPasswordGeneratePath({ passwordPolicies }: Pick<CoreServ
         summary: "Generate a new password.",
         handler: (context, fields) => {
           const { transaction, entropy } = context;
-          const text = passwordPolicies.get(transaction, requirePlainPolicyName(fields.get("name") ?? ""));
+          const text = passwordPolicies.get(transaction, requirePlainPolicyName(fields.get("name") ?? ""))?.text;
           if (text === undefined) return { kind: "not-found" };
           const characters = generatePassword(parsePasswordPolicy(text), entropy);
           return { kind: "data", data: { password: passwordJson(characters) } };

@@ -5,6 +5,8 @@ import { unsupported } from "@strongroom/logical";
 import { requirePlainPolicyName } from "@strongroom/policy";
 import { policyTextOf } from "./policy-body.ts";
 
+const PLATFORM = "platform";
+
 export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices, "passwordPolicies">): SystemPath {
   return defineSystemPath({
     pattern: "policies/password/:name",
@@ -23,11 +25,7 @@ export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices
         description: "The policy's text in HCL or JSON, plain or in base64.",
         default: "",
       },
-      entropy_source: unsupported(
-        "string",
-        "Passwords come from the system's generator, not from the seal.",
-        "platform",
-      ),
+      entropy_source: unsupported("string", "Passwords come from the system's generator, not from the seal.", PLATFORM),
     },
     operations: {
       read: {
@@ -35,14 +33,17 @@ export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices
         handler: (context, fields) => {
           const name = requirePlainPolicyName(fields.get("name") ?? "");
           const policy = passwordPolicies.get(context.transaction, name);
-          return policy === undefined ? { kind: "not-found" } : { kind: "data", data: { policy } };
+          if (policy === undefined) return { kind: "not-found" };
+          const { text, entropySource } = policy;
+          return { kind: "data", data: { policy: text, ...(entropySource && { entropy_source: entropySource }) } };
         },
       },
       update: {
         summary: "Write a password policy.",
         handler: (context, fields) => {
           const name = requirePlainPolicyName(fields.get("name") ?? "");
-          passwordPolicies.put(context.transaction, name, policyTextOf(fields.get("policy")));
+          const entropySource = fields.has("entropy_source") ? PLATFORM : undefined;
+          passwordPolicies.put(context.transaction, name, { text: policyTextOf(fields.get("policy")), entropySource });
           return { kind: "empty" };
         },
       },

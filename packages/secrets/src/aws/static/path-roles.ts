@@ -7,12 +7,15 @@ import {
   invalidField,
   type LogicalResponse,
   NEEDS_PREPARE,
+  noEffect,
   type OperationDefinition,
   type PathDefinition,
   type RequestContext,
   type RowReader,
+  readBack,
   refusedField,
   requireClusterVersion,
+  unsupported,
 } from "@strongroom/logical";
 import { addressNameOf } from "../../common/name-field.ts";
 import { PAUSED_FIELD } from "../../common/paused-role.ts";
@@ -43,6 +46,12 @@ const FIELDS = {
     description: "The ID of the key that a paused role hands out.",
   },
   secret_key: { type: "string", secret: true, shownBy: false, description: "The secret of access_key." },
+  ...readBack({
+    // Ignoring it would rotate the keys of a namesake in the wrong account.
+    assume_role_arn: unsupported("string", "Give each account a mount of its own."),
+    assume_role_session_name: noEffect("string", "No role is assumed."),
+    external_id: noEffect("string", "No role is assumed."),
+  }),
 } as const satisfies FieldSchemas;
 
 type Given = Fields<typeof FIELDS>;
