@@ -197,7 +197,10 @@ describe("people and groups", () => {
     await api("POST", "sys/namespaces/crowd");
     const create = async (index: number) =>
       (await api("POST", "crowd/identity/entity", { name: `p${1000 + index}` })).data.id;
-    const ids = await Promise.all(Array.from({ length: 130 }, (_, index) => create(index)));
+    // On a busy machine, the last of 130 handshakes at once would pass the listener's limit.
+    const ids = [];
+    for (let first = 0; first < 130; first += 10)
+      ids.push(...(await Promise.all(Array.from({ length: 10 }, (_, index) => create(first + index)))));
     await api("POST", "crowd/identity/group", { name: "all", member_entity_ids: ids.slice(0, -1) });
     const page = await open("People", nodes.cluster.rootToken, "?namespace=crowd");
     await sees(page, "100 of 130");
