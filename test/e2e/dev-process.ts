@@ -8,6 +8,13 @@ import { WITHOUT_METADATA_SERVERS } from "../services/metadata-servers.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
+interface Options {
+  readonly flags?: readonly string[];
+  readonly environment?: NodeJS.ProcessEnv;
+  /** The ports of the test's servers that Vault may call. */
+  readonly reaches?: readonly number[];
+}
+
 export class DevServer {
   readonly port: number;
   readonly address: string;
@@ -23,11 +30,12 @@ export class DevServer {
   static async start(
     home: string,
     peer?: Peer,
-    { flags = [], environment }: { readonly flags?: readonly string[]; readonly environment?: NodeJS.ProcessEnv } = {},
+    { flags = [], environment, reaches = [] }: Options = {},
   ): Promise<DevServer> {
     const port = await freePort();
     const listen = `127.0.0.1:${port}`;
-    const program = peer === undefined ? [process.execPath, STRONGROOM] : peerCommand(peer, { serves: [port] });
+    const program =
+      peer === undefined ? [process.execPath, STRONGROOM] : peerCommand(peer, { serves: [port], reaches });
     const options = ["server", "-dev", "-dev-root-token-id=root", `-dev-listen-address=${listen}`];
     const env = { ...CHILD_ENVIRONMENT, HOME: home, ...environment, ...WITHOUT_METADATA_SERVERS };
     // Only the banner counts: a response on the port could come from another server that took it first.

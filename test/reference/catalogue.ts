@@ -3,6 +3,7 @@ import type { BackendEntry, Catalogue, RouteEntry } from "@strongroom/catalogue"
 import {
   type Backend,
   type BackendFactory,
+  effectOf,
   type FieldSchema,
   type FieldSchemas,
   isMultiline,
@@ -85,6 +86,7 @@ function routeEntry(route: PathDefinition): RouteEntry {
     operations,
     ...(task && { task }),
     ...(leased && { leased }),
+    ...(operations.some((operation) => effectOf(route, operation).asksPolicies) && { asksPolicies: true }),
     ...(rotatedAt && { rotatedAt }),
     ...(object && { object }),
     ...(fields.length > 0 && { fields: Object.fromEntries(fields) }),

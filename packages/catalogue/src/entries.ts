@@ -31,6 +31,8 @@ export interface RouteEntry extends Pick<PathDefinition, "leased" | "rewrite" | 
   readonly pattern: string;
   readonly operations: readonly Operation[];
   readonly object?: ObjectKind;
+  /** The handler asks the client's policies about the other paths that it touches. */
+  readonly asksPolicies?: true;
   /** The effect of each operation. One that changes nothing and shares no gate has no entry. */
   readonly effects?: Readonly<Partial<Record<Operation, StaticEffect & { readonly class: EffectClass }>>>;
   /**

@@ -24,6 +24,7 @@ export class PacedApi implements Api {
   readonly #api: Api;
   readonly #server: Server;
   readonly #pace: Pace;
+  #isStrongroom: Promise<boolean> | undefined;
 
   constructor(api: Api, server: Server, pace: Pace = new Pace(server.rate, { clock: nodeClock, timers: nodeTimers })) {
     this.#pace = pace;
@@ -56,6 +57,14 @@ export class PacedApi implements Api {
   async callOnce(request: ApiRequest): Promise<ApiResponse> {
     await this.#pace.awaitTurn();
     return this.#api.call({ ...request, isPaced: true });
+  }
+
+  /** False for Vault and OpenBao. */
+  isStrongroom(): Promise<boolean> {
+    this.#isStrongroom ??= this.send({ method: "GET", path: "sys/seal-status" }).then(
+      ({ json }) => json?.["strongroom_version"] !== undefined,
+    );
+    return this.#isStrongroom;
   }
 
   /** Describes a refusal in one line. */

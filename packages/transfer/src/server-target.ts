@@ -34,7 +34,6 @@ export class ServerTarget implements Target {
   readonly #batches: BatchWriter;
   /** False once a server has turned out to have no `restore/`, as Vault and OpenBao. */
   #restores: boolean;
-  #isStrongroom: Promise<boolean> | undefined;
 
   constructor(api: PacedApi, { restores = true }: { readonly restores?: boolean } = {}) {
     this.#api = api;
@@ -77,11 +76,7 @@ export class ServerTarget implements Target {
 
   async refusalOf(path: string, entry?: Entry): Promise<string | undefined> {
     const refusal = predictedRefusal(path, entry);
-    if (refusal === undefined) return undefined;
-    this.#isStrongroom ??= this.#api
-      .send({ method: "GET", path: "sys/seal-status" })
-      .then(({ json }) => json?.["strongroom_version"] !== undefined);
-    return (await this.#isStrongroom) ? refusal : undefined;
+    return refusal !== undefined && (await this.#api.isStrongroom()) ? refusal : undefined;
   }
 
   async unknownAccessors(policy: string): Promise<readonly string[]> {

@@ -421,3 +421,19 @@ describe("many secrets", () => {
     expect(await bao.ask("GET", "many/data/new/s119")).toMatchObject({ data: { name: "old/s119" } });
   });
 });
+
+describe("an MFA enforcement of a namespace with children", () => {
+  it("covers their logins here too", async () => {
+    await team("guarded");
+    await team("guarded/child");
+    const { method_id } = await there("guarded/identity/mfa/method/totp", { issuer: "x" });
+    const enforcement = { mfa_method_ids: [method_id], auth_method_types: ["userpass"] };
+    await there("guarded/identity/mfa/login-enforcement/all", enforcement);
+    expect(await imported("-only=guarded")).toMatchObject({ code: 0 });
+    for (const server of [bao, ours]) {
+      const { auth } = await login(server, "guarded/child/auth/people/login/ada");
+      expect(auth?.client_token ?? "").toBe("");
+    }
+    expect(await ours.ask("GET", "guarded/identity/mfa/login-enforcement/all")).toMatchObject({ inheritable: true });
+  });
+});

@@ -77,9 +77,9 @@ const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN o
 const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
   import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, certificates with their revocations, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command: it reads only the secrets that have changed.
 
-It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles and schedules for rotate-root are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends.
+It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles and schedules for rotate-root are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends, and names the objects that are equal but may grant more here.
 
-The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails or differs; -only asks for less. Keys that the source does not hand out are only listed.
+The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails, differs or may grant more; -only asks for less. Keys that the source does not hand out are only listed.
 
 ${REMOTE}
 
@@ -109,6 +109,11 @@ const IMPORT_FLAGS = {
     kind: "switch",
     help: "Give new entities and groups the IDs that they have at the source. Later imports from it do so too.",
   },
+  accept: {
+    kind: "list",
+    value: "PATH",
+    help: "Accept that this policy, role or identity has another effect here, as the report says. May be given more than once.",
+  },
 } as const;
 
 export function transferCommand(kind: Kind): Command {
@@ -131,7 +136,10 @@ export function transferCommand(kind: Kind): Command {
         : undefined;
       if (imports && remote !== undefined) {
         const options = { replace: flags.replace || flags.delete, deletes: flags.delete, keepIds: flags["keep-ids"] };
-        const plan = await planMove({ source: remote, target: own, ...options }, new Selection(flags.only));
+        const plan = await planMove(
+          { source: remote, target: own, accepted: flags.accept, ...options },
+          new Selection(flags.only),
+        );
         if (flags.plan) return print(context, format, movePlanReport(plan, table));
         if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
         else context.terminal.error(deletionsText(plan));
@@ -140,7 +148,10 @@ export function transferCommand(kind: Kind): Command {
         await print(context, format, report);
         return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
       }
-      const misplaced = (["replace", "delete", "keep-ids"] as const).find((name) => flags[name]);
+      const misplaced =
+        imports && flags.accept.length > 0
+          ? "accept"
+          : (["replace", "delete", "keep-ids"] as const).find((name) => flags[name]);
       if (misplaced !== undefined) throw new LocalError(`-${misplaced} needs a server as the source, not a file.`);
       // The plan of an export writes no file.
       const keys = remote === undefined && (imports || !flags.plan) ? await fileKeys(context, kind, flags) : {};

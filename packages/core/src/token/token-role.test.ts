@@ -52,6 +52,7 @@ describe.each(ROLES)("on the %s", (role) => {
       const made = bodyOf(await world.call("update", "auth/token/lookup", { body: { token: auth.token } }));
       expect(made).toMatchObject({ path: "auth/token/create/ci/ci", role: "ci" });
       expect(await make({ policies: ["team-a-ro", "Reader"] })).toBe("ok");
+      expect(await make({ no_parent: true })).toBe("ok");
       expect(await make({ policies: ["team-a-rw"] })).toMatch(/must be subset of the role's allowed policies/);
       expect(await make({ policies: ["root"] })).toMatch(/must be subset/);
       expect(bodyOf(await world.call("list", "auth/token/roles/"))).toEqual({ keys: ["ci"] });

@@ -111,9 +111,9 @@ function inheritanceOf(
   { bearer, sudo, orphan, role }: Maker,
   parent: TokenEntry,
 ): Inheritance {
-  if (noParent && !sudo && !orphan) throw invalid("root or sudo privileges required to create orphan token");
-  if (orphan || noParent || role?.role.orphan === true)
-    return { parentHash: undefined, entityId: "", loginMountUuid: "", boundCidrs: [] };
+  const isAlwaysOrphan = orphan || role?.role.orphan === true;
+  if (noParent && !sudo && !isAlwaysOrphan) throw invalid("root or sudo privileges required to create orphan token");
+  if (isAlwaysOrphan || noParent) return { parentHash: undefined, entityId: "", loginMountUuid: "", boundCidrs: [] };
   const { entityId, loginMountUuid, boundCidrs } = parent;
   return { parentHash: bearer.hash, entityId, loginMountUuid, boundCidrs };
 }

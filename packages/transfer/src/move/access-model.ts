@@ -94,7 +94,7 @@ export class AccessModel {
   access(paths: readonly string[], members: readonly Item[], rename: Rename = KEEP_IDS): Access {
     if (paths.includes(policyPath("", ROOT_POLICY))) return { ...NO_ACCESS, acl: new CompiledAcl("root") };
     const entity = members.find(({ kind }) => kind === ENTITIES);
-    const identity = entity === undefined ? NO_IDENTITY : this.#identity(entity, members);
+    const identity = entity === undefined ? NO_IDENTITY : this.identityOf(entity, members);
     const held = [...new Set(paths)].filter((path) => this.#items.has(path));
     const policies = held.flatMap((path) => this.policy(path) ?? []).map((policy) => renamed(policy, identity, rename));
     return {
@@ -103,7 +103,7 @@ export class AccessModel {
     };
   }
 
-  #identity(entity: Item, members: readonly Item[]): TemplateContext {
+  identityOf(entity: Item, members: readonly Item[] = this.withGroups([entity])): TemplateContext {
     const named = ({ id = "", body }: Item) => ({ id, name: String(body["name"]), metadata: mapOf(body["metadata"]) });
     const aliases = this.aliasesOf(entity).map(
       (alias) =>
@@ -130,7 +130,11 @@ const KEEP_IDS: Rename = { get: () => undefined, inPolicy: (text) => text };
 
 function renamed(policy: Policy, identity: TemplateContext, ids: Rename): Policy {
   const rules = policy.rules.map(({ gate, ...rule }): PathRule => {
-    const pattern = renderTemplate(rule.template, identity);
+    // A client without an entity gets one when it logs in, so each template stands for the value that it will have.
+    const pattern =
+      identity === NO_IDENTITY
+        ? rule.template.map((part) => (typeof part === "string" ? part : `{{${part.text}}}`)).join("")
+        : renderTemplate(rule.template, identity);
     const factors = gate?.factors.map((each) => ({ ...each, groupIds: each.groupIds.map((id) => ids.get(id) ?? id) }));
     return {
       ...rule,

@@ -7,7 +7,7 @@ import { type Access, AccessModel, NO_ACCESS, policiesOf, policyPath, UNPACED } 
 import type { Copies, Ends } from "./copier.ts";
 import type { Ids } from "./ids.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
-import { type Body, get, type Item, put, strings } from "./kind.ts";
+import { type Body, get, type Item, pick, put, strings } from "./kind.ts";
 import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
 
 /** The number of tokens in each namespace that are looked up, to find those that can speak for a subject. */
@@ -36,7 +36,7 @@ export interface AccessReport {
 }
 
 /** A login, an entity or external group, or an entity that logs in. */
-interface Subject {
+export interface Subject {
   readonly login?: Item;
   readonly principal?: Item;
 }
@@ -69,8 +69,9 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
     const answers = accessor ? await answersOf(ends.source, { namespace, accessor, paths: originals }) : undefined;
     if (answers) bySource++;
     for (const [i, path] of paths.entries()) {
-      // The source does not know the rule that its policy `default` gets on the way.
-      const answer = path === namespace + EXPLAIN_PATH ? undefined : answers?.get(originals[i] ?? "");
+      // The source does not know the rule that its policy `default` gets on the way, nor the values of a future entity.
+      const answer =
+        path === namespace + EXPLAIN_PATH || path.includes("{{") ? undefined : answers?.get(originals[i] ?? "");
       const [before, after] = [answer ?? grantedOn(there, path), grantedOn(here, path)];
       if (before.includes("root")) continue;
       const about = {
@@ -127,7 +128,14 @@ function afterLogins({ from, to }: Pick<Ends, "from" | "to">, copier: Copies): R
     const found = copier.found(item);
     if (found !== undefined) items.set(found.path, { ...found, body: { ...found.body, ...more } });
   };
-  for (const alias of source.all(ENTITY_ALIASES)) add(alias, { metadata: alias.body["metadata"] });
+  const appRoles = new Set(source.all(AUTH_MOUNTS).flatMap(({ id, body }) => (body["type"] === "approle" ? id : [])));
+  for (const alias of source.all(ENTITY_ALIASES)) {
+    const metadata = (alias.body["metadata"] ?? {}) as Body;
+    // The metadata of a secret ID does not reach the alias here.
+    add(alias, {
+      metadata: appRoles.has(String(alias.body["mount_accessor"])) ? pick(metadata, ["role_name"]) : metadata,
+    });
+  }
   for (const group of source.all(GROUPS)) {
     if (!source.aliasesOf(group).some((alias) => copier.found(alias) !== undefined)) continue;
     add(group, { login_members: strings(group.body["login_members"]).flatMap((id) => copier.ids.get(id) ?? []) });
@@ -135,7 +143,7 @@ function afterLogins({ from, to }: Pick<Ends, "from" | "to">, copier: Copies): R
   return items;
 }
 
-function subjectsOf(source: AccessModel, { from }: Pick<Ends, "from">): readonly Subject[] {
+export function subjectsOf(source: AccessModel, { from }: Pick<Ends, "from">): readonly Subject[] {
   const all = [...from.items.values()].filter(({ kind }) => kind.stage === "login");
   const logins = Map.groupBy(all, ({ mount }) => mount);
   const mounts = new Map(source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));

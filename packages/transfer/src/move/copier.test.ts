@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { PacedApi } from "../paced-api.ts";
 import { Copier } from "./copier.ts";
 import type { Inventory } from "./inventory.ts";
-import type { Body } from "./kind.ts";
+import type { Body, Kind } from "./kind.ts";
 import { kindsIn } from "./mount-kinds.ts";
 import { ImportRecord } from "./record.ts";
 
@@ -17,10 +17,16 @@ const nothing = (): Inventory => ({
   restrictions: new Map(),
 });
 
+const schema = { properties: { period: {}, role_id: {}, vault_only: {} } };
+const HELP = {
+  openapi: { paths: { "/role": { post: { requestBody: { content: { "application/json": { schema } } } } } } },
+};
+
 /** Copies a role to a destination that stores whatever it is sent, and returns those writes by path. */
-async function writesOf(method: string, body: Body): Promise<Record<string, Body>> {
+async function writesOf(method: string, body: Body, more: Partial<Kind> = {}): Promise<Record<string, Body>> {
   const written: Record<string, Body> = {};
-  const call: Api["call"] = async ({ method, path, body }) => {
+  const call: Api["call"] = async ({ method, path, body, query }) => {
+    if (query !== undefined) return { status: 200, refusal: undefined, text: "", json: HELP };
     if (method === "PUT") written[path] = JSON.parse(String(body));
     const data = written[path];
     return { status: data ? 200 : 404, refusal: undefined, text: "", json: data && { data } };
@@ -33,11 +39,24 @@ async function writesOf(method: string, body: Body): Promise<Record<string, Body
   const kind = kindsIn(backend).find(({ path }) => path === "role/") ?? expect.unreachable();
   const place = { namespace: "", mount: "auth/m/", name: "web", path: "auth/m/role/web" };
   const copier = new Copier({ ...ends, catalogue: CATALOGUE, replace: false, keepIds: false }, { plans: false });
-  await copier.copy({ ...place, kind, body, id: undefined, selected: true });
+  await copier.copy({ ...place, kind: { ...kind, ...more }, body, id: undefined, selected: true });
   return written;
 }
 
 describe("Copier", () => {
+  const lacking = { vault_only: { lacking: "refused", default: 7 } } as const;
+
+  it.each<[string, Body, boolean]>([
+    ["Vault's default for a refused field", { vault_only: 7 }, true],
+    ["another value for it", { vault_only: 8 }, false],
+    ["an empty value for a field that is not declared", { label: "" }, true],
+    ["another value for it, whatever its name", { label: "a" }, false],
+    ["a value for a field without effect", { comment: "a" }, true],
+  ])("decides whether a role arrives that has %s", async (_, settings, arrives) => {
+    const written = await writesOf("approle", { period: 60, ...settings }, { lacking, harmless: ["comment"] });
+    expect(written["auth/m/role/web"]).toEqual(arrives ? { period: 60, imported_from: "source/auth/m/" } : undefined);
+  });
+
   it.each([
     ["a role ID to its own endpoint for gcp", "gcp", { role_id: "id" }, [undefined, { role_id: "id" }]],
     ["no role ID for a role without one", "gcp", {}, [undefined, undefined]],

@@ -147,7 +147,8 @@ export class Copier {
     const wanted = await this.#wanted(item, found, { ...translated.body, ...options.override });
     const partial = translated.dropped.length > 0 || translated.missing.length > 0 || options.override !== undefined;
     const isDefault = isDefaultOf(item, item.body);
-    if (found !== undefined && differences(found.body, wanted.body).length === 0 && !wanted.lost.some(mayRestrict)) {
+    const restricting = [...wanted.lost, ...(item.lost ?? [])].filter((name) => mayRestrict(kind, name));
+    if (found !== undefined && differences(found.body, wanted.body).length === 0 && restricting.length === 0) {
       if (!item.selected) return { state: "equal" };
       this.#remember(item, found, { partial });
       const isBuiltIn =
@@ -157,7 +158,6 @@ export class Copier {
     if (obstacle !== undefined) return obstacle;
     if (!item.selected) return { state: "left out", reason: "-only excludes it" };
     if (isDefault && kind.clusterWide && (found === undefined || earlier === undefined)) return { state: "default" };
-    const restricting = wanted.lost.filter(mayRestrict);
     if (restricting.length > 0) {
       return { state: "withheld", reason: `Strongroom lacks its settings ${restricting.join(", ")}` };
     }
@@ -323,9 +323,12 @@ export class Copier {
 
   /** Records a single object as untouched, so that a run after an interruption tells it from an operator's settings. */
   async rememberDefault(item: Item): Promise<void> {
-    const { target, record } = this.#ends;
+    const { target, record, to } = this.#ends;
     const blank = await readItem(target, item.kind, item, true);
-    if (blank !== undefined) record.set(`${item.path}?default`, { digest: this.#digest(blank) });
+    if (blank === undefined) return;
+    record.set(`${item.path}?default`, { digest: this.#digest(blank) });
+    // Settings that are equal already are not written. Some cannot be, such as the default issuer of a mount without one.
+    to.items.set(blank.path, blank);
   }
 
   async #rememberDefaults(mount: Item): Promise<void> {

@@ -56,7 +56,8 @@ function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
     computed: [...(object.computed ?? []), ...(route.pauses ? ["paused"] : [])],
     policyFields: having(({ namesPolicies, restricts }) => namesPolicies === true && !restricts),
     policyPatterns: having(({ namesPolicies, restricts }) => namesPolicies === "patterns" && !restricts),
-    harmless: having(({ restricts }) => restricts === false),
+    harmless: having(({ restricts, lacking }) => restricts === false || lacking === "no-effect"),
+    lacking: Object.fromEntries(Object.entries(fields).filter(([, { lacking }]) => lacking !== undefined)),
     ...(secrets.length > 0 && {
       secrets: (body) => secrets.filter((name) => isMissing(body, name)),
       placeholders: having(({ secret, isParsed }) => secret && !isParsed),

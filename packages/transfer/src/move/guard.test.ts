@@ -91,6 +91,14 @@ describe("Guard", () => {
     expect(await guard.objection(user("wide"))).toBeUndefined();
   });
 
+  it("withholds a login whose gate has other approvers here", async () => {
+    const approvers = (member: string): Item =>
+      item(GROUPS, "identity/", "security", { name: "security", member_entity_ids: [member] });
+    const objection = (here: string) =>
+      guardOf([policy("own", GATED)], { there: [approvers("ada")], here: [approvers(here)] }).objection(user("own"));
+    expect([await objection("ada"), await objection("bo")]).toEqual([undefined, expect.stringContaining("acl/own")]);
+  });
+
   it("admits a login whose policy grants less here", async () => {
     const guard = guardOf([], {
       there: [policy("own", rule("a/*", "read"))],
@@ -210,6 +218,12 @@ describe("compareAccess", () => {
     expect((await differing("not a policy", "")).doubts).toEqual({
       [difference.subject]: "Strongroom cannot parse its policy sys/policies/acl/own",
     });
+  });
+
+  it("judges the templates of a login that has no entity yet", async () => {
+    const own = "secret/{{identity.entity.name}}/*";
+    const { gains } = await compare([READ_ALL, user("wide", "own")], { there: [policy("own", rule(own, "deny"))] });
+    expect(gains).toMatchObject([{ path: own, capabilities: ["read"] }]);
   });
 
   it("reports the root policy, which names no path", async () => {

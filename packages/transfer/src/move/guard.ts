@@ -99,7 +99,7 @@ export class Guard {
       const label = `the ${principal.kind === GROUPS ? "group" : "entity"} ${String(principal.body["name"])}`;
       for (const alias of this.#source.aliasesOf(principal)) {
         const isLinked = this.#copier.found(alias)?.body["canonical_id"] === (this.#copier.found(principal)?.id ?? "");
-        const lost = !isLinked && (isDisabled || (await this.#isRestricted(principal)));
+        const lost = !isLinked && (isDisabled || (await this.isRestricted(principal)));
         const reason =
           hazard === undefined ? lost && `the alias of ${label} did not arrive` : `${label} can log in, and ${hazard}`;
         const mount = mounts.get(String(alias.body["mount_accessor"]));
@@ -121,12 +121,8 @@ export class Guard {
     return policy && `the policy ${policy} is not the same here`;
   }
 
-  #arrived(item: Item): boolean {
-    const { state } = this.#copier.results.get(item.path) ?? {};
-    return state === "equal" || state === "default";
-  }
-
-  async #isRestricted(principal: Item): Promise<boolean> {
+  /** True if a member of the entity or group may have more access without it. */
+  async isRestricted(principal: Item): Promise<boolean> {
     const all = this.#source.withGroups([principal]);
     return (
       this.#deniesByTemplate ||
@@ -134,6 +130,11 @@ export class Guard {
       this.#enforcementsOf(all).length > 0 ||
       (await first(all.flatMap(policiesOf), (path) => this.#restricts(path))) !== undefined
     );
+  }
+
+  #arrived(item: Item): boolean {
+    const { state } = this.#copier.results.get(item.path) ?? {};
+    return state === "equal" || state === "default";
   }
 
   #enforcementsOf(members: readonly Item[]): readonly Item[] {
@@ -149,9 +150,21 @@ export class Guard {
     if (policy !== undefined && !this.#unsafe.has(path)) {
       const [there, here] = [this.#ends.from, this.#ends.to].map(({ items }) => items.get(path)?.body["expiration"]);
       const endsOtherwise = there !== undefined && here !== undefined && there !== here;
-      this.#unsafe.set(path, endsOtherwise || (await this.#mayGain(policy, this.#target.textOf(path))));
+      const differs = endsOtherwise || this.#hasOtherApprovers(path);
+      this.#unsafe.set(path, differs || (await this.#mayGain(policy, this.#target.textOf(path))));
     }
     return this.#unsafe.get(path) === true;
+  }
+
+  /** True if a gate of the policy names a group that is here, but is not the source's. */
+  #hasOtherApprovers(path: string): boolean {
+    const factors = (this.#source.policy(path)?.rules ?? []).flatMap(({ gate }) => gate?.factors ?? []);
+    const named = factors.flatMap(({ groupNames, groupIds }) => [...groupNames, ...groupIds]);
+    return this.#source.all(GROUPS).some((group) => {
+      const names = [group.id, String(group.body["name"]).toLowerCase()];
+      const isNamed = named.some((name) => names.includes(name) || names.includes(name.toLowerCase()));
+      return isNamed && this.#copier.found(group) !== undefined && !this.#arrived(group);
+    });
   }
 
   /** True if a holder of the policy may have more access without it. */

@@ -1,4 +1,5 @@
 /** How a kind of object is found, read and written. `declared-kinds.ts` makes one from the declaration of a route. */
+import type { RouteEntry } from "@strongroom/catalogue";
 import type { PacedApi } from "../paced-api.ts";
 
 export type Body = Readonly<Record<string, unknown>>;
@@ -57,6 +58,8 @@ export interface Kind {
   readonly computesPolicies?: true;
   /** The fields that have no effect on access. */
   readonly harmless?: readonly string[];
+  /** The fields that only Vault makes use of, with its defaults. */
+  readonly lacking?: RouteEntry["fields"];
   /** The names of the objects that every server creates by itself. */
   readonly builtIn?: readonly string[];
   /** A token that may not read it causes no failure. It is then listed as not compared. */

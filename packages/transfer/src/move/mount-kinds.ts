@@ -8,6 +8,7 @@ import { type Body, type Item, type Kind, type Place, pick, put, strings, withou
 import { command, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
+import { caseOfAliases } from "./vault-behaviour.ts";
 
 const kinds = new WeakMap<BackendEntry, readonly Kind[]>();
 
@@ -160,6 +161,8 @@ export const ISSUERS: Kind = {
   computed: ["has_key"],
   deletionPath: ({ mount, name }) => `${mount}issuer/${name}`,
   more: async (read, name) => (await read(`issuer/${name}`)) ?? {},
+  // The copy builds its own chain, and signs with the algorithm that follows from its key.
+  harmless: ["manual_chain", "revocation_signature_algorithm"],
   lost: ({ manual_chain: chain, revocation_signature_algorithm: algorithm }) => [
     ...(isSet(chain) ? ["manual_chain"] : []),
     // The other algorithms are those that follow from the key.
@@ -206,11 +209,18 @@ const ENGINES: Readonly<Record<string, Particulars>> = {
   azure: AZURE,
   database: DATABASE,
   gcp: GCP,
-  kv: { config: { body: (data) => pick(data, KV_SETTINGS), lost: (data) => otherSettings(data, KV_SETTINGS) } },
+  kv: {
+    config: {
+      body: (data) => pick(data, KV_SETTINGS),
+      lost: (data) => otherSettings(data, KV_SETTINGS),
+      // OpenBao's setting guards against races, not against clients.
+      harmless: ["metadata_cas_required"],
+    },
+  },
   ldap: LDAP,
   pki: PKI,
-  // The report has the command that enters the CA again.
-  ssh: { "issuer/": null, "config/issuers": null },
+  // The report has the command that enters the CA again. `config/zeroaddress` names roles, so they come first.
+  ssh: { "roles/": {}, "issuer/": null, "config/issuers": null },
   totp: {
     "keys/": unexportable(
       "keys",
@@ -271,6 +281,7 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
       }),
     },
   },
+  jwt: { config: { inherited: caseOfAliases } },
   kerberos: {
     "groups/": MAPPINGS,
     "config/ldap": { ...CONNECTION, restricts: true },
@@ -283,6 +294,7 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
   // Without a token of its own the method reviews a login with the client's.
   kubernetes: { config: { placeholders: [] } },
   ldap: { "groups/": MAPPINGS, "users/": MAPPINGS, config: CONNECTION },
+  oidc: { config: { inherited: caseOfAliases } },
   okta: { "groups/": MAPPINGS, "users/": MAPPINGS },
   userpass: {
     "users/": {

@@ -1,4 +1,5 @@
 /** The plan and the result of an import from a server, as text and as data. They show names, but never secrets. */
+import { verdictOf } from "@strongroom/runtime";
 import type { LeftOut } from "../items.ts";
 import { listed, outcomeReport, type PlanReport, planReport, type Report, reasonLines, type Table } from "../report.ts";
 import { isComplete, type Plan } from "../transfer.ts";
@@ -10,11 +11,14 @@ import { mountPathOf } from "./inventory.ts";
 import { type Item, secretsOf, without } from "./kind.ts";
 import { backendOfMount, unreadableIn } from "./mount-kinds.ts";
 import type { MoveOutcome, MovePlan } from "./move.ts";
+import type { Affected } from "./other-effects.ts";
 import { command, isSet, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 const STILL_HERE = "Deleted at the source, and still here. -delete removes those that are as imported";
+
+const OTHER_EFFECTS = "Equal, but a client may have more access here. Change each, or name it with -accept";
 
 export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const { ends, copier, secrets, certificates } = plan;
@@ -34,8 +38,10 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const doomed = doomedBy(plan);
   const staying = plan.deletions.filter(({ kept: reason }) => !plan.deletes || reason !== undefined);
   const uncompared = notCompared(ends, copier);
+  const effects = effectsReport(plan);
   const data = {
     ...report.body.data,
+    ...effects.data,
     will_change: changed,
     will_delete: doomed.map(({ path }) => path),
     deleted_at_source: staying.map(({ path }) => path),
@@ -49,6 +55,7 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
     actions +
     listed("Different, and will be kept", reasonLines(kept)) +
     listed(STILL_HERE, staying.map(deletionLine)) +
+    effects.text +
     listed("Not compared", reasonLines(uncompared));
   return { body: { data }, table: text, preview: () => report.preview() + actions };
 }
@@ -69,9 +76,11 @@ function deletionLine({ item, path, kept }: Deletion): string {
 }
 
 export function moveReport(
-  { ends, secrets: secretsPlan, deletions }: MovePlan,
+  movePlan: MovePlan,
   { copier, secrets, certificates, deleter, bridge, access, disabled, exposed }: MoveOutcome,
 ): { readonly report: Report; readonly complete: boolean; readonly gained: boolean } {
+  const { ends, secrets: secretsPlan, deletions } = movePlan;
+  const effects = effectsReport(movePlan);
   const plan = withSettings({ ...secretsPlan, leftOut: certificates.leftOut }, ends, copier);
   const nameOf = (path: string): string => labelOf(ends.from.items.get(path), path);
   const withheld = new Map([
@@ -116,7 +125,7 @@ export function moveReport(
   const hidesLifetimes = equal.some(
     (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
   );
-  const open = withheld.size + removed.length + Object.keys(access.doubts).length;
+  const open = withheld.size + removed.length + Object.keys(access.doubts).length + effects.open.length;
   const complete = isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes;
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
   const credentials = credentialsOf(ends, copier);
@@ -124,8 +133,15 @@ export function moveReport(
     .filter((item) => item.selected && copier.found(item)?.body["paused"] === true)
     .map(({ path }) => path);
   const paths = (test: (item: Item) => boolean): string[] => equal.filter(test).map(({ path }) => path);
+  const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
+    `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
+  const verdict = verdictOf({
+    against: [...access.gains.map(line), ...reasonLines(usable)],
+    doubts: [...effects.open, ...reasonLines(uncompared), ...reasonLines(ends.from.unread)],
+  });
   const data = {
     ...base.body.data,
+    ...effects.data,
     users_without_password: paths(({ kind }) => kind.what === "users" && kind.secrets !== undefined),
     roles_without_secret_ids: paths(({ body }) => body["bind_secret_id"] === true),
     reasons: Object.fromEntries(kept),
@@ -136,13 +152,11 @@ export function moveReport(
     certificates: certificates.copied,
     credentials: Object.fromEntries(credentials),
     paused,
-    access: { ...access, unrestricted: Object.fromEntries(usable) },
+    access: { ...access, unrestricted: Object.fromEntries(usable), verdict },
   };
-  const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
-    `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
   const subjects = access.by_source + access.by_evaluator;
-  const isPartial = uncompared.size + ends.from.unread.size > 0;
-  const verdict = gained ? "" : ` None gained access${isPartial ? " in what was compared" : ""}.`;
+  const scope = verdict.answer === "yes" ? "" : " in what was compared";
+  const noGain = gained || movePlan.affected.length > 0 ? "" : ` None gained access${scope}.`;
   const table = (): string =>
     [
       base.table(),
@@ -155,12 +169,28 @@ export function moveReport(
       listed(`Static roles and root credentials that do not rotate until \`${command("cut-over")}\``, paused),
       subjects === 0
         ? ""
-        : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${verdict}\n`,
+        : `\nAccess was compared for ${subjects} entities, roles and users. The source answered for ${access.by_source} through existing tokens, and Strongroom's evaluator read its policies for ${access.by_evaluator}.${noGain}\n`,
+      effects.text,
       listed("Access lost", access.losses.map(line)),
       listed("ERROR: access gained", access.gains.map(line)),
       listed("ERROR: logins and issuers that work here without a restriction of the source", reasonLines(usable)),
     ].join("");
   return { report: { body: { data }, table }, complete, gained };
+}
+
+/** Sorts the objects that have another effect here into those that the operator has accepted, and the open ones. */
+function effectsReport({ ends, affected, accepted }: MovePlan) {
+  const isAccepted = ({ path }: Affected): boolean => accepted.includes(path);
+  const linesOf = (some: readonly Affected[]): string[] =>
+    some.map(({ path, reason }) => `${labelOf(ends.from.items.get(path), path)}: ${reason}`);
+  const open = linesOf(affected.filter((one) => !isAccepted(one)));
+  return {
+    open,
+    data: { other_effects: affected.map((one) => ({ ...one, accepted: isAccepted(one) })) },
+    text:
+      listed(OTHER_EFFECTS, open, ALL) +
+      listed("Accepted, although a client may have more access here", linesOf(affected.filter(isAccepted))),
+  };
 }
 
 function having({ from }: Ends, copier: Copier, ...states: readonly State[]): readonly Item[] {
@@ -216,7 +246,7 @@ function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly string[
 
 /** The settings of a mount whose effect at the source is unknown. */
 function unknownOf({ kind, body }: Item): readonly string[] {
-  return kind.inherited === undefined ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
+  return kind.stage !== "mount" ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
 }
 
 /** What the import could not look at although it may matter, with the reasons. What it should have copied is listed as failed. */

@@ -22,6 +22,7 @@ import { Guard } from "./guard.ts";
 import { inventoryOf } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
+import { type Affected, otherEffects } from "./other-effects.ts";
 import { ImportRecord } from "./record.ts";
 import { RecordedTarget } from "./recorded-target.ts";
 import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
@@ -31,6 +32,8 @@ export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" 
   readonly deletes: boolean;
   /** The backends of the destination. The default is those of this release. */
   readonly catalogue?: Catalogue;
+  /** The paths of the objects whose other effect here the operator accepts. */
+  readonly accepted?: readonly string[];
 }
 
 export interface MovePlan {
@@ -43,6 +46,9 @@ export interface MovePlan {
   /** What the source has deleted. It is deleted here only with `deletes`. */
   readonly deletions: readonly Deletion[];
   readonly deletes: boolean;
+  /** The objects that have another effect here, and the paths of those that the operator accepts. */
+  readonly affected: readonly Affected[];
+  readonly accepted: readonly string[];
 }
 
 export interface MoveOutcome {
@@ -62,7 +68,10 @@ export interface MoveOutcome {
 const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "setting", "login", "last"];
 
 /** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
-export async function planMove({ deletes, ...options }: MoveOptions, selection: Selection): Promise<MovePlan> {
+export async function planMove(
+  { deletes, accepted = [], ...options }: MoveOptions,
+  selection: Selection,
+): Promise<MovePlan> {
   const { source, target, catalogue = CATALOGUE } = options;
   const from = await inventoryOf(source, selection, undefined, catalogue);
   selection.requireMatches();
@@ -85,7 +94,8 @@ export async function planMove({ deletes, ...options }: MoveOptions, selection: 
   const listed: Pick<Source, "outline"> = { outline: async () => outline };
   const secrets = await planTransfer(listed, new RecordedTarget(ends), selection);
   const [certificates, deletions] = [await planCertificates(ends), await planDeletions(ends, copier, secrets)];
-  return { ends, selection, copier, secrets, certificates, deletions, deletes };
+  const affected = await otherEffects(ends, copier);
+  return { ends, selection, copier, secrets, certificates, deletions, deletes, affected, accepted };
 }
 
 /** Throws the error that ended the work early. After that, the same command continues. */
@@ -137,10 +147,13 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const exposed = new Map<string, string>();
   await run("login", async (item) => {
     const objection = await guard.objection(item);
-    await copier.copy(item, { withhold: objection && `It would grant more than at the source: ${objection}` });
+    const result = await copier.copy(item, {
+      withhold: objection && `It would grant more than at the source: ${objection}`,
+    });
     guard.note(item);
     const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
-    if (objection !== undefined && isUsable) exposed.set(item.path, objection);
+    const hazard = objection ?? (result.state === "withheld" ? result.reason : undefined);
+    if (hazard !== undefined && isUsable) exposed.set(item.path, hazard);
   });
   await deleter.run(
     (deletion) => !comesFirst(deletion),
@@ -235,7 +248,9 @@ async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promis
 /** An LDAP method folds the names of groups and users unless its settings, which come after them, say otherwise. */
 async function keepCaseOfNames(ends: Ends, copier: Copier): Promise<void> {
   for (const item of itemsOf(ends, "login")) {
-    const isNew = item.body["case_sensitive_names"] === true && copier.found(item) === undefined;
+    if (item.body["case_sensitive_names"] !== true) continue;
+    const found = copier.found(item);
+    const isNew = found === undefined || copier.isUntouched(found);
     if (!isNew || ends.record.get(item.path) !== undefined) continue;
     await new Failures().attempt(item.path, async () => {
       await put(ends.target, item.path, pick(item.body, ["case_sensitive_names"]));

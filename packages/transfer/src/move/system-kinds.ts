@@ -11,6 +11,7 @@ import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
 import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
 import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
+import { reachOfEnforcement } from "./vault-behaviour.ts";
 
 /** The settings of a mount that it does not inherit. */
 const TUNING = [
@@ -20,10 +21,16 @@ const TUNING = [
   "audit_non_hmac_response_keys",
   "passthrough_request_headers",
   "allowed_response_headers",
+  "trim_request_trailing_slashes",
 ];
 const INHERITED = [...LIFETIMES, ...LOCKOUT];
 /** The names of the inherited settings in the table of mounts. */
 const INHERITABLE = [...LIFETIMES, "user_lockout_config"];
+
+/** The members of a mount's `config` that are declared to have no effect here. */
+const WITHOUT_EFFECT = (kindsAt("sys/").find(({ path }) => path === "mounts/")?.harmless ?? []).map((name) =>
+  name.replace(/^config\./, ""),
+);
 
 const mounts = (what: string, path: string): Kind => ({
   what,
@@ -45,6 +52,7 @@ const mounts = (what: string, path: string): Kind => ({
     return { type, version, ...pick(data, ["description", "local", "seal_wrap", "options"]), ...tuning, ...lifetimes };
   },
   own: ownOfMount,
+  harmless: WITHOUT_EFFECT,
   lost: ({ config }) => otherSettings((config ?? {}) as Body, [...TUNING, ...INHERITABLE, "force_no_cache"]),
   isDefault: (body) => ![...TUNING, ...INHERITABLE].some((name) => isSet(ownOfMount(body)[name])),
   write: writeMount,
@@ -58,7 +66,7 @@ function ownOfMount(body: Body): Body {
 async function writeMount({ target, item, body, found }: Write): Promise<void> {
   const changed = TUNING.filter((name) => isSet(body[name]) || isSet(found?.body[name]));
   const cleared = (name: string): unknown =>
-    /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : "";
+    /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : name.startsWith("trim_") ? false : "";
   const config = Object.fromEntries(changed.map((name) => [name, body[name] ?? cleared(name)]));
   const unlike = (settings: Body): readonly string[] => differences(settings, pick(body, INHERITED));
   const correcting = (settings: Body): Body => {
@@ -240,12 +248,12 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
     obstacle: (body, { mount }) =>
       `Its settings file is secret. Create the method, and import again: ${writeCommand(`${mount}mfa/method/pingid`, pick(body, ["method_name", "username_format"]), ["settings_file_base64"])}`,
   }),
-  "mfa/login-enforcement/": { stage: "identity" },
+  "mfa/login-enforcement/": { stage: "identity", inherited: reachOfEnforcement },
   "entity-alias/id/": byId("entity-alias", byAlias, {
     what: "entity aliases",
     stage: "alias",
     computed: ["metadata"],
-    body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata"]),
+    body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata", "external_id", "issuer"]),
   }),
   "group-alias/id/": byId("group-alias", byAlias, {
     what: "group aliases",

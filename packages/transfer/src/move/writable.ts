@@ -1,18 +1,15 @@
 /** The fields that the destination accepts for each kind of object, from its OpenAPI description. */
+import { isVaultDefault } from "@strongroom/catalogue";
 import type { PacedApi } from "../paced-api.ts";
 import type { Body, Kind } from "./kind.ts";
 import { isSet } from "./settings.ts";
 
 /** Fields that servers add to every response. */
 const COMPUTED = /^(?:name|id|type|namespace_id|namespace_path|creation_time|last_update_time)$/;
-/** The names of fields that may take access away. An object does not arrive without such a field. */
-const RESTRICTING =
-  /bound|allow|den[iy]|requir|exclude|constraint|max|limit|cidr|mfa|verif|valid|strict|disable|uses|polic|audience|ttl/;
-/** Limits of Vault on its own work, which have a value by default. */
-const HARMLESS = /retries|backoff|max_crl_entries/;
 
-export function mayRestrict(field: string): boolean {
-  return RESTRICTING.test(field) && !HARMLESS.test(field);
+/** True unless the field is declared to have no effect on access. An object does not arrive without a value of such a field. */
+export function mayRestrict({ harmless = [] }: Kind, field: string): boolean {
+  return !harmless.includes(field);
 }
 
 export class Writable {
@@ -23,18 +20,18 @@ export class Writable {
     this.#api = api;
   }
 
-  /** Splits settings into those that `path` accepts, and the names of the others that have a value. */
+  /** Splits settings into those that `path` takes, and the names of the others that have a value besides Vault's default. */
   async split(kind: Kind, path: string, settings: Body): Promise<{ body: Body; unknown: readonly string[] }> {
     const fields = this.#fields.get(kind) ?? (await this.#read(path));
-    if (fields === undefined) return { body: settings, unknown: [] };
-    this.#fields.set(kind, fields);
+    if (fields !== undefined) this.#fields.set(kind, fields);
     const body: Record<string, unknown> = {};
     const unknown: string[] = [];
     for (const [name, value] of Object.entries(settings)) {
-      const type = fields[name]?.["type"];
-      if (fields[name] === undefined) {
-        if (isSet(value) && !COMPUTED.test(name)) unknown.push(name);
-      } else if (value !== null && value !== undefined) body[name] = value;
+      const lacking = kind.lacking?.[name];
+      const type = fields?.[name]?.["type"];
+      if (lacking?.lacking === "refused" || (fields !== undefined && fields[name] === undefined)) {
+        if (isSet(value) && !COMPUTED.test(name) && !(lacking && isVaultDefault(lacking, value))) unknown.push(name);
+      } else if (fields === undefined || (value !== null && value !== undefined)) body[name] = value;
       // An omitted field would keep its value, or take a default.
       else if (type === "array" || type === "object") body[name] = type === "array" ? [] : {};
     }

@@ -46,6 +46,12 @@ describe("issue", () => {
     await expect(mount.ok("POST issue/any", { ...NAME, [field]: names })).rejects.toThrow("the names would make");
   });
 
+  it("certifies no host name that is only an asterisk", async () => {
+    const { mount } = await PkiMount.withRoot();
+    expect(certificateText((await mount.issue({ common_name: "*" })).certificate)).not.toContain("DNS:");
+    await expect(mount.ok("POST issue/any", { ...NAME, alt_names: "*" })).rejects.toThrow("cannot have * alone");
+  });
+
   it("writes the subject, names, usages, policies and URLs", async () => {
     const { mount, root } = await PkiMount.withRoot();
     await mount.ok("PATCH roles/any", {

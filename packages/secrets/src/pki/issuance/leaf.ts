@@ -20,7 +20,14 @@ import { checkAltNames, checkSubject, withIdentity } from "../roles/allowed-name
 import { DEFAULT_ROLE, type Role } from "../roles/role-row.ts";
 import { certificatePolicies } from "../x509/policies.ts";
 import { certify, type Issued, type SigningContext, type Template } from "./certify.ts";
-import { type CertificateRequest, checkSize, EMPTY_REQUEST, requestedNames, withCommonName } from "./request.ts";
+import {
+  ANY_HOST,
+  type CertificateRequest,
+  checkSize,
+  EMPTY_REQUEST,
+  requestedNames,
+  withCommonName,
+} from "./request.ts";
 import { validityOf, withinIssuer } from "./validity.ts";
 
 export interface LeafOrder {
@@ -66,7 +73,8 @@ export function leafTemplate(context: SigningContext, order: LeafOrder, keyType:
     const { dns, emails, ips, uris, others } = csr.altNames;
     checkSize([...dns, ...emails, ...ips, ...uris]);
     names = { dns, emails, ips, uris, others: others.length > 0 ? others : names.others };
-  }
+  } else if (names.dns.includes(ANY_HOST))
+    throw refused("alt_names cannot have * alone: add a domain, as in *.example.com");
   if (!request.exclude_cn_from_sans) names = withCommonName(names, chosen.common_name);
   checkSubject(role, chosen);
   checkAltNames(role, names);

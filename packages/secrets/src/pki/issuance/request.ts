@@ -34,6 +34,8 @@ export type CertificateRequest = SettingsOf<typeof REQUEST_FIELDS>;
 
 export const EMPTY_REQUEST: CertificateRequest = defaultSettings(REQUEST_FIELDS);
 
+/** Some clients would accept it for every name of one label. */
+export const ANY_HOST = "*";
 const MAX_NAMES = 1000;
 const MAX_NAME_LENGTH = 2048;
 
@@ -55,7 +57,7 @@ export function requestedNames(request: CertificateRequest): AltNames {
 /** Puts the common name first, if it is a host name or an email address. */
 export function withCommonName(names: AltNames, commonName: string): AltNames {
   const name = asciiName(commonName);
-  if (isHostname(name)) return { ...names, dns: distinct([name, ...names.dns]) };
+  if (isHostname(name) && name !== ANY_HOST) return { ...names, dns: distinct([name, ...names.dns]) };
   return /^[!-?A-~]+@[!-?A-~]+$/.test(name) ? { ...names, emails: distinct([name, ...names.emails]) } : names;
 }
 

@@ -1,0 +1,16 @@
+/** The settings that give a copy the behaviour which Vault and OpenBao have without any setting. */
+import type { PacedApi } from "../paced-api.ts";
+import { type Body, type Place, strings } from "./kind.ts";
+
+/** They match the users and groups of a token to their aliases in any case. */
+export async function caseOfAliases(api: PacedApi): Promise<Body> {
+  return (await api.isStrongroom()) ? {} : { aliases_ignore_case: true };
+}
+
+/** Their MFA enforcements cover the namespaces below. */
+export async function reachOfEnforcement(api: PacedApi, { namespace }: Place): Promise<Body> {
+  if (await api.isStrongroom()) return {};
+  const { status, json } = await api.send({ method: "LIST", path: `${namespace}sys/namespaces` });
+  // A token that may not list them cannot rule them out.
+  return status === 403 || strings(json?.data?.["keys"]).length > 0 ? { inheritable: true } : {};
+}
