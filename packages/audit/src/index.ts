@@ -26,6 +26,7 @@ export type { SaltSource } from "./salt.ts";
 export { AuditSalt } from "./salt.ts";
 export type { ClientNames, Principal } from "./search/client-names.ts";
 export { isNamed, literalNames, NO_NAMES, roleNameOf } from "./search/client-names.ts";
+export { mayHaveValue } from "./search/found-request.ts";
 export { readStreams, type Silence, surveyFiles } from "./search/lost-period.ts";
 export { describeGap, mergePages, positionOf } from "./search/page.ts";
 export { AUDITED_OPERATIONS, EVERY_REQUEST, parseSearchQuery } from "./search/parse-query.ts";

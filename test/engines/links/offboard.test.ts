@@ -71,6 +71,18 @@ describe("offboarding a person", () => {
     expect(await works(await tokenFrom("auth/token/create", {}, await login("mia")))).toBe(true);
   });
 
+  it("counts a value that her link has sent, although the push then failed", async () => {
+    await start();
+    await world.put("app/a", { key: "pushed" });
+    vault.fault = ({ url }) => (url.pathname.endsWith(":addVersion") ? { status: 400, json: {} } : undefined);
+    await world.link({ ...vault.fields(), direction: "push" }, await login("mia"));
+    await login("bob");
+    expect(vault.value("a")).toBeUndefined();
+    expect((await plan("bob")).secrets).toEqual([]);
+    await offboard("mia");
+    expect(await due()).toEqual(["secret/data/app/a"]);
+  });
+
   it("follows the tokens and the link that she made under an earlier release", async () => {
     await start(8);
     const mia = await login("mia");

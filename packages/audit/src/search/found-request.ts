@@ -51,6 +51,12 @@ export interface SearchedRecord extends RecordSummary {
 const ERROR_LENGTH_MAX = 512;
 const CLEAR_TIME = /^\d{4}-\d\d-\d\dT/;
 
+/** True unless a read has surely returned nothing. A link or a webhook may have delivered a value although its step failed. */
+export function mayHaveValue({ error, result, address, client }: FoundRequest): boolean {
+  if (error === "") return result !== "not found";
+  return result === "error" && address === "" && (client === "webhook" || client.startsWith("link-"));
+}
+
 /** `tenantPath` is left out of paths. */
 export function foundRequest(record: SearchedRecord, tenantPath: string): FoundRequest {
   const { time, auth = {}, request, response, stream, seq } = record;

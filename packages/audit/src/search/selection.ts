@@ -5,7 +5,7 @@
 import { Networks, present } from "@strongroom/runtime";
 import { quote } from "../record/quote.ts";
 import { type ClientNames, isNamed, literalNames } from "./client-names.ts";
-import { foundRequest, principalOf, type SearchedRecord } from "./found-request.ts";
+import { foundRequest, mayHaveValue, principalOf, type SearchedRecord } from "./found-request.ts";
 import type { FoundRequest, SearchQuery } from "./types.ts";
 
 /** Matches only if the namespace and the path are printable ASCII without escapes. */
@@ -80,7 +80,7 @@ export class Selection {
       this.#hasPath(found.path, found.operation) &&
       this.#hasClient(record) &&
       (only !== "untraced" || (found.created !== "" && record.response?.auth?.lineage === undefined)) &&
-      (!only?.startsWith("read") || (found.error === "" && found.result !== "not found")) &&
+      (!only?.startsWith("read") || mayHaveValue(found)) &&
       (operations.length === 0 || operations.includes(found.operation)) &&
       (requestId === "" || found.request_id === requestId || found.request_id.startsWith(`${requestId}.`)) &&
       (!errors || found.error !== "") &&

@@ -1,5 +1,5 @@
 /** Lists everything that a client has read, from the audit records of all members. */
-import { type ClientNames, EVERY_REQUEST, type SearchGap, type SearchQuery } from "@strongroom/audit";
+import { type ClientNames, EVERY_REQUEST, mayHaveValue, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import type { Namespace } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { forClient, searchMembers, tenantOf } from "../audit/search-members.ts";
@@ -38,9 +38,7 @@ export async function readsOf(
   const asked: SearchQuery = { ...EVERY_REQUEST, since, tenant: tenantOf(services, namespace) };
   const { query, gaps, tracedBatch } = await forClient(services, asked, client);
   const pages = await searchMembers(services, { ...query, operations: ["read"], only: "reads", limit: READS_MAX });
-  const found = pages
-    .flatMap(({ requests }) => requests)
-    .filter(({ error, result }) => error === "" && result !== "not found");
+  const found = pages.flatMap(({ requests }) => requests).filter(mayHaveValue);
   const reads = new Map<string, ClientRead>();
   for (const { path, version, time, client: reader } of found.sort((a, b) => (a.time < b.time ? -1 : 1)))
     reads.set(`${version} ${path}`, { path, version, time, isWebhook: reader === "webhook" });

@@ -46,7 +46,7 @@ export async function knownSecrets(
   { reads, holdings }: { readonly reads: readonly ClientRead[]; readonly holdings: Holdings },
 ): Promise<KnownSecret[]> {
   const { services, tx, nowMs, pacer } = review;
-  // A webhook may have taken a value although its call failed, and the records of failures are not among the reads.
+  // The records of a webhook's calls from before cluster version 9 name no owner, and members of 0.4.0 omit those that failed.
   const calls = holdings.standing.flatMap(({ kind, namespace, uses: [use] }) =>
     kind === "webhook" && use ? { path: namespace.path.slice(within.path.length) + use.path, ...EVERY_CALL } : [],
   );
