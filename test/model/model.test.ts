@@ -2,19 +2,23 @@ import { describe, expect, it } from "vitest";
 import { runSeed } from "./run.ts";
 import { Tally } from "./tally.ts";
 
-const RUNS = 24;
-/** Other seeds than the usual ones may need further runs to reach everything. */
-const MAX_RUNS = 100;
-const FIRST_SEED = (Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) - 1) * RUNS + 1;
+/** Together these runs reach everything, in half of the time that consecutive seeds take. */
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 10, 11, 14, 19, 22, 30, 41];
+/** After a change of the steps, or with other seeds, further runs follow until everything is reached. */
+const MAX_FURTHER_RUNS = 100;
+const OFFSET = (Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) - 1) * 1000;
 
 describe("a value that leaves the server", () => {
   it("was permitted at that moment, audited, and predicted by who-can", async () => {
     const tally = new Tally();
-    for (let run = 0; run < (tally.gaps().length === 0 ? RUNS : MAX_RUNS); run++) {
-      const failure = await runSeed(FIRST_SEED + run, { tally, shrinks: false });
+    const run = async (seed: number): Promise<void> => {
+      const failure = await runSeed(OFFSET + seed, { tally, shrinks: false });
       if (failure !== undefined) expect.fail(failure);
-    }
-    // Each way has delivered and was refused, and each reason for a refusal has applied.
+    };
+    for (const seed of SEEDS) await run(seed);
+    for (let more = 1; more <= MAX_FURTHER_RUNS && tally.gaps().length > 0; more++)
+      await run(Math.max(...SEEDS) + more);
+    // Each way has delivered and was refused, and each reason for a refusal and each case has applied.
     expect(tally.gaps()).toEqual([]);
   });
 });

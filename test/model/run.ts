@@ -1,24 +1,24 @@
 /** One run of the model test: a seed chooses the namespaces and the steps, and a failure is shrunk to few steps. */
 
 import { asError } from "@strongroom/runtime";
-import { SeededRandom } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import type { Layout } from "./rules/state.ts";
 import { Cluster } from "./server/cluster.ts";
-import { ALL_STEPS } from "./steps/all-steps.ts";
+import { mixOf } from "./steps/mix.ts";
 import { setUp } from "./steps/set-up.ts";
 import type { Step } from "./steps/step.ts";
 import type { Tally } from "./tally.ts";
 import { Violation } from "./violation.ts";
 import { World } from "./world.ts";
 
-const MAX_STEPS = 300;
+const MAX_STEPS = 150;
+/** Many steps do not apply, and a list has a random length. With several lists, nearly every run has all of its steps. */
+const LISTS = 5;
+const STEPS_OF_A_LIST = 200;
 const STEP_MS = 10;
 const PATIENCE_MS = 60_000;
 /** After this time the smallest failure so far is reported. */
 const SHRINKING_MS = 300_000;
-/** The chance of each kind of withdrawal to be part of a run. */
-const WITHDRAWAL_PERCENT = 50;
 
 const LAYOUTS: readonly Layout[] = [
   { home: "", place: "" },
@@ -37,16 +37,18 @@ export interface RunOptions {
 
 /** Returns the report of a failure, or undefined if the run has passed. */
 export async function runSeed(seed: number, { tally, shrinks }: RunOptions): Promise<string | undefined> {
-  const random = new SeededRandom(seed);
-  const kinds = ALL_STEPS.filter(({ withdraws }) => !withdraws || random.chance(WITHDRAWAL_PERCENT));
-  const commands = fc.commands([fc.oneof(...kinds).map(commandOf)], { maxCommands: MAX_STEPS, size: "max" });
+  const mix = mixOf(seed);
+  const command = fc.oneof(...mix.kinds).map(commandOf);
+  const lists = Array.from({ length: LISTS }, () =>
+    fc.commands([command], { maxCommands: STEPS_OF_A_LIST, size: "max" }),
+  );
   let report: string | undefined;
-  const property = fc.asyncProperty(fc.constantFrom(...LAYOUTS), commands, async (layout, steps) => {
+  const property = fc.asyncProperty(fc.constantFrom(...LAYOUTS), fc.tuple(...lists), async (layout, drawn) => {
     const world = new World(await Cluster.start(), layout, tally);
     const done: string[] = [];
     try {
-      await setUp(world);
-      await fc.asyncModelRun(() => ({ model: world, real: done }), steps);
+      await setUp(world, mix);
+      for (const steps of drawn) await fc.asyncModelRun(() => ({ model: world, real: done }), steps);
     } catch (error) {
       report = reportOf({ seed, layout, done, error: asError(error) });
       throw error;
@@ -68,9 +70,10 @@ export async function runSeed(seed: number, { tally, shrinks }: RunOptions): Pro
 /** `done` collects the steps that have run. */
 function commandOf(step: Step): fc.AsyncCommand<World, string[]> {
   return {
-    check: (world) => step.applies(world as World),
+    check: (world) => world.steps < MAX_STEPS && step.applies(world as World),
     async run(world, done) {
       done.push(step.text);
+      world.steps++;
       world.tally.steps++;
       world.advance(STEP_MS);
       await withinPatience(Promise.resolve(step.run(world)).then(() => world.judge()));

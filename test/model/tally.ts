@@ -3,8 +3,26 @@
 import { REASONS, type Reason } from "./rules/access.ts";
 import { WAYS, type Way } from "./ways.ts";
 
+/** The situations that the runs must reach, besides the ways and the reasons. */
+const CASES = [
+  "a token ends with the membership of a creator",
+  "a merge moves a membership that a token depends on",
+  "a renewal stops at the end of a membership",
+  "a lease ends with a membership under a lock",
+  "a merge is refused because it would lift a gate",
+  "a creator cannot approve",
+  "a gated write runs after its approval",
+  "an offboarding is clean",
+  "a secret ID prevents a clean offboarding",
+  "a gate prevents a clean offboarding",
+  "a secret that was read from a follower is due",
+  "a reader of a follower is found from the source",
+  "the approvals webhook is notified",
+] as const;
+
 export class Tally {
   steps = 0;
+  readonly #cases = new Map<string, number>();
   readonly #delivered = new Map<string, number>();
   readonly #refused = new Map<string, Map<Reason, number>>();
 
@@ -18,7 +36,11 @@ export class Tally {
     this.#refused.set(way, reasons.set(reason, (reasons.get(reason) ?? 0) + 1));
   }
 
-  /** Describes each way that never delivered or was never refused, and each reason that never applied. */
+  reached(situation: (typeof CASES)[number]): void {
+    this.#cases.set(situation, (this.#cases.get(situation) ?? 0) + 1);
+  }
+
+  /** Describes each way that never delivered or was never refused, and each reason or case that never applied. */
   gaps(): readonly string[] {
     const ways = Object.keys(WAYS);
     const met = new Set([...this.#refused.values()].flatMap((reasons) => [...reasons.keys()]));
@@ -26,16 +48,18 @@ export class Tally {
       ...ways.filter((way) => !this.#delivered.has(way)).map((way) => `${way} never delivered`),
       ...ways.filter((way) => !this.#refused.has(way)).map((way) => `${way} was never refused`),
       ...REASONS.filter((reason) => !met.has(reason)).map((reason) => `nothing was refused because ${reason}`),
+      ...CASES.filter((each) => !this.#cases.has(each)).map((each) => `never reached: ${each}`),
     ];
   }
 
   lines(): readonly string[] {
-    return Object.keys(WAYS).flatMap((way) => [
+    const ways = Object.keys(WAYS).flatMap((way) => [
       `${way}: ${this.#delivered.get(way) ?? 0} delivered`,
       ...[...(this.#refused.get(way) ?? [])]
         .map(([reason, count]) => `  ${count} refused because ${reason}`)
         .sort(byCount),
     ]);
+    return [...ways, ...[...this.#cases].map(([each, count]) => `${count} times ${each}`).sort(byCount)];
   }
 }
 

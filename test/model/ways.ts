@@ -22,6 +22,9 @@ export const WAYS = {
 
 export type Way = keyof typeof WAYS;
 
+/** These ways move a value within the server, and do not show it to the client. */
+export const UNSEEN: readonly Way[] = ["copy", "move", "recover", "reference"];
+
 /** A recipient's attempt to get the value at a path. */
 export interface Access {
   readonly way: Way;

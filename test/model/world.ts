@@ -6,21 +6,20 @@ import { markerOf } from "./markers.ts";
 import { notAudited } from "./oracles/audited.ts";
 import { notPermitted } from "./oracles/permitted.ts";
 import { notPredicted } from "./oracles/predicted.ts";
-import { closureOf, refusalOf } from "./rules/access.ts";
+import { closureOf, mayBeGated, refusalOf } from "./rules/access.ts";
 import { type Layout, type Recipient, State } from "./rules/state.ts";
 import type { Answer } from "./server/answer.ts";
-import type { AuditRecord } from "./server/audit-reader.ts";
 import type { Cluster } from "./server/cluster.ts";
 import type { Tally } from "./tally.ts";
 import { Violation } from "./violation.ts";
-import type { Access, Exit } from "./ways.ts";
+import { type Access, type Exit, UNSEEN } from "./ways.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
 /** What one file of steps keeps during a run, such as open watches. */
 export interface Part {
   /** Called after each step, when the nodes are idle. */
-  afterStep?(): void;
+  afterStep?(): Promise<void> | void;
   close?(): Promise<void>;
 }
 
@@ -30,6 +29,7 @@ export class World {
   readonly tally: Tally;
   readonly home: string;
   readonly place: string;
+  steps = 0;
   readonly #parts = new Map<unknown, object & Part>();
   #exits: Exit[] = [];
   #markers = 0;
@@ -96,7 +96,9 @@ export class World {
     access: Access,
     { result, text, markers }: Pick<Answer, "text" | "markers"> & { readonly result: unknown },
   ): void {
-    if (result === undefined && refusalOf(this.state, access) === undefined) {
+    const { recipient, path, approval } = access;
+    const isInDoubt = recipient.kind === "token" && !approval && mayBeGated(this.state, recipient, "read", path);
+    if (result === undefined && refusalOf(this.state, access) === undefined && !isInDoubt) {
       throw new Violation(`${describe(access)} is refused, although the model permits it: ${text}`);
     }
     this.observe(access, markers);
@@ -106,13 +108,16 @@ export class World {
   async judge(): Promise<void> {
     const { cluster, state } = this;
     await cluster.settle();
-    for (const part of this.#parts.values()) part.afterStep?.();
-    const claimed = new Set<AuditRecord>();
+    for (const part of this.#parts.values()) await part.afterStep?.();
+    const [claimed, asked] = [new Set<number>(), new Map<string, Answer>()];
     for (const exit of this.#exits.splice(0)) {
       const fault =
-        notPermitted(state, exit) ?? notAudited(cluster, exit, claimed) ?? (await notPredicted(cluster, exit));
+        notPermitted(state, exit) ?? notAudited(cluster, exit, claimed) ?? (await notPredicted(cluster, exit, asked));
       if (fault !== undefined) throw new Violation(`${describe(exit)} got a value, but ${fault}`);
       this.tally.delivered(exit.way);
+      const { way, recipient, marker, path } = exit;
+      const token = recipient.kind === "token" ? recipient : recipient.owner;
+      if (!UNSEEN.includes(way)) state.known.push({ token, marker, path, isDelivered: recipient.kind === "standing" });
     }
     cluster.audit.drop();
   }
@@ -127,8 +132,9 @@ export function describe({ way, path, recipient }: Access): string {
   return `${way} of ${path} by ${nameOf(recipient)}`;
 }
 
-function nameOf(recipient: Recipient): string {
+export function nameOf(recipient: Recipient): string {
   if (recipient.kind === "parcel") return "a wrapping token";
   if (recipient.kind === "standing") return `${recipient.path}, which ${nameOf(recipient.owner)} wrote,`;
-  return `a ${recipient.type} token of ${recipient.user ?? "an operator"}`;
+  const { type, issuer, creator } = recipient;
+  return `a ${type} token from ${issuer}${creator === undefined ? "" : ` (created by ${nameOf(creator)})`}`;
 }

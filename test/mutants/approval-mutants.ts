@@ -146,20 +146,9 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
   ]),
   ...mutantsOf({ file: "packages/core/src/pipeline/origin.ts", test: ORIGINS }, [
     ["token-outlasts-membership", "a token outlasts its creator's membership", "bounds.length === 0 ?", "true ?"],
-    ["orphan-sheds-bound", "a bound token's orphan has no bound", "entry.origin?.bounds ?? []", "[]"],
   ]),
   ...mutantsOf({ file: "packages/core/src/identity/bounds.ts", test: ORIGINS }, [
     ["new-grant-revives", "a new membership revives what an earlier one allowed", "return isSame && ", "return "],
-    ["merge-ends-bound", "a merge ends what a membership allows", "entities.surviving(", "entities.get("],
-  ]),
-  ...mutantsOf({ file: "packages/core/src/policies/policy-store.ts", test: ORIGINS }, [
-    ["later-gate-shed", "a child does not meet its creator's gates", "gated = gated.withGatesOf(theirs);"],
-  ]),
-  ...mutantsOf({ file: "packages/system/src/leases/leases-renew.ts", test: ORIGINS }, [
-    ["renewal-passes-bound", "a renewal passes the end of a membership", "entry.origin?.bounds ?? []", "[]"],
-  ]),
-  ...mutantsOf({ file: "packages/system/src/identity/membership-end.ts", test: ORIGINS }, [
-    ["lock-delays-end", "a lock keeps the leases of an ended membership", "endsAccess: true,"],
   ]),
   ...mutantsOf(unit("access", ACCESS), [
     ["access-unbounded", "a membership outlasts the group's limit", "ttlSeconds > maxTtlSeconds", "false"],

@@ -40,15 +40,15 @@ type WrongLine = readonly [name: string, breaks: string, find: string, replace?:
 
 /** Returns mutants of one file, all of which the test file `test` must notice. */
 export function mutantsOf(
-  where: { readonly file: string; readonly test: string },
+  where: Pick<Mutant, "file" | "simulation"> & { readonly test: string },
   lines: readonly WrongLine[],
 ): Mutant[] {
-  const { file, test } = where;
-  return lines.map(([name, breaks, find, replace = ""]) => ({ name, breaks, file, find, replace, tests: [test] }));
+  const { test, ...shared } = where;
+  return lines.map(([name, breaks, find, replace = ""]) => ({ ...shared, name, breaks, find, replace, tests: [test] }));
 }
 
-/** Raft groups or complete replicas. */
-export type SimulationName = "raft" | "replica";
+/** Raft groups, complete replicas, or the model test of access. */
+export type SimulationName = "raft" | "replica" | "model";
 
 /** The mutant's text does not occur in its file exactly once: the code has changed, and the mutant must follow. */
 export class MutantMismatch extends Error {

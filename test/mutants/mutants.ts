@@ -11,6 +11,7 @@ import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
 import { MUTANT_VARIABLE, type Mutant } from "./mutant.ts";
+import { ORIGIN_MUTANTS } from "./origin-mutants.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
 import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...REFERENCE_MUTANTS,
   ...STANDING_MUTANTS,
   ...APPROVAL_MUTANTS,
+  ...ORIGIN_MUTANTS,
   ...BRIDGE_MUTANTS,
   ...LOGIN_MUTANTS,
   ...CONTROLLER_MUTANTS,

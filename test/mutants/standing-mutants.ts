@@ -5,7 +5,6 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 const CORE = "packages/core/src";
 const KV = "packages/secrets/src/kv";
 
-const MODEL = "test/model/model.test.ts";
 const LINKS = "test/engines/links/links.test.ts";
 const STANDING = "test/engines/links/standing-access.test.ts";
 
@@ -17,7 +16,7 @@ const LOCK_AT_EACH_STEP = {
 
 /** The faults of 0.3.0 that the model test must find by its random steps alone. */
 const FOUND_BY_THE_MODEL: readonly Mutant[] = [
-  ...mutantsOf({ file: `${KV}/rotation-access.ts`, test: MODEL }, [
+  ...mutantsOf({ file: `${KV}/rotation-access.ts`, test: STANDING, simulation: "model" }, [
     [
       "webhook-unchecked",
       "a webhook gets new passwords after its owner has lost access",
@@ -25,7 +24,7 @@ const FOUND_BY_THE_MODEL: readonly Mutant[] = [
       "if (mandate) return undefined;",
     ],
   ]),
-  ...mutantsOf({ file: `${CORE}/standing/owner-check.ts`, test: MODEL }, [
+  ...mutantsOf({ file: `${CORE}/standing/owner-check.ts`, test: STANDING, simulation: "model" }, [
     [
       "owner-login-unchecked",
       "a link goes on after its owner's user is deleted",
@@ -40,9 +39,10 @@ const FOUND_BY_THE_MODEL: readonly Mutant[] = [
     find: 'if (lockedBy(namespace) !== undefined) return "waits";',
     replace: "",
     and: LOCK_AT_EACH_STEP,
-    tests: [MODEL],
+    tests: [STANDING],
+    simulation: "model",
   },
-  ...mutantsOf({ file: `${KV}/links/link-run.ts`, test: MODEL }, [
+  ...mutantsOf({ file: `${KV}/links/link-run.ts`, test: STANDING, simulation: "model" }, [
     [
       "push-without-list",
       "a push sends secrets that its owner could not find",
@@ -50,7 +50,7 @@ const FOUND_BY_THE_MODEL: readonly Mutant[] = [
       "false",
     ],
   ]),
-  ...mutantsOf({ file: `${CORE}/token/authenticator.ts`, test: MODEL }, [
+  ...mutantsOf({ file: `${CORE}/token/authenticator.ts`, test: STANDING, simulation: "model" }, [
     [
       "batch-token-outlives-revocation",
       "a batch token works after its login path is revoked",

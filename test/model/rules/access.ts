@@ -1,8 +1,9 @@
 /** Who may have what. Each function returns the reason for a refusal, or undefined if the access is permitted. */
 
 import type { Access } from "../ways.ts";
-import { type Capability, denies, gatesRead, grants, type Rule } from "./policy.ts";
-import type { Entity, Parcel, Standing, State, Token } from "./state.ts";
+import { ancestorsOf, gatekeepersOf, hasLapsed, isSamePerson, policiesOf, rulesOf } from "./origin.ts";
+import { type Capability, denies, gates, grants } from "./policy.ts";
+import type { Entity, Notices, Parcel, Standing, State, Token } from "./state.ts";
 
 export const REASONS = [
   "the server is sealed",
@@ -12,6 +13,8 @@ export const REASONS = [
   "the token is revoked",
   "the batch token is revoked",
   "the token has expired",
+  "the token is logged out",
+  "the membership has ended",
   "the entity is disabled",
   "the entity is deleted",
   "the owner's user is deleted",
@@ -21,22 +24,23 @@ export const REASONS = [
   "no policy grants the read",
   "no policy grants the list",
   "the read needs approval",
+  "a creator's read needs approval",
   "the approval is used or refused",
 ] as const;
 
 export const APPROVERS = "approvers";
-/** A group that takes requests for access, and its policy. */
-export const ON_CALL = "on-call";
 
 export type Reason = (typeof REASONS)[number];
 
 /** The policies of a namespace that limit a recipient. */
-interface Bounds {
+interface Limits {
   readonly namespace: string;
   /** Each of these sets must grant the access. */
   readonly held: readonly (readonly string[])[];
   /** The policies that were chosen for a link. They must grant its reads, and must not deny its lists. */
   readonly chosen?: readonly string[] | undefined;
+  /** The token that makes the access, or that has delegated it. */
+  readonly token: Token;
 }
 
 export function refusalOf(state: State, access: Access): Reason | undefined {
@@ -48,21 +52,41 @@ export function refusalOf(state: State, access: Access): Reason | undefined {
       return (
         endOfToken(state, recipient) ??
         lackOfApproval(state, access, recipient) ??
-        denialOf(state, access, boundsOfToken(state, recipient))
+        denialOf(state, access, limitsOfToken(state, recipient))
       );
     case "standing":
-      return endOfStanding(state, recipient) ?? denialOf(state, access, boundsOfStanding(state, recipient));
+      return endOfStanding(state, recipient) ?? denialOf(state, access, limitsOfStanding(state, recipient));
     case "parcel":
       return endOfParcel(state, recipient);
   }
 }
 
-/** True if the token may write a new version of a secret that exists. */
-export function mayUpdate(state: State, token: Token, path: string): boolean {
+/** True if the token works, and has the capability. The path begins at the root namespace. */
+export function may(state: State, token: Token, capability: Capability, path: string): boolean {
   if ((closureOf(state, path) ?? endOfToken(state, token)) !== undefined || !path.startsWith(token.namespace))
     return false;
-  const rules = policiesOf(state, token).flatMap((name) => state.rulesOf(name) ?? []);
-  return token.policies.includes("root") || grants(rules, "update", path.slice(token.namespace.length));
+  const rules = rulesOf(state, policiesOf(state, token));
+  return token.policies.includes("root") || grants(rules, capability, path.slice(token.namespace.length));
+}
+
+/** True if the token, or a creator whose gates it keeps, needs an approval for the capability. */
+export function isGated(state: State, token: Token, capability: Capability, path: string): boolean {
+  const own = path.slice(token.namespace.length);
+  return [token, ...gatekeepersOf(token)].some((each) => {
+    const rules = rulesOf(state, policiesOf(state, each));
+    return grants(rules, capability, own) && gates(rules, capability, own);
+  });
+}
+
+/**
+ * False if no gate can hold the token. The server may hold a created token although the model does not: it may keep a gate
+ * that the creator has lost since, or that another rule of the creator overrides.
+ */
+export function mayBeGated(state: State, token: Token, capability: Capability, path: string): boolean {
+  if (token.keepsGates !== true) return isGated(state, token, capability, path);
+  const own = path.slice(token.namespace.length);
+  const all = rulesOf(state, [...state.policies.keys()]);
+  return all.some((rule) => gates([rule], capability, own));
 }
 
 /** A seal or a lock closes a namespace and all below it. */
@@ -74,28 +98,43 @@ export function closureOf({ isServerSealed, sealed, locked }: State, path: strin
 }
 
 export function endOfToken(state: State, token: Token): Reason | undefined {
-  if (token.isRevoked) return token.type === "batch" ? "the batch token is revoked" : "the token is revoked";
-  if (state.nowMs >= token.expiresMs) return "the token has expired";
-  return endOfEntity(token.entity) ?? (token.parent && endOfToken(state, token.parent));
+  return endOfLife(state, token) ?? (token.isLoggedOut ? "the token is logged out" : endOfEntity(token.entity));
 }
 
-export function isApprover({ groups }: State, entity: Entity, requester: Token): boolean {
-  const isMember = groups.get(APPROVERS)?.members.includes(entity) === true;
-  return isMember && entity !== requester.entity && endOfEntity(entity) === undefined;
+/** Leaves out the reasons for which a token is refused but not revoked. */
+export function endOfLife(state: State, token: Token): Reason | undefined {
+  if (token.isRevoked) return token.type === "batch" ? "the batch token is revoked" : "the token is revoked";
+  if (hasLapsed(state, token)) return "the membership has ended";
+  if (state.nowMs >= token.expiresMs) return "the token has expired";
+  return token.parent && endOfLife(state, token.parent);
+}
+
+/** Requester and approver are different people, whichever tokens they have created to ask or to approve. */
+export function isApprover({ groups }: State, approver: Token, requester: Token): boolean {
+  const { entity } = approver;
+  const isMember = entity !== undefined && groups.get(APPROVERS)?.members.includes(entity) === true;
+  return isMember && endOfEntity(entity) === undefined && !isSamePerson(approver, requester);
+}
+
+export function endOfNotices(state: State, notices: Notices): Reason | undefined {
+  if (notices.isCutOff) return "the owner's access was ended";
+  return hasLapsed(state, notices) ? "the membership has ended" : undefined;
 }
 
 function lackOfApproval(state: State, { approval }: Access, requester: Token): Reason | undefined {
   if (approval === undefined) return undefined;
   if (approval.hasEnded) return "the approval is used or refused";
-  return approval.approvers.some((entity) => isApprover(state, entity, requester))
-    ? undefined
-    : "the read needs approval";
+  return approval.approvers.some((each) => isApprover(state, each, requester)) ? undefined : "the read needs approval";
 }
 
-function endOfStanding({ users }: State, { owner, isCutOff }: Standing): Reason | undefined {
+function endOfStanding(state: State, standing: Standing): Reason | undefined {
+  const { owner, isCutOff } = standing;
   if (isCutOff) return "the owner's access was ended";
-  if (owner.user !== undefined && !users.has(owner.user)) return "the owner's user is deleted";
-  return endOfEntity(owner.entity);
+  if (hasLapsed(state, standing)) return "the membership has ended";
+  if (owner.user !== undefined && !state.users.has(owner.user)) return "the owner's user is deleted";
+  return ancestorsOf(owner)
+    .map(({ entity }) => endOfEntity(entity))
+    .find((reason) => reason !== undefined);
 }
 
 function endOfEntity(entity: Entity | undefined): Reason | undefined {
@@ -103,50 +142,45 @@ function endOfEntity(entity: Entity | undefined): Reason | undefined {
   return entity?.isDisabled ? "the entity is disabled" : undefined;
 }
 
-function endOfParcel({ nowMs }: State, { isOpened, expiresMs }: Parcel): Reason | undefined {
-  if (isOpened) return "the wrapping token is used";
-  return nowMs >= expiresMs ? "the wrapping token has expired" : undefined;
+function endOfParcel(state: State, parcel: Parcel): Reason | undefined {
+  if (parcel.isOpened) return "the wrapping token is used";
+  if (parcel.isCutOff) return "the owner's access was ended";
+  if (hasLapsed(state, parcel)) return "the membership has ended";
+  return state.nowMs >= parcel.expiresMs ? "the wrapping token has expired" : undefined;
 }
 
-/** A token keeps the policies that it was issued with. Those of its entity and groups are always today's. */
-function policiesOf(
-  { groups, onCallUntilMs, nowMs }: State,
-  { entity, policies }: Pick<Token, "entity" | "policies">,
-): readonly string[] {
-  if (entity === undefined) return policies;
-  const joined = [...groups.values()].filter(({ members }) => members.includes(entity));
-  const onCall = nowMs < (onCallUntilMs.get(entity) ?? 0) ? [ON_CALL] : [];
-  return [...policies, ...entity.policies, ...onCall, ...joined.flatMap((group) => group.policies)];
-}
-
-function boundsOfToken(state: State, token: Token): Bounds {
-  return { namespace: token.namespace, held: [policiesOf(state, token)] };
+function limitsOfToken(state: State, token: Token): Limits {
+  return { namespace: token.namespace, held: [policiesOf(state, token)], token };
 }
 
 /** Standing access has no more than the owner's token had, a new login would get, and the owner has chosen. */
-function boundsOfStanding(state: State, { owner, chosen }: Standing): Bounds {
-  const user = state.users.get(owner.user ?? "");
-  const login = user === undefined ? [] : [policiesOf(state, { entity: owner.entity, policies: user.policies })];
-  return { namespace: owner.namespace, held: [policiesOf(state, owner), ...login], chosen };
+function limitsOfStanding(state: State, { owner, chosen }: Standing): Limits {
+  const then = ancestorsOf(owner).at(-1)?.policies ?? [];
+  const now = state.users.get(owner.user ?? "")?.policies ?? then;
+  const kept = owner.policies.filter((name) => now.includes(name) || !then.includes(name));
+  const policies = [...kept, ...now.filter((name) => !then.includes(name))];
+  const held = [policiesOf(state, owner), policiesOf(state, { entity: owner.entity, policies })];
+  return { namespace: owner.namespace, held, chosen, token: owner };
 }
 
 /** An access needs what the same steps by hand would need. */
 function denialOf(
   state: State,
   { path, foundIn, approval }: Access,
-  { namespace, held, chosen }: Bounds,
+  { namespace, held, chosen, token }: Limits,
 ): Reason | undefined {
   if (!path.startsWith(namespace)) return "the token is of another namespace";
-  const rulesOf = (names: readonly string[]): readonly Rule[] => names.flatMap((name) => state.rulesOf(name) ?? []);
   const allows = (names: readonly string[], capability: Capability, asked: string): boolean =>
-    names.includes("root") || grants(rulesOf(names), capability, asked);
+    names.includes("root") || grants(rulesOf(state, names), capability, asked);
   const own = path.slice(namespace.length);
-  const bounds = [...held, ...(chosen ? [chosen] : [])];
-  if (!bounds.every((names) => allows(names, "read", own))) return "no policy grants the read";
-  if (approval === undefined && bounds.some((names) => gatesRead(rulesOf(names), own)))
-    return "the read needs approval";
+  const limits = [...held, ...(chosen ? [chosen] : [])];
+  if (!limits.every((names) => allows(names, "read", own))) return "no policy grants the read";
+  if (approval === undefined) {
+    if (limits.some((names) => gates(rulesOf(state, names), "read", own))) return "the read needs approval";
+    if (isGated(state, token, "read", path)) return "a creator's read needs approval";
+  }
   const mayList = (folder: string): boolean =>
-    held.every((names) => allows(names, "list", folder)) && !denies(rulesOf(chosen ?? []), folder);
+    held.every((names) => allows(names, "list", folder)) && !denies(rulesOf(state, chosen ?? []), folder);
   return foundIn === undefined || listsToFind(own, foundIn).every(mayList) ? undefined : "no policy grants the list";
 }
 

@@ -5,8 +5,8 @@ export type Capability = "create" | "read" | "update" | "patch" | "delete" | "li
 export interface Rule {
   readonly pattern: string;
   readonly capabilities: readonly Capability[];
-  /** A read needs one approval from this group. */
-  readonly approvers?: string | undefined;
+  /** These capabilities need one approval from this group. */
+  readonly gate?: { readonly approvers: string; readonly capabilities: readonly Capability[] } | undefined;
 }
 
 export function grants(rules: readonly Rule[], capability: Capability, path: string): boolean {
@@ -18,8 +18,8 @@ export function denies(rules: readonly Rule[], path: string): boolean {
 }
 
 /** No other rule with the same pattern lifts a gate. */
-export function gatesRead(rules: readonly Rule[], path: string): boolean {
-  return rulesAt(rules, path).some(({ approvers }) => approvers !== undefined);
+export function gates(rules: readonly Rule[], capability: Capability, path: string): boolean {
+  return rulesAt(rules, path).some(({ gate }) => gate?.capabilities.includes(capability));
 }
 
 export function policyText(rules: readonly Rule[]): string {
@@ -28,9 +28,11 @@ export function policyText(rules: readonly Rule[]): string {
     .join("\n");
 }
 
-function gateText({ approvers }: Rule): string {
-  const factor = `controlled_capabilities = ["read"] identity { group_names = ["${approvers}"] approvals = 1 }`;
-  return approvers === undefined ? "" : `control_group = { ttl = "30d" factor "one" { ${factor} } }`;
+function gateText({ gate }: Rule): string {
+  if (gate === undefined) return "";
+  const identity = `identity { group_names = ["${gate.approvers}"] approvals = 1 }`;
+  const factor = `controlled_capabilities = ${JSON.stringify(gate.capabilities)} ${identity}`;
+  return `control_group = { ttl = "30d" factor "one" { ${factor} } }`;
 }
 
 function capabilitiesAt(rules: readonly Rule[], path: string): readonly Capability[] {

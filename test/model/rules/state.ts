@@ -12,37 +12,63 @@ export interface Layout {
 
 export interface Entity {
   readonly id: string;
+  /** Its own ID, and those of the entities that were merged into it. */
+  readonly ids: string[];
   policies: readonly string[];
   isDisabled: boolean;
   isDeleted: boolean;
 }
 
 export interface Group {
+  readonly id: string;
   readonly policies: readonly string[];
-  readonly members: readonly Entity[];
+  members: readonly Entity[];
+}
+
+/** One unbroken membership in the group `on-call`. An entity that joins again after the end has another one. */
+export interface Membership {
+  entity: Entity;
+  endMs: number;
+}
+
+/** Something that gives access, and ends with the first of these memberships. */
+export interface Bound {
+  readonly bounds: readonly Membership[];
 }
 
 export interface User {
   readonly policies: readonly string[];
 }
 
-export interface Token {
+export interface Token extends Bound {
   readonly kind: "token";
   readonly id: string;
   readonly accessor: string;
   readonly type: "service" | "batch";
   readonly namespace: string;
   readonly policies: readonly string[];
-  readonly expiresMs: number;
+  expiresMs: number;
+  /** The path that issued it. */
+  readonly issuer: string;
+  /** The path of the token role or AppRole that issued it. */
+  readonly role?: string | undefined;
   /** The user whose login made the token or its oldest ancestor. */
   readonly user?: string | undefined;
-  readonly entity?: Entity | undefined;
+  entity?: Entity | undefined;
   readonly parent?: Token | undefined;
+  /** An orphan has a creator too. */
+  readonly creator?: Token | undefined;
+  /** The secret ID of its login. */
+  readonly secretId?: SecretId;
+  /** A token that is logged out is refused, but its children and leases go on. */
+  isLoggedOut?: true;
+  /** True if it was created without `sudo`. */
+  readonly keepsGates?: boolean;
   isRevoked: boolean;
 }
 
 /** A link, a webhook or a reference. It acts for the token that last wrote it, and outlives that token. */
-export interface Standing {
+export interface Standing extends Bound {
   readonly kind: "standing";
   /** The path of its settings in the root namespace. */
   readonly path: string;
@@ -54,17 +80,50 @@ export interface Standing {
 }
 
 /** A wrapped response. Its access was decided when it was wrapped; from then on its wrapping token is the permission. */
-export interface Parcel {
+export interface Parcel extends Bound {
   readonly kind: "parcel";
   readonly id: string;
   readonly path: string;
+  readonly owner: Token;
   readonly expiresMs: number;
   isOpened: boolean;
+  isCutOff: boolean;
+}
+
+/** A credential in another system. */
+export interface Lease extends Bound {
+  readonly id: string;
+  readonly credential: string;
+  readonly owner: Token;
+  expiresMs: number;
+  isCutOff: boolean;
+}
+
+/** It outlives its owner, and the memberships that the owner had. */
+export interface SecretId {
+  readonly id: string;
+  readonly accessor: string;
+  owner: Token;
+}
+
+/** The webhook that is notified of requests for approval. */
+export interface Notices extends Bound {
+  readonly owner: Token;
+  isCutOff: boolean;
+}
+
+/** A value that a client has got with a token, or through a link or webhook of that token. */
+export interface Knowledge {
+  readonly token: Token;
+  readonly marker: string;
+  /** The path that was read, which may be a follower's. */
+  readonly path: string;
+  readonly isDelivered: boolean;
 }
 
 /** What has become of a read that a gate holds. */
 export interface Approval {
-  readonly approvers: Entity[];
+  readonly approvers: Token[];
   /** True once it was refused or has run. */
   hasEnded: boolean;
 }
@@ -83,12 +142,19 @@ export class State {
   /** The rules of each write of a policy. The first has the version 1. */
   readonly policyVersions = new Map<string, readonly (readonly Rule[])[]>();
   readonly users = new Map<string, User>();
-  /** By the name of the user. */
+  /** By the name of the alias. */
   readonly entities = new Map<string, Entity>();
   readonly groups = new Map<string, Group>();
-  /** The end of the membership in the group that takes requests for access. */
-  readonly onCallUntilMs = new Map<Entity, number>();
+  readonly memberships: Membership[] = [];
+  /** The paths of the token roles and AppRoles. */
+  readonly roles = new Set<string>();
   readonly tokens: Token[] = [];
+  readonly leases: Lease[] = [];
+  secretIds: readonly SecretId[] = [];
+  /** The latest wrapped response. */
+  parcel: Parcel | undefined;
+  notices: Notices | undefined;
+  readonly known: Knowledge[] = [];
   /** By path. */
   readonly standing = new Map<string, Standing>();
   /** The markers that each path has ever held, oldest first. */

@@ -4,42 +4,30 @@ import type { TestNode } from "@strongroom/system/testing";
 import { markersIn } from "../markers.ts";
 import { Violation } from "../violation.ts";
 
-export interface AuditRecord {
-  readonly type: string;
-  readonly error?: string;
-  readonly auth?: { readonly display_name?: string; readonly entity_id?: string };
-  readonly request?: {
-    readonly operation?: string;
-    readonly path?: string;
-    readonly client_token?: string;
-    readonly namespace?: { readonly path?: string };
-  };
-}
-
 export class AuditReader {
   readonly #streams: readonly { readonly node: TestNode; readonly positions: Map<string, number> }[];
-  #records: AuditRecord[] = [];
+  #lines: string[] = [];
 
   constructor(nodes: readonly TestNode[]) {
     this.#streams = nodes.map((node) => ({ node, positions: new Map() }));
   }
 
-  /** Returns the records that are on disk and were not dropped. Throws `Violation` if one shows a value. */
-  read(): readonly AuditRecord[] {
+  /** Returns the lines that are on disk and were not dropped. Throws `Violation` if one shows a value. */
+  read(): readonly string[] {
     for (const { node, positions } of this.#streams) {
       for (const [name, bytes] of node.auditDisk.files) {
-        if (!name.endsWith(".jsonl")) continue;
+        if (!name.endsWith(".jsonl") || positions.get(name) === bytes.length) continue;
         const text = bytes.toString("utf8", positions.get(name) ?? 0);
         positions.set(name, bytes.length);
         if (markersIn(text).length > 0) throw new Violation("an audit record shows a value");
-        for (const line of text.split("\n")) if (line !== "") this.#records.push(JSON.parse(line) as AuditRecord);
+        for (const line of text.split("\n")) if (line !== "") this.#lines.push(line);
       }
     }
-    return this.#records;
+    return this.#lines;
   }
 
   drop(): void {
     this.read();
-    this.#records = [];
+    this.#lines = [];
   }
 }

@@ -1,18 +1,26 @@
 /** Two whole cores on one store and on virtual time. Background work runs on the leader, when a step says so. */
 
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import type { Operation } from "@strongroom/logical";
 import type { Cancel } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { type CallOptions, PLAIN_KDF, setClusterVersion, TestNode, TestWorkerCalls } from "@strongroom/system/testing";
+import {
+  type CallOptions,
+  leaseEngine,
+  OutsideWorld,
+  PLAIN_KDF,
+  setClusterVersion,
+  TestNode,
+  TestWorkerCalls,
+} from "@strongroom/system/testing";
 import { Violation } from "../violation.ts";
 import { type Answer, answerTo } from "./answer.ts";
 import { AuditReader } from "./audit-reader.ts";
 import { memoryBackups } from "./memory-backups.ts";
 
-const CLUSTER_VERSION = 9;
 /** The tasks that end tokens, in the order in which they wait for each other. */
 const SWEEPS = ["lease-tasks", "mount-sweep", "lease-expiry", "token-sweep"];
 const TURNS_TO_SETTLE = 4;
@@ -29,7 +37,9 @@ export class Cluster {
   readonly time: VirtualTime = new Time();
   readonly #store = new MemoryStore({ clock: this.time, timers: this.time });
   readonly #shared = { store: this.#store, workers: new TestWorkerCalls(), backups: memoryBackups(this.#store) };
-  readonly nodes = [this.#node(1), this.#node(2)] as const;
+  /** The system in which leases have their credentials. */
+  readonly outside = new OutsideWorld();
+  readonly nodes: readonly [TestNode, TestNode] = [this.#node(1), this.#node(2)];
   readonly audit = new AuditReader(this.nodes);
   #leader = this.nodes[0];
   #serving = this.nodes[0];
@@ -41,7 +51,7 @@ export class Cluster {
     second.rootToken = first.rootToken;
     second.unsealKeys = first.unsealKeys;
     await second.unseal();
-    for (const node of cluster.nodes) await setClusterVersion(node, CLUSTER_VERSION);
+    for (const node of cluster.nodes) await setClusterVersion(node, SUPPORTED_VERSION);
     return cluster;
   }
 
@@ -108,6 +118,7 @@ export class Cluster {
   }
 
   #node(seed: number): TestNode {
-    return new TestNode(BACKENDS, { ...this.#shared, seed, kdf: PLAIN_KDF, background: false });
+    const options = { ...this.#shared, seed, kdf: PLAIN_KDF, background: false, members: () => this.nodes };
+    return new TestNode([...BACKENDS, leaseEngine(this.outside)], options);
   }
 }

@@ -13,6 +13,8 @@ export interface Delivery {
 export class Outside {
   readonly vault = new AzureServer();
   webhookUrl = "";
+  /** The number of calls of the approvals webhook, which has the same address. */
+  notices = 0;
   /** Runs once, when the next value has arrived. If it returns a response, that replaces the server's. */
   fault: (() => TestResponse | undefined) | undefined;
   readonly #onDelivery: (delivery: Delivery) => void;
@@ -26,7 +28,8 @@ export class Outside {
     this.vault.fault = (request) => this.#receive("link", request.url.pathname.split("/")[2] ?? "", request);
     await this.vault.listen();
     const webhook = await startApi((request) => {
-      const { path } = JSON.parse(request.body) as { readonly path: string };
+      const { type, path } = JSON.parse(request.body) as { readonly type?: string; readonly path: string };
+      if (type?.startsWith("approval.")) this.notices++;
       return this.#receive("webhook", path, request) ?? { status: 200, json: {} };
     });
     [this.webhookUrl, this.#closeWebhook] = [webhook.url, webhook.close];

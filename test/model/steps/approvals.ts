@@ -1,18 +1,19 @@
-/** Steps that put reads behind a gate, approve and run them, and grant memberships with an end. */
+/** Steps that put reads and writes behind a gate, and approve and run reads. */
 
 import { present } from "@strongroom/runtime";
 import { wrapOf } from "@strongroom/system/testing";
 import fc from "fast-check";
-import { APPROVERS, closureOf, endOfToken, isApprover, ON_CALL, refusalOf } from "../rules/access.ts";
-import type { Approval, Entity, Token } from "../rules/state.ts";
+import { APPROVERS, closureOf, endOfToken, isApprover, may, mayBeGated, refusalOf } from "../rules/access.ts";
+import { isSamePerson } from "../rules/origin.ts";
+import type { Approval, Token } from "../rules/state.ts";
 import { Violation } from "../violation.ts";
-import { describe, type World } from "../world.ts";
+import { describe, nameOf, type World } from "../world.ts";
+import { writeGroup } from "./people.ts";
 import { GENEROUS, writePolicy } from "./policies.ts";
-import { defineStep, homeIsOpen, KEY, POLICY, SLOT, type StepKind, USERS } from "./step.ts";
+import { defineStep, homeIsOpen, JOB, KEY, SLOT, type StepKind, USERS } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
 
-/** Ends during the second wait. */
-const ACCESS_SECONDS = 50;
+const MAX_READERS = 8;
 
 interface Held extends Approval {
   readonly id: string;
@@ -25,38 +26,88 @@ class Requests {
   latest: Held | undefined;
 }
 
-/** Both users approve, and may ask to be on call. That gives them two secrets, whatever other patterns say. */
-export async function writeApprovers(world: World): Promise<void> {
-  const id = await nameApprovers(world, USERS);
-  await writePolicy(world, ON_CALL, { "secret/data/app/db": "read", "secret/data/misc/note": "read" });
-  const settings = { policies: [ON_CALL], approver_group_ids: [id], max_access_ttl: "1h" };
-  await world.operate("update", `${world.home}identity/group/name/${ON_CALL}`, settings);
+export function nameApprovers(world: World, users: readonly string[]): Promise<void> {
+  return writeGroup(world, APPROVERS, { policies: [], users });
+}
+
+/** True if the token works, and has an entity. */
+export function isPerson({ state, home }: World, token: Token): boolean {
+  return (closureOf(state, home) ?? endOfToken(state, token)) === undefined && token.entity !== undefined;
+}
+
+interface Decision {
+  readonly id: unknown;
+  readonly requester: Token;
+  readonly approver: Token;
+  readonly approves: boolean;
+  /** False if the request cannot be approved now, by whichever token. */
+  readonly isOpen: boolean;
+}
+
+/** Approves or refuses a request. Returns true if the server has taken the decision, and throws `Violation` if it errs. */
+export async function decide(world: World, { id, requester, approver, approves, isOpen }: Decision): Promise<boolean> {
+  const { state, home } = world;
+  const path = home + (approves ? "sys/control-group/authorize" : "sys/approvals/refuse");
+  const { result, text } = await world.ask("update", path, { token: approver.id, body: { accessor: id } });
+  const isAble = isPerson(world, approver) && (!approves || (isOpen && may(state, approver, "update", path)));
+  const isTaken = result !== undefined;
+  if (isTaken !== (isAble && isApprover(state, approver, requester))) {
+    const outcome = isTaken ? "decides" : `cannot decide (${text})`;
+    throw new Violation(`${nameOf(approver)} ${outcome} about a request of ${nameOf(requester)}`);
+  }
+  const isCreator = approver.entity !== requester.entity && isSamePerson(approver, requester);
+  if (isAble && isCreator) world.tally.reached("a creator cannot approve");
+  return isTaken;
 }
 
 export const APPROVAL_STEPS: readonly StepKind[] = [
-  defineStep("gate reads", {
-    weight: 8,
-    withdraws: true,
-    args: { name: POLICY, pattern: fc.constantFrom("secret/data/*", "secret/data/app/*", "plain/*") },
+  defineStep("gate", {
+    weight: 12,
+    args: {
+      name: fc.constantFrom("p1", "p1", "p1", "p2"),
+      pattern: fc.constantFrom("secret/data/*", "secret/data/*", "secret/data/app/*", "plain/*"),
+      level: fc.constantFrom("gated", "gated", "gated", "gated writes"),
+    },
     applies: homeIsOpen,
-    run: (world, { name, pattern }) => writePolicy(world, name, { ...GENEROUS, [pattern]: "gated" }),
+    run: (world, { name, pattern, level }) => writePolicy(world, name, { ...GENEROUS, [pattern]: level }),
+  }),
+  defineStep("lift gate", {
+    weight: 4,
+    args: {},
+    applies: homeIsOpen,
+    run: (world) => writePolicy(world, "p1", GENEROUS),
+  }),
+  defineStep("read with created tokens", {
+    weight: 8,
+    args: { key: KEY },
+    async run(world, { key }) {
+      const { state, cluster } = world;
+      const path = world.secret(key);
+      // A gate may come long after a token has left its slot.
+      const created = state.tokens.filter((token) => token.keepsGates && endOfToken(state, token) === undefined);
+      for (const recipient of created.filter((token) => mayBeGated(state, token, "read", path)).slice(-MAX_READERS))
+        world.expect({ way: "read", recipient, path }, await cluster.send("read", path, { token: recipient.id }));
+    },
   }),
   defineStep("name approvers", {
     weight: 3,
-    args: { users: fc.oneof(fc.constant([...USERS]), fc.subarray([...USERS])) },
+    args: { users: fc.oneof(fc.constant([...USERS, JOB]), fc.subarray([...USERS, JOB])) },
     applies: homeIsOpen,
     run: (world, { users }) => nameApprovers(world, users),
   }),
   defineStep("ask for approval", {
-    weight: 12,
+    weight: 24,
     args: { slot: SLOT, key: KEY },
+    applies: (world, { slot, key }) => mayBeGated(world.state, tokenIn(world, slot), "read", world.secret(key)),
     async run(world, { slot, key }) {
       const [token, path] = [tokenIn(world, slot), world.secret(key)];
       const access = { way: "read", recipient: token, path } as const;
       const answer = await world.cluster.send("read", path, { token: token.id, headers: {} });
       world.expect(access, answer);
       const isHeld = answer.result?.kind === "data" && answer.result.wrap !== undefined;
-      if (isHeld !== (refusalOf(world.state, access) === "the read needs approval" && token.entity !== undefined)) {
+      const reason = refusalOf(world.state, access);
+      const isInDoubt = reason === undefined && token.keepsGates === true;
+      if (!isInDoubt && isHeld !== (reason?.endsWith("needs approval") === true && token.entity !== undefined)) {
         throw new Violation(`${describe(access)} is ${isHeld ? "" : "not "}held: ${answer.text}`);
       }
       if (!isHeld) return;
@@ -65,24 +116,24 @@ export const APPROVAL_STEPS: readonly StepKind[] = [
     },
   }),
   defineStep("decide", {
-    weight: 25,
-    args: { slot: SLOT, approves: fc.constantFrom(true, true, true, true, false) },
+    weight: 30,
+    args: {
+      slot: fc.oneof(SLOT, SLOT, fc.constant("creator")),
+      approves: fc.constantFrom(true, true, true, true, false),
+    },
     applies: (world) => world.part(Requests).latest?.hasEnded === false,
     async run(world, { slot, approves }) {
       const held = present(world.part(Requests).latest, "a request is held");
-      const token = tokenIn(world, slot);
-      const path = world.home + (approves ? "sys/control-group/authorize" : "sys/approvals/refuse");
-      const { result, text } = await world.ask("update", path, { token: token.id, body: { accessor: held.id } });
-      const isShown = world.isOpen(held.path) && !held.token.entity?.isDisabled && !held.token.entity?.isDeleted;
-      const entity = !approves || isShown ? approverOf(world, token, held.token) : undefined;
-      if ((result === undefined) !== (entity === undefined)) throw new Violation(`the decision is wrong: ${text}`);
-      if (entity === undefined) return;
-      if (approves) held.approvers.push(entity);
+      const requester = held.token;
+      const approver = slot === "creator" ? (requester.creator ?? requester) : tokenIn(world, slot);
+      const isOpen = world.isOpen(held.path) && !requester.entity?.isDisabled && !requester.entity?.isDeleted;
+      if (!(await decide(world, { id: held.id, requester, approver, approves, isOpen }))) return;
+      if (approves) held.approvers.push(approver);
       else held.hasEnded = true;
     },
   }),
   defineStep("run approved read", {
-    weight: 14,
+    weight: 20,
     args: {},
     applies: (world) => world.part(Requests).latest !== undefined,
     async run(world) {
@@ -93,47 +144,4 @@ export const APPROVAL_STEPS: readonly StepKind[] = [
       held.hasEnded ||= answer.result !== undefined;
     },
   }),
-  defineStep("request access", {
-    weight: 8,
-    args: { slot: SLOT, approver: SLOT },
-    async run(world, { slot, approver }) {
-      const { state, home } = world;
-      const [token, other] = [tokenIn(world, slot), tokenIn(world, approver)];
-      const body = { group: ON_CALL, ttl: ACCESS_SECONDS, reason: "incident" };
-      const asked = await world.ask("update", `${home}sys/approvals/access`, { token: token.id, body });
-      const entity = entityOf(world, token);
-      if ((asked.result === undefined) !== (entity === undefined))
-        throw new Violation(`the request is wrong: ${asked.text}`);
-      if (entity === undefined) return;
-      const about = { accessor: asked.data["id"] };
-      const { result, text } = await world.ask("update", `${home}sys/control-group/authorize`, {
-        token: other.id,
-        body: about,
-      });
-      if ((result === undefined) !== (approverOf(world, other, token) === undefined))
-        throw new Violation(`the decision is wrong: ${text}`);
-      if (result === undefined)
-        await world.ask("update", `${home}sys/approvals/withdraw`, { token: token.id, body: about });
-      else state.onCallUntilMs.set(entity, state.nowMs + ACCESS_SECONDS * 1000);
-    },
-  }),
 ];
-
-/** Returns the id of the group. */
-async function nameApprovers(world: World, users: readonly string[]): Promise<unknown> {
-  const members = users.flatMap((user) => world.state.entities.get(user) ?? []);
-  const path = `${world.home}identity/group/name/${APPROVERS}`;
-  const { id } = await world.operate("update", path, { member_entity_ids: members.map((member) => member.id) });
-  world.state.groups.set(APPROVERS, { policies: [], members });
-  return id;
-}
-
-/** Undefined unless the token works. */
-function entityOf({ state, home }: World, token: Token): Entity | undefined {
-  return (closureOf(state, home) ?? endOfToken(state, token)) === undefined ? token.entity : undefined;
-}
-
-function approverOf(world: World, token: Token, requester: Token): Entity | undefined {
-  const entity = entityOf(world, token);
-  return entity !== undefined && isApprover(world.state, entity, requester) ? entity : undefined;
-}

@@ -2,6 +2,7 @@
 
 import fc from "fast-check";
 import type { World } from "../world.ts";
+import { wait } from "./cluster.ts";
 import { defineStep, type StepKind } from "./step.ts";
 
 const NAMESPACE = fc.constantFrom("team/", "team/app/");
@@ -20,28 +21,34 @@ export async function createTeam(world: World): Promise<void> {
 
 const isUp = ({ state }: World): boolean => !state.isServerSealed;
 
-export const CLOSURE_STEPS: readonly StepKind[] = [
+export const LOCK_STEPS: readonly StepKind[] = [
   defineStep("lock", {
     weight: 4,
     withdraws: true,
     args: { namespace: NAMESPACE },
     applies: (world, { namespace }) => world.isOpen(namespace),
+    run: (world, { namespace }) => lock(world, namespace),
+  }),
+  defineStep("wait under a lock", {
+    weight: 7,
+    args: { namespace: NAMESPACE },
+    applies: (world) => world.isOpen("team/app/"),
     async run(world, { namespace }) {
-      await world.operate("update", `sys/namespaces/api-lock/lock/${namespace.slice(0, -1)}`, {});
-      world.state.locked.add(namespace);
+      await lock(world, namespace);
+      await wait(world);
+      await world.judge();
+      await unlock(world);
     },
   }),
   defineStep("unlock", {
     weight: 16,
     args: {},
     applies: (world) => isUp(world) && world.state.locked.size > 0 && world.state.sealed.size === 0,
-    async run(world) {
-      for (const namespace of [...world.state.locked].sort()) {
-        await world.operate("update", `sys/namespaces/api-lock/unlock/${namespace.slice(0, -1)}`, {});
-      }
-      world.state.locked.clear();
-    },
+    run: unlock,
   }),
+];
+
+export const SEAL_STEPS: readonly StepKind[] = [
   defineStep("seal namespace", {
     weight: 2,
     withdraws: true,
@@ -81,6 +88,18 @@ export const CLOSURE_STEPS: readonly StepKind[] = [
     },
   }),
 ];
+
+async function lock(world: World, namespace: string): Promise<void> {
+  await world.operate("update", `sys/namespaces/api-lock/lock/${namespace.slice(0, -1)}`, {});
+  world.state.locked.add(namespace);
+}
+
+async function unlock(world: World): Promise<void> {
+  for (const namespace of [...world.state.locked].sort()) {
+    await world.operate("update", `sys/namespaces/api-lock/unlock/${namespace.slice(0, -1)}`, {});
+  }
+  world.state.locked.clear();
+}
 
 async function unsealTeam(world: World): Promise<void> {
   for (const key of world.part(TeamShares).keys) await world.operate("update", `${TEAM}/unseal`, { key });

@@ -3,6 +3,7 @@
 import fc from "fast-check";
 import type { Access } from "../ways.ts";
 import type { World } from "../world.ts";
+import { administer } from "./administration.ts";
 import { writeSecret } from "./reads.ts";
 import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, type StepKind } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
@@ -15,7 +16,7 @@ export async function collect(world: World, access: Access, key: string): Promis
   world.observe(access, markers);
   if (markers.length === 0) return false;
   world.state.store(world.secret(key), ...markers);
-  await world.operate("delete", world.secret(key, "metadata"));
+  await administer(world, "secret", { action: "delete", names: { path: key }, through: "secret/metadata/*path" });
   return true;
 }
 

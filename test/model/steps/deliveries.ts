@@ -5,7 +5,7 @@ import { type Delivery, Outside } from "../server/outside.ts";
 import { Violation } from "../violation.ts";
 import type { Access } from "../ways.ts";
 import type { Part, World } from "../world.ts";
-import { Follower } from "./references.ts";
+import { Followers } from "./references.ts";
 import { KEYS } from "./step.ts";
 
 /** Maps the names of the links to their folders. A link's name is also its prefix in the vault. */
@@ -26,7 +26,7 @@ export class Deliveries implements Part {
   async runJobs(): Promise<void> {
     const world = this.#world;
     await world.cluster.runJobs();
-    await world.part(Follower).afterJobs();
+    await world.part(Followers).afterJobs();
     for (const key of KEYS) {
       const accesses = [this.#ofWebhook(key), ...Object.keys(LINK_FOLDERS).map((link) => this.#ofLink(link, key))];
       for (const access of accesses) if (access !== undefined) world.observe(access, []);

@@ -2,25 +2,54 @@
 
 import { present } from "@strongroom/runtime";
 import fc from "fast-check";
+import { DEFAULT, setEnd } from "../rules/origin.ts";
 import type { Entity } from "../rules/state.ts";
 import type { World } from "../world.ts";
-import { TOOLS } from "./policies.ts";
-import { defineStep, homeIsOpen, placeIsOpen, SOME_POLICIES, type StepKind, USER, USERS } from "./step.ts";
+import { administer, type Change } from "./administration.ts";
+import { TOOLS } from "./powers.ts";
+import { defineStep, hasEntity, homeIsOpen, JOB, PERSON, SOME_POLICIES, type StepKind, USER, USERS } from "./step.ts";
 import { endAccess } from "./tokens.ts";
 
 const GROUP = fc.constantFrom("staff", "admins");
 
-export async function writeUser(world: World, user: string, own: readonly string[]): Promise<void> {
+export async function writeUser(world: World, username: string, own: readonly string[]): Promise<void> {
   const policies = [...own, TOOLS];
-  await world.operate("update", `${world.home}auth/userpass/users/${user}`, {
-    password: "pw",
-    token_policies: policies,
-  });
-  world.state.users.set(user, { policies });
+  await administer(world, "user", { names: { username }, body: { password: "pw", token_policies: policies } });
+  world.state.users.set(username, { policies: [...policies, DEFAULT] });
 }
 
-const hasEntity = (world: World, { user }: { readonly user: string }): boolean =>
-  homeIsOpen(world) && world.state.entities.has(user);
+/** `users` are the names of aliases. Those without an entity are left out. */
+export async function writeGroup(
+  world: World,
+  name: string,
+  { policies, users }: { readonly policies: readonly string[]; readonly users: readonly string[] },
+  settings: object = {},
+): Promise<void> {
+  const { entities, groups } = world.state;
+  const members = [...new Set(users.flatMap((user) => entities.get(user) ?? []))];
+  const known = groups.get(name)?.id;
+  const body = { policies, member_entity_ids: members.map(({ id }) => id), ...settings };
+  const { id = known } = await administer(world, "group", { names: { name, id: known }, body });
+  groups.set(name, { id: id as string, policies, members });
+}
+
+export function entityOf({ state }: World, user: string): Entity {
+  return present(state.entities.get(user), "the user has logged in");
+}
+
+export async function setPolicies(world: World, user: string, policies: readonly string[]): Promise<void> {
+  (await changeEntity(world, user, { body: { policies } })).policies = policies;
+}
+
+/** Several kinds of steps disable an entity. */
+export const ENABLE_ENTITY: StepKind = defineStep("enable entity", {
+  weight: 16,
+  args: { user: PERSON },
+  applies: (world, { user }) => homeIsOpen(world) && world.state.entities.get(user)?.isDisabled === true,
+  async run(world, { user }) {
+    (await changeEntity(world, user, { body: { disabled: false } })).isDisabled = false;
+  },
+});
 
 export const PEOPLE_STEPS: readonly StepKind[] = [
   defineStep("write user", {
@@ -35,78 +64,54 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     args: { user: USER },
     applies: homeIsOpen,
     async run(world, { user }) {
-      await world.operate("delete", `${world.home}auth/userpass/users/${user}`);
+      await administer(world, "user", { action: "delete", names: { username: user } });
       world.state.users.delete(user);
     },
   }),
   defineStep("set policies of entity", {
     weight: 3,
-    args: { user: USER, policies: SOME_POLICIES },
+    args: { user: PERSON, policies: SOME_POLICIES },
     applies: hasEntity,
-    async run(world, { user, policies }) {
-      (await changeEntity(world, user, { policies })).policies = policies;
-    },
+    run: (world, { user, policies }) => setPolicies(world, user, policies),
   }),
   defineStep("disable entity", {
     weight: 2,
     withdraws: true,
-    args: { user: USER },
+    args: { user: PERSON },
     applies: hasEntity,
     async run(world, { user }) {
-      (await changeEntity(world, user, { disabled: true })).isDisabled = true;
-    },
-  }),
-  defineStep("enable entity", {
-    weight: 10,
-    args: { user: USER },
-    applies: (world, { user }) => homeIsOpen(world) && world.state.entities.get(user)?.isDisabled === true,
-    async run(world, { user }) {
-      (await changeEntity(world, user, { disabled: false })).isDisabled = false;
+      (await changeEntity(world, user, { body: { disabled: true } })).isDisabled = true;
     },
   }),
   defineStep("delete entity", {
     weight: 1,
     withdraws: true,
-    args: { user: USER },
+    args: { user: PERSON },
     applies: hasEntity,
     async run(world, { user }) {
-      const entity = entityOf(world, user);
-      await world.operate("delete", `${world.home}identity/entity/id/${entity.id}`);
-      entity.isDeleted = true;
-      world.state.entities.delete(user);
-    },
-  }),
-  defineStep("offboard", {
-    weight: 1,
-    withdraws: true,
-    args: { user: USER },
-    applies: (world, args) => hasEntity(world, args) && placeIsOpen(world),
-    async run(world, { user }) {
-      const entity = entityOf(world, user);
-      await world.cluster.sweepDuring(world.operate("update", `${world.home}sys/offboard/${entity.id}`, {}));
-      entity.isDisabled = true;
-      endAccess(world, (token) => token.entity === entity);
+      const { state } = world;
+      const body = { entity_ids: [entityOf(world, user).id] };
+      const entity = await changeEntity(world, user, { action: "delete", body });
+      Object.assign(entity, { isDeleted: true, policies: [] });
+      for (const group of state.groups.values()) group.members = group.members.filter((each) => each !== entity);
+      for (const [alias, each] of state.entities) if (each === entity) state.entities.delete(alias);
+      setEnd(state, entity, state.nowMs);
     },
   }),
   defineStep("write group", {
     weight: 4,
-    args: { group: GROUP, policies: SOME_POLICIES, users: fc.subarray([...USERS]) },
+    args: { group: GROUP, policies: SOME_POLICIES, users: fc.subarray([...USERS, JOB]) },
     applies: homeIsOpen,
-    async run(world, { group, policies, users }) {
-      const members = users.flatMap((user) => world.state.entities.get(user) ?? []);
-      const body = { policies, member_entity_ids: members.map(({ id }) => id) };
-      await world.operate("update", `${world.home}identity/group/name/${group}`, body);
-      world.state.groups.set(group, { policies, members });
-    },
+    run: (world, { group, ...settings }) => writeGroup(world, group, settings),
   }),
   defineStep("delete group", {
     weight: 2,
     withdraws: true,
-    args: { group: GROUP },
-    applies: (world, { group }) => homeIsOpen(world) && world.state.groups.has(group),
-    async run(world, { group }) {
-      await world.operate("delete", `${world.home}identity/group/name/${group}`);
-      world.state.groups.delete(group);
+    args: { name: GROUP },
+    applies: (world, { name }) => homeIsOpen(world) && world.state.groups.has(name),
+    async run(world, { name }) {
+      await administer(world, "group", { action: "delete", names: { name, id: world.state.groups.get(name)?.id } });
+      world.state.groups.delete(name);
     },
   }),
   defineStep("replace auth method", {
@@ -115,22 +120,19 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     args: {},
     applies: homeIsOpen,
     async run(world) {
-      const mount = `${world.home}sys/auth/userpass`;
-      await world.cluster.sweepDuring(world.operate("delete", mount));
+      const names = { path: "userpass" };
+      await world.cluster.sweepDuring(administer(world, "auth method", { action: "delete", names }));
       endAccess(world, ({ user }) => user !== undefined);
-      world.state.entities.clear();
-      await world.operate("update", mount, { type: "userpass" });
+      for (const user of USERS) world.state.entities.delete(user);
+      await administer(world, "auth method", { names, body: { type: "userpass" } });
       for (const user of USERS) await writeUser(world, user, ["p1"]);
     },
   }),
 ];
 
-function entityOf({ state }: World, user: string): Entity {
-  return present(state.entities.get(user), "the user has logged in");
-}
-
-async function changeEntity(world: World, user: string, body: Record<string, unknown>): Promise<Entity> {
+async function changeEntity(world: World, user: string, change: Omit<Change, "names">): Promise<Entity> {
   const entity = entityOf(world, user);
-  await world.operate("update", `${world.home}identity/entity/id/${entity.id}`, body);
+  const { name } = await world.operate("read", `${world.home}identity/entity/id/${entity.id}`);
+  await administer(world, "entity", { ...change, names: { id: entity.id, name: name as string } });
   return entity;
 }

@@ -4,6 +4,8 @@ import fc from "fast-check";
 import { APPROVERS } from "../rules/access.ts";
 import { type Capability, policyText, type Rule } from "../rules/policy.ts";
 import type { World } from "../world.ts";
+import { WRITES } from "../writes.ts";
+import { administer } from "./administration.ts";
 import { defineStep, homeIsOpen, POLICY, type StepKind } from "./step.ts";
 
 const LEVELS = {
@@ -11,15 +13,18 @@ const LEVELS = {
   write: ["create", "update", "patch", "delete", "recover"],
   read: ["read", "list"],
   gated: ["create", "read", "update", "patch", "delete", "list", "recover"],
+  "gated writes": ["create", "read", "update", "patch", "delete", "list", "recover"],
   deny: ["deny"],
 } as const satisfies Record<string, readonly Capability[]>;
+
+const GATED: Partial<Record<keyof typeof LEVELS, readonly Capability[]>> = {
+  gated: ["read"],
+  "gated writes": ["create", "update", "patch"],
+};
 
 type Grants = Readonly<Record<string, keyof typeof LEVELS>>;
 
 export const GENEROUS: Grants = { "secret/data/*": "all", "secret/metadata/*": "all", "plain/*": "all" };
-
-/** The endpoints that move values, but no value other than the follower's. Every user has this policy. */
-export const TOOLS = "tools";
 
 /** Shorter than the step `wait`, so that the policy ends within the next one. */
 const TTL_SECONDS = 20;
@@ -32,17 +37,6 @@ const PATTERN = fc.constantFrom(
 
 export async function writePolicy(world: World, name: string, grants: Grants): Promise<void> {
   await writeRules(world, name, rulesOf(world, grants));
-}
-
-export async function writeTools(world: World): Promise<void> {
-  await writeRules(world, TOOLS, [
-    ...["copy", "copy/*", "move", "move/*", "rotate/*"].map((each) => inPlace(world, `secret/${each}`, ["update"])),
-    ...["links/*", "rotation/*"].map((each) => inPlace(world, `secret/${each}`, ["create", "update", "sudo"])),
-    inPlace(world, "followers/*", ["create", "read", "update", "sudo"]),
-    { pattern: "auth/token/create", capabilities: ["update"] },
-    { pattern: "sys/control-group/authorize", capabilities: ["update"] },
-    { pattern: "cubbyhole/*", capabilities: ["create", "read", "update"] },
-  ]);
 }
 
 export const POLICY_STEPS: readonly StepKind[] = [
@@ -74,7 +68,7 @@ export const POLICY_STEPS: readonly StepKind[] = [
     args: { name: POLICY },
     applies: homeIsOpen,
     async run(world, { name }) {
-      await world.operate("delete", `${world.home}sys/policies/acl/${name}`);
+      await administer(world, "policy", { action: "delete", names: { name } });
       world.state.policies.delete(name);
     },
   }),
@@ -101,23 +95,30 @@ export const POLICY_STEPS: readonly StepKind[] = [
   }),
 ];
 
-async function writeRules(world: World, name: string, rules: readonly Rule[], fields: object = {}): Promise<void> {
+export async function writeRules(
+  world: World,
+  name: string,
+  rules: readonly Rule[],
+  fields: object = {},
+): Promise<void> {
   const { state } = world;
-  await world.operate("update", `${world.home}sys/policies/acl/${name}`, { policy: policyText(rules), ...fields });
+  const body = { policy: policyText(rules), ...fields };
+  const through = Object.keys(fields).length > 0 ? WRITES.policy : undefined;
+  await administer(world, "policy", { names: { name }, body, through });
   const continues = state.rulesOf(name) !== undefined || "restored_from" in fields;
   state.policyVersions.set(name, [...((continues && state.policyVersions.get(name)) || []), rules]);
   state.policies.set(name, rules);
   state.policyEnds.delete(name);
 }
 
-function rulesOf(world: World, grants: Grants): readonly Rule[] {
+export function rulesOf(world: World, grants: Grants): readonly Rule[] {
   return Object.entries(grants).map(([pattern, level]) => ({
     ...inPlace(world, pattern, LEVELS[level]),
-    approvers: level === "gated" ? APPROVERS : undefined,
+    gate: GATED[level] && { approvers: APPROVERS, capabilities: GATED[level] },
   }));
 }
 
 /** A policy names the paths of a namespace below its own with that namespace. */
-function inPlace({ home, place }: World, pattern: string, capabilities: readonly Capability[]): Rule {
+export function inPlace({ home, place }: World, pattern: string, capabilities: readonly Capability[]): Rule {
   return { pattern: place.slice(home.length) + pattern, capabilities };
 }

@@ -2,15 +2,16 @@
 
 import fc from "fast-check";
 import { markersIn } from "../markers.ts";
-import { mayUpdate } from "../rules/access.ts";
+import { isGated, may, mayBeGated } from "../rules/access.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
+import { administer } from "./administration.ts";
 import { CLIENT, defineStep, KEY, KEYS, placeIsOpen, SLOT, type StepKind } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
 
 export async function writeSecret(world: World, key: string): Promise<void> {
-  const path = world.secret(key);
-  await world.operate("update", path, { data: { value: world.newValue(path) } });
+  const body = { data: { value: world.newValue(world.secret(key)) } };
+  await administer(world, "secret", { names: { path: key }, body });
 }
 
 export async function writePlain(world: World): Promise<void> {
@@ -20,29 +21,35 @@ export async function writePlain(world: World): Promise<void> {
 
 const plainPath = ({ place }: World): string => `${place}plain/note`;
 
+export const WRITE: StepKind = defineStep("write", {
+  weight: 8,
+  args: { key: KEY },
+  applies: placeIsOpen,
+  run: (world, { key }) => writeSecret(world, key),
+});
+
 export const READ_STEPS: readonly StepKind[] = [
-  defineStep("write", {
-    weight: 14,
-    args: { key: KEY },
-    applies: placeIsOpen,
-    run: (world, { key }) => writeSecret(world, key),
-  }),
   defineStep("write batch", {
     weight: 4,
     args: { client: CLIENT, keys: fc.shuffledSubarray([...KEYS], { minLength: 1 }) },
     applies: placeIsOpen,
     async run(world, { client, keys }) {
-      const writer = tokenIn(world, client);
+      const [{ state }, writer] = [world, tokenIn(world, client)];
       const values = new Map(keys.map((key) => [world.secret(key), world.newValue(world.secret(key))]));
       const writes = [...values].map(([path, value]) => [path.slice(world.home.length), { data: { value } }]);
       const body = { writes: Object.fromEntries(writes) };
       const { result, text } = await world.ask("update", `${world.home}sys/batch-write`, { token: writer.id, body });
-      const isPermitted = [...values.keys()].every((path) => mayUpdate(world.state, writer, path));
-      if (isPermitted !== (result !== undefined)) throw new Violation(`the model disagrees with a batch: ${text}`);
+      const [paths, isWritten] = [[...values.keys()], result !== undefined];
+      const isPermitted = paths.every(
+        (path) => may(state, writer, "update", path) && !isGated(state, writer, "update", path),
+      );
+      const isInDoubt = paths.some((path) => mayBeGated(state, writer, "update", path));
+      if (isWritten ? !isPermitted : isPermitted && !isInDoubt)
+        throw new Violation(`the model disagrees with a batch: ${text}`);
       for (const [path, value] of values) {
         const { markers } = await world.cluster.send("read", path);
-        if (markers.includes(value) !== isPermitted) throw new Violation(`a batch was written in part: ${path}`);
-        if (!isPermitted) world.state.values.get(path)?.pop();
+        if (markers.includes(value) !== isWritten) throw new Violation(`a batch was written in part: ${path}`);
+        if (!isWritten) state.values.get(path)?.pop();
       }
     },
   }),

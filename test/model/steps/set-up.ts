@@ -1,24 +1,32 @@
-/** The state in which every run begins: users who may do everything, their tokens, some secrets, a webhook, a link and a reference. */
+/**
+ * The state in which a run begins: users who may do nearly everything, their tokens and some secrets. If the run has steps
+ * for them, there is also a snapshot, a webhook, a link and a reference. In a run about timed access, only members may
+ * hand access on. A run about gates begins with one that no client has yet.
+ */
 
 import { present } from "@strongroom/runtime";
 import { authOf } from "@strongroom/system/testing";
 import { MARKER_POLICY } from "../markers.ts";
+import { Lasting } from "../oracles/lasting.ts";
 import type { World } from "../world.ts";
-import { writeApprovers } from "./approvals.ts";
+import { APPROVAL_STEPS, nameApprovers } from "./approvals.ts";
 import { createTeam } from "./closures.ts";
 import { Deliveries } from "./deliveries.ts";
+import { MEMBERSHIP_STEPS, writeOnCall } from "./memberships.ts";
+import type { Mix } from "./mix.ts";
 import { writeUser } from "./people.ts";
-import { GENEROUS, writePolicy, writeTools } from "./policies.ts";
+import { GENEROUS, writePolicy } from "./policies.ts";
+import { writeTools } from "./powers.ts";
 import { writePlain, writeSecret } from "./reads.ts";
-import { writeReference } from "./references.ts";
-import { loadSnapshot } from "./snapshots.ts";
-import { writeLink, writeWebhook } from "./standing.ts";
+import { REFERENCE_STEPS, writeReference } from "./references.ts";
+import { loadSnapshot, SNAPSHOT_STEPS } from "./snapshots.ts";
+import { LINK_STEPS, WEBHOOK_STEPS, writeLink, writeWebhook } from "./standing.ts";
 import { KEYS, USERS } from "./step.ts";
 import { logIn, Slots } from "./tokens.ts";
 
 const DAY_SECONDS = 86_400;
 
-export async function setUp(world: World): Promise<void> {
+export async function setUp(world: World, { theme, groups }: Mix): Promise<void> {
   const { home, place } = world;
   await world.part(Deliveries).outside.listen();
   await createTeam(world);
@@ -35,15 +43,20 @@ export async function setUp(world: World): Promise<void> {
   await logIn(world, { slot: "t2", user: "ann", type: "batch", ttlSeconds: DAY_SECONDS });
   await logIn(world, { slot: "t3", user: "bob", type: "service", ttlSeconds: DAY_SECONDS });
   await addAdministrators(world);
-  await writeApprovers(world);
+  await nameApprovers(world, USERS);
+  await writeOnCall(world);
   for (const key of KEYS) await writeSecret(world, key);
   await writePlain(world);
-  await loadSnapshot(world);
-  await writeWebhook(world, { client: "t1", key: "app/deep/key" });
-  await writeLink(world, { client: "t3", link: "app", chosen: ["p1"] });
-  await writeReference(world, { client: "t1", key: "app/db" });
+  if (groups.includes(SNAPSHOT_STEPS)) await loadSnapshot(world);
+  if (groups.includes(WEBHOOK_STEPS)) await writeWebhook(world, { client: "t1", key: "app/deep/key" });
+  if (groups.includes(LINK_STEPS)) await writeLink(world, { client: "t3", link: "app", chosen: ["p1"] });
+  if (groups.includes(REFERENCE_STEPS))
+    await writeReference(world, { client: "t1", follower: "app", source: "app/db" });
+  world.part(Lasting);
   // The reference has taken a value, which the first step must not make look forbidden.
   await world.judge();
+  if (theme.includes(MEMBERSHIP_STEPS)) await writeTools(world, []);
+  if (theme.includes(APPROVAL_STEPS)) await writePolicy(world, "p2", { ...GENEROUS, "secret/data/*": "gated" });
 }
 
 /** The operator has the root token. The stranger may do everything in a namespace beside `team/`. */
@@ -55,7 +68,14 @@ async function addAdministrators(world: World): Promise<void> {
   const { result } = await world.ask("update", "other/auth/token/create", { body: { policies: ["p1"] } });
   const stranger = authOf(present(result, "the operator creates a token"));
   const { accessor } = await world.operate("read", "auth/token/lookup-self");
-  const lasting = { kind: "token", type: "service", expiresMs: Number.POSITIVE_INFINITY, isRevoked: false } as const;
+  const lasting = {
+    kind: "token",
+    type: "service",
+    expiresMs: Number.POSITIVE_INFINITY,
+    isRevoked: false,
+    issuer: "an operator",
+    bounds: [],
+  } as const;
   const { rootToken } = world.cluster.nodes[0];
   world
     .part(Slots)

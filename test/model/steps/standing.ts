@@ -3,7 +3,7 @@
 import { present } from "@strongroom/runtime";
 import fc from "fast-check";
 import { refusalOf } from "../rules/access.ts";
-import type { Standing, Token } from "../rules/state.ts";
+import { delegate } from "../rules/origin.ts";
 import type { World } from "../world.ts";
 import { Deliveries, LINK_FOLDERS } from "./deliveries.ts";
 import { CLIENT, defineStep, KEY, POLICIES, placeIsOpen, SLOT, type StepKind } from "./step.ts";
@@ -22,7 +22,7 @@ export async function writeLink(
   const target = { ...world.part(Deliveries).outside.vault.fields(), prefix: `${link}--`, overwrite: true };
   const body = { ...target, direction: "push", folder: LINK_FOLDERS[link] || "/", interval: PERIOD, policies: chosen };
   const { result } = await world.ask("update", path, { token: owner.id, body });
-  if (result !== undefined) bind(world, { path, owner, chosen });
+  if (result !== undefined) delegate(world.state, { path, owner, chosen });
 }
 
 export async function writeWebhook(
@@ -33,10 +33,10 @@ export async function writeWebhook(
   const { webhookUrl } = world.part(Deliveries).outside;
   const body = { period: PERIOD, key: "value", password_policy: "marker", webhook_url: webhookUrl };
   const { result } = await world.ask("update", path, { token: owner.id, body });
-  if (result !== undefined) bind(world, { path, owner });
+  if (result !== undefined) delegate(world.state, { path, owner });
 }
 
-export const STANDING_STEPS: readonly StepKind[] = [
+export const LINK_STEPS: readonly StepKind[] = [
   defineStep("write link", {
     weight: 7,
     args: {
@@ -45,29 +45,6 @@ export const STANDING_STEPS: readonly StepKind[] = [
       chosen: fc.oneof(fc.constant(["p1"]), fc.subarray([...POLICIES], { minLength: 1 })),
     },
     run: writeLink,
-  }),
-  defineStep("write webhook", { weight: 5, args: { client: CLIENT, key: KEY }, run: writeWebhook }),
-  defineStep("edit rotation", {
-    weight: 4,
-    args: { client: fc.oneof(SLOT, fc.constant("operator")), key: KEY },
-    applies: (world, { key }) => world.state.standing.has(world.secret(key, "rotation")),
-    async run(world, { client, key }) {
-      const [owner, path] = [tokenIn(world, client), world.secret(key, "rotation")];
-      const recipient = world.state.standing.get(path);
-      const isRunning = recipient && !refusalOf(world.state, { way: "webhook", recipient, path: world.secret(key) });
-      const { result } = await world.ask("update", path, { token: owner.id, body: { period: PERIOD } });
-      // An edit that does not name the destination must not revive a webhook whose owner has lost access.
-      if (result !== undefined && isRunning) bind(world, { path, owner });
-    },
-  }),
-  defineStep("rotate now", {
-    weight: 5,
-    args: { client: fc.oneof(fc.constant("operator"), SLOT), key: KEY },
-    applies: (world, { key }) =>
-      world.state.standing.has(world.secret(key, "rotation")) &&
-      world.state.nowMs >= world.part(Deliveries).claimEndsMs,
-    run: (world, { client, key }) =>
-      world.ask("update", world.secret(key, "rotate"), { token: tokenIn(world, client).id }),
   }),
   defineStep("delete link", {
     weight: 1,
@@ -80,6 +57,36 @@ export const STANDING_STEPS: readonly StepKind[] = [
       world.state.standing.delete(path);
     },
   }),
+];
+
+export const WEBHOOK_STEPS: readonly StepKind[] = [
+  defineStep("write webhook", { weight: 5, args: { client: CLIENT, key: KEY }, run: writeWebhook }),
+  defineStep("edit rotation", {
+    weight: 4,
+    args: { client: fc.oneof(SLOT, fc.constant("operator")), key: KEY },
+    applies: (world, { key }) => world.state.standing.has(world.secret(key, "rotation")),
+    async run(world, { client, key }) {
+      const [owner, path] = [tokenIn(world, client), world.secret(key, "rotation")];
+      const recipient = world.state.standing.get(path);
+      const isRunning = recipient && !refusalOf(world.state, { way: "webhook", recipient, path: world.secret(key) });
+      const { result } = await world.ask("update", path, { token: owner.id, body: { period: PERIOD } });
+      // An edit that does not name the destination must not revive a webhook whose owner has lost access.
+      if (result !== undefined && isRunning) delegate(world.state, { path, owner });
+    },
+  }),
+  defineStep("rotate now", {
+    weight: 5,
+    args: { client: fc.oneof(fc.constant("operator"), SLOT), key: KEY },
+    applies: (world, { key }) =>
+      world.state.standing.has(world.secret(key, "rotation")) &&
+      world.state.nowMs >= world.part(Deliveries).claimEndsMs,
+    run: (world, { client, key }) =>
+      world.ask("update", world.secret(key, "rotate"), { token: tokenIn(world, client).id }),
+  }),
+];
+
+/** These steps concern links, webhooks and references alike. */
+export const STANDING_STEPS: readonly StepKind[] = [
   defineStep("stop standing access", {
     weight: 2,
     withdraws: true,
@@ -106,7 +113,3 @@ export const STANDING_STEPS: readonly StepKind[] = [
     },
   }),
 ];
-
-function bind({ state }: World, standing: Pick<Standing, "path" | "chosen"> & { readonly owner: Token }): void {
-  state.standing.set(standing.path, { kind: "standing", isCutOff: false, ...standing });
-}

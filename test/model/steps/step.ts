@@ -42,19 +42,28 @@ export function defineStep<A extends object>(name: string, definition: Definitio
 /** An operator can change nothing in a namespace that is sealed or locked. */
 export const homeIsOpen = (world: World): boolean => world.isOpen(world.home);
 export const placeIsOpen = (world: World): boolean => world.isOpen(world.place);
+export const hasEntity = (world: World, { user }: { readonly user: string }): boolean =>
+  homeIsOpen(world) && world.state.entities.has(user);
 
 export const USERS = ["ann", "bob"] as const;
+/** The alias of the entity that the token role `job` gives. */
+export const JOB = "job";
 export const POLICIES = ["p1", "p2", "p3"] as const;
 export const KEYS = ["app/db", "app/deep/key", "misc/note"] as const;
 /** The names under which clients keep their tokens. A login replaces the token of a slot. */
 const SLOTS = ["t1", "t2", "t3"] as const;
 
 export const USER = fc.constantFrom(...USERS);
+export const PERSON = fc.constantFrom(...USERS, ...USERS, JOB);
 /** Most tokens have `p1`. */
 export const POLICY = fc.constantFrom("p1", ...POLICIES);
 export const SOME_POLICIES = fc.subarray([...POLICIES]);
 export const KEY = fc.constantFrom(...KEYS);
+/** True for a client that also asks for what the model forbids. Most steps of that kind are skipped, since they change nothing. */
+export const INSISTS = fc.constantFrom(false, false, false, true);
 export const SLOT = fc.constantFrom(...SLOTS);
 /** The stranger administers another namespace. */
 export const CLIENT = fc.oneof({ weight: 15, arbitrary: SLOT }, { weight: 1, arbitrary: fc.constant("stranger") });
-export const TOKEN_TYPE = fc.constantFrom("service", "batch");
+export const TOKEN_TYPE = fc.constantFrom("service", "service", "batch");
+/** A token or lease of 100 seconds ends during a wait, never between two other steps. */
+export const TTL_SECONDS = fc.constantFrom(86_400, 86_400, 100);

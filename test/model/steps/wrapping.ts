@@ -1,22 +1,19 @@
-/** Steps that wrap the response to a read, and unwrap it. */
+/** Steps that wrap the response to a read, and rewrap and unwrap it. */
 
 import { present } from "@strongroom/runtime";
 import { wrapOf } from "@strongroom/system/testing";
 import fc from "fast-check";
+import { judgeLifetime } from "../oracles/lasting.ts";
 import { notPredicted } from "../oracles/predicted.ts";
 import { refusalOf } from "../rules/access.ts";
-import type { Parcel } from "../rules/state.ts";
+import { boundsOf } from "../rules/origin.ts";
 import { Violation } from "../violation.ts";
 import { describe } from "../world.ts";
-import { CLIENT, defineStep, KEY, type StepKind } from "./step.ts";
+import { CLIENT, defineStep, KEY, placeIsOpen, type StepKind } from "./step.ts";
 import { tokenIn } from "./tokens.ts";
 
 /** Ends during the second wait. */
 const TTL_SECONDS = 50;
-
-class Wrapped {
-  latest: Parcel | undefined;
-}
 
 export const WRAPPING_STEPS: readonly StepKind[] = [
   defineStep("wrap", {
@@ -30,23 +27,43 @@ export const WRAPPING_STEPS: readonly StepKind[] = [
       if (answer.result === undefined) return world.expect(access, answer);
       const fault = refusalOf(state, access) ?? (await notPredicted(cluster, access));
       if (fault !== undefined) throw new Violation(`${describe(access)} got a wrapping token, but ${fault}`);
-      const expiresMs = state.nowMs + TTL_SECONDS * 1000;
-      world.part(Wrapped).latest = {
+      const [{ token: id, ttlSeconds }, bounds] = [wrapOf(answer.result), boundsOf(state, recipient, path, "read")];
+      const expiresMs = state.nowMs + ttlSeconds * 1000;
+      state.parcel = {
         kind: "parcel",
-        id: wrapOf(answer.result).token,
+        id,
         path,
+        owner: recipient,
+        bounds,
         expiresMs,
         isOpened: false,
+        isCutOff: false,
       };
+      judgeLifetime(world, `the ${describe(access)}`, state.parcel, { ttlSeconds: TTL_SECONDS });
+    },
+  }),
+  defineStep("rewrap", {
+    weight: 3,
+    args: {},
+    applies: (world) => placeIsOpen(world) && world.state.parcel !== undefined,
+    async run(world) {
+      const { state } = world;
+      const parcel = present(state.parcel, "a response is wrapped");
+      const { result } = await world.ask("update", `${world.place}sys/wrapping/rewrap`, { body: { token: parcel.id } });
+      if (result === undefined) return;
+      const reason = refusalOf(state, { way: "unwrap", recipient: parcel, path: parcel.path });
+      if (reason !== undefined) throw new Violation(`a wrapping token is replaced, but ${reason}`);
+      const { token: id, ttlSeconds } = wrapOf(result);
+      state.parcel = { ...parcel, id, expiresMs: state.nowMs + ttlSeconds * 1000 };
     },
   }),
   defineStep("unwrap", {
     weight: 8,
     args: { at: fc.constantFrom("own namespace", "root namespace", "cubbyhole") },
-    applies: (world) => world.part(Wrapped).latest !== undefined,
+    applies: (world) => world.state.parcel !== undefined,
     async run(world, { at }) {
       const { cluster, place } = world;
-      const parcel = present(world.part(Wrapped).latest, "a response is wrapped");
+      const parcel = present(world.state.parcel, "a response is wrapped");
       const options = { token: parcel.id };
       const answer = await (at === "cubbyhole"
         ? cluster.send("read", `${place}cubbyhole/response`, options)

@@ -127,6 +127,8 @@ export interface TestNodeOptions {
   readonly kdf?: PasswordHasher;
   readonly auditDevices?: AuditDevicesView;
   readonly backups?: CoreDependencies["backups"];
+  /** Returns the nodes whose audit streams a search reads (default: this one). */
+  readonly members?: () => readonly TestNode[];
   /** Run background work, as one worker of a node does (default true); false if the test does that work itself. */
   readonly background?: boolean;
 }
@@ -239,15 +241,13 @@ export class TestNode {
       logger: silentLogger,
       metrics,
       auditDisk: this.auditDisk,
-      auditMembers: async () => [
-        {
-          nodeId: 1,
-          name: "node-1",
-          search: async (query) => searchStreams(this.auditDisk, query),
-          tail: (question) =>
-            tailBatch(question, { disk: this.auditDisk, salt: new AuditSalt(this.barrier), clock, timers }),
-        },
-      ],
+      auditMembers: async () =>
+        (options.members?.() ?? [this]).map(({ auditDisk: disk, barrier }, index) => ({
+          nodeId: index + 1,
+          name: `node-${index + 1}`,
+          search: async (query) => searchStreams(disk, query),
+          tail: (question) => tailBatch(question, { disk, salt: new AuditSalt(barrier), clock, timers }),
+        })),
       logs: this.logs,
       allMetrics: async () => [metrics.snapshot()],
       version: "0.1.0",

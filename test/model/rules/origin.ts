@@ -1,0 +1,90 @@
+/** Where access comes from: the policies of a token, its creators, and the memberships that it depends on. */
+
+import { type Capability, gates, grants, type Rule } from "./policy.ts";
+import type { Bound, Entity, Membership, Standing, State, Token } from "./state.ts";
+
+/** A group whose memberships have an end, and its policy. */
+export const ON_CALL = "on-call";
+export const DEFAULT = "default";
+
+/** Returns the token, its parent, and so on. */
+export function ancestorsOf(token: Token): readonly Token[] {
+  return [token, ...(token.parent ? ancestorsOf(token.parent) : [])];
+}
+
+/** Returns the token, its creator, and so on. */
+export function lineOf(token: Token): readonly Token[] {
+  return [token, ...(token.creator ? lineOf(token.creator) : [])];
+}
+
+/** True if one entity stands behind both tokens: as their own, or as that of a creator. */
+export function isSamePerson(one: Token, other: Token): boolean {
+  return lineOf(one).some(({ entity }) => entity !== undefined && lineOf(other).some((each) => each.entity === entity));
+}
+
+/** Returns the creators whose gates the token meets. */
+export function gatekeepersOf({ creator, keepsGates }: Token): readonly Token[] {
+  return creator !== undefined && keepsGates ? [creator, ...gatekeepersOf(creator)] : [];
+}
+
+/** A token keeps the policies that it was issued with. Those of its entity and groups are always today's. */
+export function policiesOf(state: State, { entity, policies }: Pick<Token, "entity" | "policies">): readonly string[] {
+  if (entity === undefined) return policies;
+  const joined = [...state.groups.values()].filter(({ members }) => members.includes(entity));
+  const onCall = membershipsOf(state, entity).length > 0 ? [ON_CALL] : [];
+  return [...policies, ...entity.policies, ...onCall, ...joined.flatMap((group) => group.policies)];
+}
+
+export function rulesOf(state: State, names: readonly string[]): readonly Rule[] {
+  return names.flatMap((name) => state.rulesOf(name) ?? []);
+}
+
+/** Returns the running memberships of an entity. After a merge it may have several, which end together. */
+export function membershipsOf({ memberships, nowMs }: State, entity: Entity | undefined): readonly Membership[] {
+  return memberships.filter((each) => each.entity === entity && nowMs < each.endMs);
+}
+
+/** Moves the end of the entity's membership, or begins one. */
+export function setEnd(state: State, entity: Entity, endMs: number): void {
+  const running = membershipsOf(state, entity);
+  for (const membership of running) membership.endMs = endMs;
+  if (running.length === 0) state.memberships.push({ entity, endMs });
+}
+
+/**
+ * Returns the bounds of what a token makes at a path: the token's own, and each membership without which it could not use
+ * one of the capabilities at once. A creator's membership counts if it lifts that creator's gate.
+ */
+export function boundsOf(
+  state: State,
+  token: Token,
+  path: string,
+  ...capabilities: Capability[]
+): readonly Membership[] {
+  const [own, keepers] = [path.slice(token.namespace.length), [token, ...gatekeepersOf(token)]];
+  const allows = (capability: Capability, absent?: Entity): boolean => {
+    const rules = (each: Token) =>
+      rulesOf(
+        state,
+        policiesOf(state, each).filter((name) => name !== ON_CALL || each.entity !== absent),
+      );
+    return grants(rules(token), capability, own) && !keepers.some((each) => gates(rules(each), capability, own));
+  };
+  const needed = keepers.filter(({ entity }) => capabilities.some((each) => allows(each) && !allows(each, entity)));
+  return [...token.bounds, ...needed.flatMap(({ entity }) => membershipsOf(state, entity))];
+}
+
+/** Records a link, webhook or reference that a token has written. */
+export function delegate(state: State, standing: Pick<Standing, "path" | "owner" | "chosen">): void {
+  const bounds = boundsOf(state, standing.owner, standing.path, "sudo");
+  state.standing.set(standing.path, { kind: "standing", isCutOff: false, bounds, ...standing });
+}
+
+/** Returns infinity for what has no bound. */
+export function endOfBounds({ bounds }: Bound): number {
+  return Math.min(...bounds.map(({ endMs }) => endMs));
+}
+
+export function hasLapsed({ nowMs }: State, bound: Bound): boolean {
+  return nowMs >= endOfBounds(bound);
+}

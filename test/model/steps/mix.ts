@@ -1,0 +1,68 @@
+/**
+ * Chooses the kinds of steps of a run. A fault where features meet needs several steps in a certain order, and a run with
+ * all kinds would seldom take them. So each run has the groups of one theme, and a few others by chance.
+ */
+
+import { SeededRandom } from "@strongroom/runtime/testing";
+import { ADMINISTRATION_STEPS } from "./administration.ts";
+import { APPROVAL_STEPS } from "./approvals.ts";
+import { LOCK_STEPS, SEAL_STEPS } from "./closures.ts";
+import { CLUSTER_STEPS, WAIT } from "./cluster.ts";
+import { COPY_STEPS } from "./copies.ts";
+import { CREATION_STEPS } from "./created-tokens.ts";
+import { LEASE_STEPS } from "./leases.ts";
+import { MEMBERSHIP_STEPS } from "./memberships.ts";
+import { MERGE_STEPS } from "./merges.ts";
+import { NOTICE_STEPS } from "./notices.ts";
+import { OFFBOARDING_STEPS } from "./offboarding.ts";
+import { ENABLE_ENTITY, PEOPLE_STEPS } from "./people.ts";
+import { POLICY_STEPS } from "./policies.ts";
+import { READ_STEPS, WRITE } from "./reads.ts";
+import { REFERENCE_STEPS } from "./references.ts";
+import { SECRET_ID_STEPS } from "./secret-ids.ts";
+import { SNAPSHOT_STEPS } from "./snapshots.ts";
+import { LINK_STEPS, STANDING_STEPS, WEBHOOK_STEPS } from "./standing.ts";
+import type { StepKind } from "./step.ts";
+import { LOG_IN, REVOCATION_STEPS } from "./tokens.ts";
+import { WATCH_STEPS } from "./watches.ts";
+import { WRAPPING_STEPS } from "./wrapping.ts";
+
+type Group = readonly StepKind[];
+
+export interface Mix {
+  readonly theme: readonly Group[];
+  /** The groups of the theme, and its guests. */
+  readonly groups: readonly Group[];
+  readonly kinds: readonly StepKind[];
+}
+
+/** The chance of a group to join a theme that lacks it. */
+const GUEST_PERCENT = 10;
+/** The chance of each kind of withdrawal to be part of a run. */
+const WITHDRAWAL_PERCENT = 50;
+
+const ALWAYS: Group = [LOG_IN, WRITE, ENABLE_ENTITY, ...CLUSTER_STEPS];
+/** For themes with jobs, which run only during a wait. */
+const MORE_TIME: Group = [WAIT];
+const WITHDRAWALS = [POLICY_STEPS, PEOPLE_STEPS, REVOCATION_STEPS, LOCK_STEPS, SEAL_STEPS];
+const DELEGATIONS = [WEBHOOK_STEPS, REFERENCE_STEPS];
+
+const THEMES: Readonly<Record<string, readonly Group[]>> = {
+  reads: [...WITHDRAWALS, READ_STEPS, COPY_STEPS, SNAPSHOT_STEPS, WRAPPING_STEPS, WATCH_STEPS],
+  delegations: [...WITHDRAWALS, ...DELEGATIONS, LINK_STEPS, STANDING_STEPS, MORE_TIME],
+  "timed tokens": [MEMBERSHIP_STEPS, CREATION_STEPS, LEASE_STEPS, MERGE_STEPS, MORE_TIME],
+  "timed leases": [MEMBERSHIP_STEPS, LEASE_STEPS, MERGE_STEPS, LOCK_STEPS],
+  "timed delegations": [MEMBERSHIP_STEPS, CREATION_STEPS, ...DELEGATIONS, WRAPPING_STEPS, NOTICE_STEPS, MORE_TIME],
+  gates: [APPROVAL_STEPS, CREATION_STEPS, MERGE_STEPS, ADMINISTRATION_STEPS],
+  leavers: [OFFBOARDING_STEPS, SECRET_ID_STEPS, CREATION_STEPS, ...DELEGATIONS, WRAPPING_STEPS, NOTICE_STEPS],
+};
+
+/** Consecutive seeds take the themes in turn. */
+export function mixOf(seed: number): Mix {
+  const random = new SeededRandom(seed);
+  const themes = Object.values(THEMES);
+  const theme = themes[seed % themes.length] ?? [];
+  const groups = [...new Set(themes.flat())].filter((group) => theme.includes(group) || random.chance(GUEST_PERCENT));
+  const kinds = groups.flat().filter(({ withdraws }) => !withdraws || random.chance(WITHDRAWAL_PERCENT));
+  return { theme, groups, kinds: [...ALWAYS, ...kinds] };
+}

@@ -1,0 +1,133 @@
+/** Steps that offboard a person or a role. */
+
+import fc from "fast-check";
+import { judgeExposure } from "../oracles/traced.ts";
+import { refusalOf } from "../rules/access.ts";
+import { lineOf } from "../rules/origin.ts";
+import type { SecretId, State, Token } from "../rules/state.ts";
+import { Violation } from "../violation.ts";
+import type { World } from "../world.ts";
+import { gateOfficer } from "./administration.ts";
+import { Deliveries } from "./deliveries.ts";
+import { APP_ROLE, logInWith } from "./secret-ids.ts";
+import { defineStep, KEYS, PERSON, placeIsOpen, type StepKind } from "./step.ts";
+import { endAccess, tokenIn } from "./tokens.ts";
+
+interface Offboarding {
+  /** The alias of a person, or the path of a role. */
+  readonly client: string;
+  readonly rotate: boolean;
+  /** The step for which the caller would need an approval. */
+  readonly gated: "deletion" | "rotation" | undefined;
+  /** What becomes of the secret IDs that a person has made. */
+  readonly fate: "keep" | "destroy" | "adopt";
+}
+
+interface Report {
+  readonly clean: boolean;
+  readonly problems: readonly string[];
+  readonly secrets: readonly { readonly path: string; readonly state: string }[];
+}
+
+export const OFFBOARDING_STEPS: readonly StepKind[] = [
+  defineStep<Offboarding>("offboard", {
+    weight: 8,
+    args: {
+      client: fc.oneof(PERSON, fc.constantFrom(APP_ROLE, APP_ROLE, "auth/token/roles/admin")),
+      rotate: fc.boolean(),
+      gated: fc.constantFrom(undefined, undefined, "deletion", "deletion", "rotation"),
+      fate: fc.constantFrom("keep", "keep", "destroy", "adopt"),
+    },
+    applies: (world, { client, rotate }) =>
+      placeIsOpen(world) &&
+      (world.state.roles.has(client) || world.state.entities.has(client)) &&
+      (!rotate || world.state.nowMs >= world.part(Deliveries).claimEndsMs),
+    run: offboard,
+  }),
+];
+
+async function offboard(world: World, offboarding: Offboarding): Promise<void> {
+  const { state, tally } = world;
+  const { client, rotate, gated } = offboarding;
+  const [isRole, entity] = [state.roles.has(client), state.entities.get(client)];
+  const isLeavers = (token: Token): boolean =>
+    lineOf(token).some((each) => (isRole ? each.role === client : each.entity === entity));
+  const fate = isRole ? "keep" : offboarding.fate;
+  const report = await send(world, isRole ? client : (entity?.id ?? ""), { ...offboarding, fate });
+
+  const made = client === APP_ROLE ? state.secretIds : secretIdsOf(state, isLeavers);
+  const ends = (token: Token): boolean => isLeavers(token) || (fate === "destroy" && comesFrom(token, made));
+  endAccess(world, ends);
+  for (const each of [...state.leases, state.parcel, state.notices]) if (each && ends(each.owner)) each.isCutOff = true;
+  if (entity !== undefined && !isRole) entity.isDisabled = true;
+  if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
+  if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
+  const secretIds = fate === "adopt" ? [] : made;
+  const keepsRole = isRole && gated === "deletion";
+  if (isRole && !keepsRole) deleteRole(world, client);
+
+  if (report.clean) {
+    for (const secretId of secretIds) {
+      if ((await logInWith(world, secretId)).result === undefined) continue;
+      throw new Violation(
+        `the offboarding is clean, but a secret ID ${isRole ? "of the role" : "of the leaver"} logs in`,
+      );
+    }
+    if (isRole && (await world.ask("read", world.home + client)).result?.kind === "data")
+      throw new Violation("the offboarding is clean, but the role exists");
+    tally.reached("an offboarding is clean");
+  } else if (keepsRole) tally.reached("a gate prevents a clean offboarding");
+  else if (secretIds.some((each) => state.secretIds.includes(each)))
+    tally.reached("a secret ID prevents a clean offboarding");
+  // A rotation can fail, and a namespace below can be closed.
+  else if (!rotate && state.locked.size + state.sealed.size === 0)
+    throw new Violation(`nothing is left, but the offboarding is not clean: ${report.problems.join("; ")}`);
+
+  await judgeSecrets(world, { report, rotate, isLeavers });
+}
+
+async function send(world: World, client: string, { rotate, gated, fate }: Offboarding): Promise<Report> {
+  const { home, cluster } = world;
+  const gate = gated && (gated === "deletion" ? home + client : world.secret("*", "rotate"));
+  // This caller waits at gates, so the server could hold a step.
+  const caller = gate && { token: (await gateOfficer(world, gate)).officer, headers: {} };
+  const body = { rotate, destroy_secret_ids: fate === "destroy", adopt_secret_ids: fate === "adopt" };
+  const request = world.ask("update", `${home}sys/offboard/${client}`, { ...caller, body });
+  const { result, data, text } = await cluster.sweepDuring(request);
+  if (result === undefined) throw new Violation(`the offboarding fails: ${text}`);
+  return data as unknown as Report;
+}
+
+/** Returns the secret IDs that the leaver has made, also after a login with one of them. */
+function secretIdsOf(state: State, isLeavers: (token: Token) => boolean): readonly SecretId[] {
+  const own: SecretId[] = [];
+  for (const each of state.secretIds) if (isLeavers(each.owner) || comesFrom(each.owner, own)) own.push(each);
+  return own;
+}
+
+function comesFrom(token: Token, secretIds: readonly SecretId[]): boolean {
+  return lineOf(token).some(({ secretId }) => secretId !== undefined && secretIds.includes(secretId));
+}
+
+function deleteRole({ state }: World, path: string): void {
+  state.roles.delete(path);
+  state.entities.delete(path);
+  if (path === APP_ROLE) state.secretIds = [];
+}
+
+/** Each secret whose value the leaver still knows is due, and is reported as such. */
+async function judgeSecrets(
+  world: World,
+  { report, rotate, isLeavers }: { report: Report; rotate: boolean; isLeavers: (token: Token) => boolean },
+): Promise<void> {
+  const { state } = world;
+  const known = state.known.filter(({ token }) => isLeavers(token));
+  for (const key of known.length === 0 ? [] : KEYS) {
+    const [path, recipient] = [world.secret(key), state.standing.get(world.secret(key, "rotation"))];
+    if ((await judgeExposure(world, path, known)) === undefined) continue;
+    const reported = report.secrets.find((each) => world.home + each.path === path)?.state;
+    if (reported !== "due") throw new Violation(`a leaver knows ${path}, but the report says ${reported ?? "nothing"}`);
+    if (rotate && report.clean && recipient && !refusalOf(state, { way: "webhook", recipient, path }))
+      throw new Violation(`the offboarding is clean, but has not rotated ${path}`);
+  }
+}
