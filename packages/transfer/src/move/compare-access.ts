@@ -62,7 +62,10 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
     const here = exists ? accessAt(target, counterpart) : NO_ACCESS;
     const [label, namespace] = [labelOf(subject), namespaceOf(subject)];
     const changes = await changesOf(there, here);
-    const paths = samplePaths([there, here], changes);
+    // A template stands for a future value only if neither end has the entity.
+    const paths = samplePaths([there, here], changes).filter(
+      (path) => principal?.kind !== ENTITIES || !path.includes("{{"),
+    );
     const accessor =
       there === NO_ACCESS ? undefined : tokens.get(tokenKey(principal?.id, login ? policiesOf(login) : []));
     const originals = paths.map((path) => copier.ids.backward(path));

@@ -201,7 +201,10 @@ const ALIAS = ["name", "mount_accessor", "canonical_id"];
 /** True if the entity is as a login has created it. */
 function isMadeByLogin(data: Body): boolean {
   const [alias, another] = (data["aliases"] ?? []) as readonly Body[];
-  const settings = [alias?.["custom_metadata"], ...["metadata", "policies", "disabled"].map((name) => data[name])];
+  // Only a login writes `metadata`. One that creates the alias also gives it the role's `alias_metadata`.
+  const isOfRole = isSet(alias?.["metadata"]) && alias?.["creation_time"] === alias?.["last_update_time"];
+  const custom = isOfRole ? undefined : alias?.["custom_metadata"];
+  const settings = [custom, ...["metadata", "policies", "disabled"].map((name) => data[name])];
   const isNew = /^entity_[0-9a-f]{8}$/.test(String(data["name"])) && data["creation_time"] === data["last_update_time"];
   return isNew && alias !== undefined && another === undefined && !settings.some(isSet);
 }
