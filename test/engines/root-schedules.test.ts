@@ -110,7 +110,7 @@ describe("the settings of a root credential", () => {
     });
   });
 
-  it("meet the gates of rotate-root when they start a schedule", async () => {
+  it("meet the gates of rotate-root when they start or change a schedule", async () => {
     await schedule({});
     const gate = 'control_group = { factor "f" { identity { group_names = ["approvers"] approvals = 1 } } }';
     await world.policy(
@@ -121,6 +121,9 @@ describe("the settings of a root credential", () => {
     await world.write("gcp/config", { ttl: 60 }, admin);
     await world.write("gcp/config", { rotation_period: "1h" }, admin).catch(() => undefined);
     expect(await read("gcp/config")).toMatchObject({ ttl: 60, rotation_period: 0 });
+    await world.write("gcp/config", { rotation_schedule: "0 3 * * *", rotation_window: "1h" });
+    await world.write("gcp/config", { rotation_window: 0 }, admin).catch(() => undefined);
+    expect(await read("gcp/config")).toMatchObject({ rotation_window: 3600 });
   });
 
   it("wait for cluster version 10, as do the new routes", async () => {
@@ -163,6 +166,19 @@ describe("a scheduled rotation", () => {
       expect(Date.parse(String(next)) - Date.parse(String(last))).toBe(2 * HOUR_S * 1000);
     },
   );
+
+  it.each(["gcp", "azure"])("of %s is not undone by a write of the first credential", async (type) => {
+    const first = { ...(type === "gcp" ? google : azure).fields(), rotation_period: "1h" };
+    const config = `${type}/config`;
+    await enable(type);
+    await world.write(config, first);
+    await world.write(config, first);
+    for (let round = 0; round < 3; round++) {
+      expect(await rotatesAfter(HOUR_S + 1)).toBe(true);
+      await expect(world.write(config, first)).rejects.toThrow("a rotation has replaced this");
+    }
+    await world.write(config, { ...first, rotation_period: 0 });
+  });
 
   it("begins a new period after a rotation on request", async () => {
     await schedule({ rotation_period: "2h" });

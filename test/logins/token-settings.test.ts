@@ -38,6 +38,18 @@ describe.each(ROLES)("on the %s", (asked) => {
   });
 
   describe("alias_metadata", () => {
+    it("reaches the alias of a user too, after the user's other settings have changed", async () => {
+      await setClusterVersion(node, 10);
+      await write(USER, { password: "first", alias_metadata: ["team=pay"] });
+      await write(`${USER}/password`, { password: "second" });
+      await write(`${USER}/policies`, { token_policies: "app" });
+      const login = { body: { password: "second" }, token: null };
+      const { entityId } = authOf(await node.call("update", "auth/userpass/login/bob", login));
+      expect(await read(`identity/entity/id/${entityId}`)).toMatchObject({
+        aliases: [{ custom_metadata: { team: "pay" } }],
+      });
+    });
+
     it("is the custom metadata of a new alias, which policies can deny by", async () => {
       const settings = { role_id: "web", token_policies: "app", alias_metadata: { barred: "prod" } };
       await setClusterVersion(node, 9);

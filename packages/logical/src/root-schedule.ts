@@ -3,6 +3,7 @@
  * row of their own, `root-schedules/NAME`. So a backend only says how its credential is replaced, and calls `rootRotated` in
  * the transaction that stores the new one.
  */
+import { hash } from "node:crypto";
 import { LogicalError } from "@strongroom/runtime";
 import { type JsonValue, RawJson } from "@strongroom/runtime/json";
 import type { OperationDefinition, PathDefinition } from "./backend.ts";
@@ -25,6 +26,10 @@ import { formatTimestamp } from "./timestamp.ts";
 export interface RootCredential {
   /** The route `rotate-root`. Like that of the settings, it captures `name` if a mount has several credentials. */
   readonly path: PathDefinition;
+  /** The field of the settings that holds the secret. */
+  readonly field: string;
+  /** True if this write of the settings has logged in with its secret. */
+  isVerified?(fields: Fields): boolean;
   /** See `JobKind`. */
   readonly limitMs?: number;
   /** Throws `LogicalError` if the settings do not allow a rotation. */
@@ -40,6 +45,8 @@ interface ScheduleRow extends RotationTimes {
   /** The last rotation, or the time at which the schedule took effect if that is later. */
   readonly sinceMs: number;
   readonly rotatedMs?: number;
+  /** The digest of the secret that a client wrote last, once a rotation has replaced it. */
+  readonly replacedDigest?: string | undefined;
 }
 
 const FIELDS = {
@@ -133,9 +140,14 @@ export function scheduledRoot(
 }
 
 /** Begins the next period of a credential. The transaction that stores the new credential must call it. */
-export function rootRotated(storage: LogicalStorage, nowMs: number, name: string = ONLY): void {
+export function rootRotated(
+  storage: LogicalStorage,
+  { nowMs, oldSecret, name = ONLY }: { readonly nowMs: number; readonly oldSecret: string; readonly name?: string },
+): void {
   const row = SCHEDULES.read(storage, name);
-  if (row !== undefined) SCHEDULES.write(storage, name, { ...row, sinceMs: nowMs, rotatedMs: nowMs });
+  if (row === undefined) return;
+  const replacedDigest = row.replacedDigest ?? digestOf(oldSecret);
+  SCHEDULES.write(storage, name, { ...row, sinceMs: nowMs, rotatedMs: nowMs, replacedDigest });
 }
 
 /** Runs after a handler, in its transaction. */
@@ -173,7 +185,7 @@ function save(context: RequestContext, fields: Fields, credential: RootCredentia
   const { storage, nowMs } = context;
   const name = nameOf(fields);
   const before = read(storage, name);
-  const row = merged(before, fields);
+  const row = withSecret(merged(before, fields), fields, credential);
   if (hasTimes(row)) requireClusterVersion(context, SCHEDULES_VERSION, "a scheduled rotation");
   else if (!hasClusterVersion(context, SCHEDULES_VERSION)) return [];
   // A client that writes its settings again and again must not put the rotation off.
@@ -186,6 +198,22 @@ function save(context: RequestContext, fields: Fields, credential: RootCredentia
     if (!(error instanceof LogicalError)) throw error;
     return [`The scheduled rotation will fail: ${error.message}`];
   }
+}
+
+/** A tool that applies its first configuration again would overwrite the only copy of the current secret. Throws `LogicalError`. */
+function withSecret(row: ScheduleRow, fields: Fields, credential: RootCredential): ScheduleRow {
+  const { field } = credential;
+  const secret = fields.get(field);
+  if (typeof secret !== "string" || secret === "") return row;
+  if (hasTimes(row) && digestOf(secret) === row.replacedDigest && credential.isVerified?.(fields) !== true)
+    throw refused(
+      `a rotation has replaced this ${field}: leave the credential out. If it works again, remove the schedule first`,
+    );
+  return { ...row, replacedDigest: undefined };
+}
+
+function digestOf(secret: string): string {
+  return hash("sha256", secret.trim());
 }
 
 /** Throws `LogicalError`. */
@@ -264,7 +292,7 @@ function hasTimes({ periodSeconds, schedule }: RotationTimes): boolean {
 }
 
 function hasTimesOf(a: RotationTimes, b: RotationTimes): boolean {
-  return a.periodSeconds === b.periodSeconds && a.schedule === b.schedule;
+  return a.periodSeconds === b.periodSeconds && a.schedule === b.schedule && a.windowSeconds === b.windowSeconds;
 }
 
 function isRunning(row: ScheduleRow): boolean {

@@ -8,12 +8,14 @@ import { checkCount, checkNames } from "./limits.ts";
 type ConstraintField = `${"permitted" | "excluded"}_${(typeof KINDS)[number]}`;
 
 const KINDS = ["dns_domains", "ip_ranges", "email_addresses", "uri_domains"] as const;
+const DOMAIN = /^\.?[\w-]+(?:\.[\w-]+)*$/;
 
 /** Builds the extension with the name constraints. Throws `X509Error` for an invalid one. */
 export function nameConstraints(given: Readonly<Record<ConstraintField, readonly string[]>>): Extension | undefined {
   const all = KINDS.flatMap((kind) => [...given[`permitted_${kind}`], ...given[`excluded_${kind}`]]);
   checkCount("name constraints", all);
   checkNames(all);
+  checkExclusions(given);
   const subtrees = (["permitted", "excluded"] as const).flatMap((kind) => {
     const names = [
       ...given[`${kind}_dns_domains`].map((name) => textName("dNSName", asciiName(name))),
@@ -33,6 +35,18 @@ export function nameConstraints(given: Readonly<Record<ConstraintField, readonly
     return constraints;
   });
   return { id: EXTENSION.nameConstraints, critical: true, value };
+}
+
+/** Verifiers compare the text as it is, so a pattern or a URL would exclude nothing, and nobody would notice. */
+function checkExclusions(given: Readonly<Record<ConstraintField, readonly string[]>>): void {
+  const isDomain = (name: string): boolean => DOMAIN.test(asciiName(name));
+  const useless =
+    [...given.excluded_dns_domains, ...given.excluded_uri_domains].find((name) => !isDomain(name)) ??
+    given.excluded_email_addresses.find((name) => !isDomain(name.replace(/^[^*]*@/, "")));
+  if (useless !== undefined)
+    throw invalid(
+      `${JSON.stringify(useless)} would exclude nothing: write a domain as shop.test, or as .shop.test for the names below it`,
+    );
 }
 
 function addressRange(block: string): Uint8Array {

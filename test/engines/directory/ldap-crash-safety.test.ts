@@ -133,6 +133,7 @@ describe("a node that dies between any two steps at a directory", () => {
       interrupted = undefined;
     };
     expect(await dieAtEachStep(rotateWhenDue, check, login)).toBe(12);
+    expect((await login.ask("POST config", account)).error).toContain("a rotation has replaced this bindpass");
   });
 
   it("never lends a password twice", async () => {

@@ -6,10 +6,12 @@ import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
 
 /**
- * Includes the server's warnings: for a path that does not exist in a versioned KV engine, they name the right command.
+ * Includes the server's warnings: for a path that does not exist in a versioned KV engine, they name the right command. Also
+ * includes its advice for a path that only Vault has.
  */
 export function notFound(path: string, { json }: ApiResponse): RemoteError {
-  return new RemoteError(withWarnings(`No value found at ${path}`, json), 404);
+  const advice = json?.errors?.flatMap((error) => /Strongroom lacks .*/.exec(error) ?? []) ?? [];
+  return new RemoteError(withWarnings([`No value found at ${path}`, ...advice].join("\n\n"), json), 404);
 }
 
 /**

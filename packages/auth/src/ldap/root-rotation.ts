@@ -87,6 +87,7 @@ export const SEARCH_ACCOUNT: RootCredential = {
     synopsis: "Rotates the password that the method searches with.",
     description: "Give each mount an account of its own: the old password stops working everywhere.",
   }),
+  field: "bindpass",
   check: rotatable,
   rotate,
 };
@@ -109,7 +110,7 @@ const PASSWORD: Rotatable<LdapConfig> = {
     CONFIG.write(storage, { ...config, pending: password === undefined ? undefined : { password, busyUntilMs } }),
   confirm: (storage, config, { password, nowMs }) => {
     CONFIG.write(storage, { ...config, settings: { ...config.settings, bindpass: password }, pending: undefined });
-    rootRotated(storage, nowMs);
+    rootRotated(storage, { nowMs, oldSecret: config.settings.bindpass });
   },
   set: (config, password, wait) =>
     asSearchAccount(config, wait, (directory, dn) =>

@@ -32,6 +32,7 @@ type KeyOwner = Pick<KeyRotation, "userName" | "otherKeys"> & Pick<AwsConnection
 export function rootAccessKey(rows: ConnectionRows, configPattern: string): RootCredential {
   return {
     path: pathRotateRoot(rows, configPattern),
+    field: "secret_key",
     check: (storage) => withKey(rows.read(storage)),
     async rotate(context, isDue) {
       const connection = await context.read((storage) => rotatable(rows.read(storage)));
@@ -167,7 +168,8 @@ function advance(
     const holds =
       stored.accessKey === expected.accessKey && stored.rotation?.busyUntilMs === expected.rotation.busyUntilMs;
     if (holds) rows.write(storage, { ...stored, ...change });
-    if (holds && change.accessKey !== undefined) rootRotated(storage, context.nowMs());
+    if (holds && change.accessKey !== undefined)
+      rootRotated(storage, { nowMs: context.nowMs(), oldSecret: stored.secretKey });
     return holds;
   });
 }

@@ -65,6 +65,7 @@ const DAY_MS = 86_400_000;
 
 export class RootRotation<Config extends RotationState> implements RootCredential {
   readonly path: PathDefinition;
+  readonly field: string;
   readonly limitMs: number = WORK_MS + 10_000;
   /** Ends an interrupted rotation, and reports it and the credential's end to `sys/expiring`. */
   readonly job: JobKind;
@@ -75,6 +76,7 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
     this.#row = row;
     this.#credential = credential;
     const { pattern, field } = credential;
+    this.field = field;
     this.path = definePath({
       pattern,
       effect: { class: "root-rotation", also: "config" },
@@ -205,7 +207,8 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
       const changed = holds ? change(stored) : undefined;
       if (stored === undefined || changed === undefined) return false;
       this.#row.write(storage, changed);
-      if (this.#digestOf(changed) !== this.#digestOf(stored)) rootRotated(storage, context.nowMs());
+      if (this.#digestOf(changed) !== this.#digestOf(stored))
+        rootRotated(storage, { nowMs: context.nowMs(), oldSecret: this.#credential.secretOf(stored) });
       return true;
     });
   }

@@ -24,6 +24,8 @@ export interface CertificateRequest {
   readonly commonName: string;
   readonly publicKey: KeyObject;
   readonly issuer: { readonly certificate: X509Certificate; readonly key: KeyObject };
+  /** In DER, the certificates whose name constraints bind: the issuer's, and those above it. */
+  readonly chain: readonly Uint8Array[];
   /** Of the hash: 256, 384 or 512. Keys of the type Ed25519 have their own. */
   readonly signatureBits: number;
   readonly notBeforeMs: number;
@@ -51,8 +53,11 @@ export function signClientCertificate(request: CertificateRequest): string {
       extendedKeyUsage(purposesOf(["ClientAuth"], [])),
     ],
   };
-  const name = forbiddenName(nameRulesOf(extensionsOf(certificate.raw)), constrainedNames(template, { isCa: false }));
-  if (name !== undefined) throw refused(`the name constraints of ca_cert do not permit ${JSON.stringify(name.text)}`);
+  const names = constrainedNames(template, { isCa: false });
+  for (const ca of request.chain) {
+    const name = forbiddenName(nameRulesOf(extensionsOf(ca)), names);
+    if (name !== undefined) throw refused(`the name constraints of ca_cert do not permit ${JSON.stringify(name.text)}`);
+  }
   return toPem(
     "CERTIFICATE",
     writeCertificate(newSerial(request.entropy), template, caSignerOf(certificate.raw, { key, algorithm })),

@@ -102,6 +102,7 @@ describe("a node that dies between any two steps", () => {
     mount.clusterVersion = 10;
     await mount.ask("POST static-roles/batch", { rotation_period: "1000h" });
     await mount.ask("POST config/main", { rotation_period: "1h" });
+    const written = { password: password(), verify_connection: false };
     let before = password();
     const steps = await dieAtEachStep(
       () => {
@@ -117,6 +118,10 @@ describe("a node that dies between any two steps", () => {
       },
     );
     expect(steps).toBe(8);
+    expect((await mount.ask("POST config/main", written)).error).toContain("a rotation has replaced this password");
+    expect(password()).toBe(before);
+    await postgres.query(`ALTER ROLE admin PASSWORD '${written.password}'`);
+    expect(await mount.ask("POST config/main", { ...written, verify_connection: true })).toMatchObject({ status: 204 });
     await mount.ask("POST config/main", { rotation_period: 0 });
     mount.clusterVersion = 8;
   });

@@ -3,6 +3,7 @@ import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject, X50
 import { promisify } from "node:util";
 import { type EngineTransactions, LogicalError, type RequestContext, randomPassword } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
+import { usablePem } from "@strongroom/x509/pem";
 import { signClientCertificate } from "./client-certificate.ts";
 import type { ConnectionRow } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";
@@ -97,6 +98,7 @@ export async function newClientCertificate(
     commonName: username,
     publicKey,
     issuer: { certificate, key: createPrivateKey(ca_private_key) },
+    chain: usablePem(ca_cert, ["certificate"]).map(({ der }) => der),
     signatureBits: Number(signature_bits),
     notBeforeMs: nowMs - CLOCK_SKEW_MS,
     notAfterMs: expiresAtMs,

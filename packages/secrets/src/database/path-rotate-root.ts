@@ -17,6 +17,8 @@ import { rotateRoot } from "./root-rotation.ts";
 export function rootPassword(connections: Connections): RootCredential {
   return {
     path: pathRotateRoot(connections),
+    field: "password",
+    isVerified: (fields) => fields.get("verify_connection") === true,
     check: (storage, name) => checkRotatable(requireConnection(storage, name)),
     async rotate(context, isDue, name) {
       const row = await context.read((storage) => requireConnection(storage, name));

@@ -92,6 +92,7 @@ const pathRotateRoot: PathDefinition = definePath({
 
 export const ROOT_PASSWORD: RootCredential = {
   path: pathRotateRoot,
+  field: "bindpass",
   check: (storage) => CONFIG.require(storage),
   rotate: (context, isDue) => rotateIfUp(context, ROOT, (_account, storage) => isDue(storage)),
 };

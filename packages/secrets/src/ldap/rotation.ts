@@ -47,7 +47,7 @@ export function rotateTo(
     confirm: (storage, account, done) => {
       ACCOUNTS.write(storage, id, rotated(account, done));
       announceRotation(storage, account, done.nowMs);
-      if (id === ROOT) rootRotated(storage, done.nowMs);
+      if (id === ROOT) rootRotated(storage, { nowMs: done.nowMs, oldSecret: account.password });
     },
     set: (account, password, wait) =>
       asRoot(context, wait, async (session) =>

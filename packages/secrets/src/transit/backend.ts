@@ -84,4 +84,5 @@ const transit: Backend = defineBackend({
     pathConfigKeys,
     pathCacheConfig,
   ],
+  missing: [{ paths: ["cmac"], feature: "CMAC keys", instead: "Use hmac." }],
 });

@@ -37,7 +37,7 @@ export type Item = { -readonly [K in TextName]?: string } & { key_version?: numb
 export interface Items {
   readonly items: readonly Item[];
   readonly isBatch: boolean;
-  /** About the ignored members of a batch's items. */
+  /** About what is ignored in a batch. */
   readonly warnings?: readonly string[];
 }
 
@@ -54,10 +54,12 @@ export const PARTIAL_FAILURE = {
 } as const;
 
 const TEXT_NAMES: ReadonlySet<string> = new Set(TEXTS);
+/** Some clients must send one of these even with a batch. */
+const SUBJECTS: ReadonlySet<string> = new Set(["plaintext", "ciphertext", "input", "signature", "hmac"]);
 
 /**
  * Returns the items of a batch, or the request as its only item. Throws `LogicalError` for a batch that is no list of
- * objects, or empty.
+ * objects, or empty. `names` are the fields that each item sets for itself.
  */
 export function itemsOf<S extends FieldSchemas>(
   fields: Fields<S>,
@@ -69,9 +71,13 @@ export function itemsOf<S extends FieldSchemas>(
   const ignored = new IgnoredInput();
   const ignore = (key: string, value: JsonNode) =>
     ignored.member(schemaOf(fields.schemas, key), `batch_input.${key}`, value);
-  const items = batch.elements().map((node, index) => itemOf(node, index, ignore));
+  const texts = new Set(["reference", ...names.filter((name) => TEXT_NAMES.has(name))]);
+  const items = batch.elements().map((node, index) => itemOf(node, index, texts, ignore));
   if (items.length === 0) throw new LogicalError("invalid_request", "missing batch input to process");
-  return { items, isBatch: true, warnings: ignored.warnings() };
+  const misplaced = names
+    .filter((name) => !SUBJECTS.has(name) && Boolean(fields.get(name)))
+    .map((name) => `${name} has no effect beside batch_input: set it in each item.`);
+  return { items, isBatch: true, warnings: [...ignored.warnings(), ...misplaced] };
 }
 
 function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Item {
@@ -83,12 +89,17 @@ function singleItem<S extends FieldSchemas>(fields: Fields<S>, names: readonly (
   return item as Item;
 }
 
-function itemOf(node: JsonNode, index: number, ignore: (key: string, value: JsonNode) => void): Item {
+function itemOf(
+  node: JsonNode,
+  index: number,
+  texts: ReadonlySet<string>,
+  ignore: (key: string, value: JsonNode) => void,
+): Item {
   if (!node.isObject()) throw new LogicalError("invalid_request", `batch_input[${index}] must be an object`);
   const item: Item = {};
   for (const { key, value } of node.members()) {
     if (value.isNull()) continue;
-    if (TEXT_NAMES.has(key)) {
+    if (texts.has(key)) {
       const text = value.asString();
       if (text === undefined)
         throw new LogicalError("invalid_request", `batch_input[${index}].${key} must be a string`);

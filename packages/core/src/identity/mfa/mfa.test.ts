@@ -90,3 +90,20 @@ describe("a login with a second factor", () => {
     expect(await wireCode(validate(id, appCode()))).toContain("failed to satisfy");
   });
 });
+
+describe("a method of another provider", () => {
+  const shown = async (type: string, settings: object) => {
+    const method = await world.call("update", `identity/mfa/method/${type}`, settings);
+    return world.call("read", `identity/mfa/method/${type}/${String(method?.["method_id"])}`);
+  };
+
+  it("has an empty mount_accessor, as in Vault", async () => {
+    const duo = { api_hostname: "duo.test", integration_key: "id", secret_key: "key" };
+    expect(await shown("duo", duo)).toMatchObject({ mount_accessor: "" });
+  });
+
+  it.each([true, false])("shows use_signature=%s of PingID's settings file", async (use_signature) => {
+    const file = `use_base64_key=a2V5\ntoken=t\norg_alias=o\nidp_url=https://ping.test\nuse_signature=${use_signature}`;
+    expect(await shown("pingid", { settings_file_base64: btoa(file) })).toMatchObject({ use_signature });
+  });
+});

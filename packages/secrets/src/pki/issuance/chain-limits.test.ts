@@ -86,6 +86,19 @@ describe("a CA with name constraints", () => {
     await expect(sign(`-subj ${outside}`)).rejects.toThrow("do not permit the");
   });
 
+  it.each([
+    ["excluded_dns_domains", ".bank.test,bücher.test", ["*.bank.test", "bank.test.", "a.test bank.test"]],
+    ["excluded_uri_domains", "bank.test", ["https://bank.test", "bank.test:443"]],
+    ["excluded_email_addresses", "a+b@bank.test,.bank.test", ["*@bank.test", "a@*.bank.test"]],
+  ])("is not created if one of its %s would exclude nothing", async (field, valid, useless) => {
+    const mount = new PkiMount();
+    for (const name of useless) {
+      const body = { common_name: "Root", key_type: "ec", [field]: name };
+      expect(await mount.error("POST root/generate/internal", body)).toContain(`"${name}" would exclude nothing`);
+    }
+    await mount.root({ [field]: valid });
+  });
+
   it("compares the domain of a user principal name", async () => {
     const { sign } = await importedRoot(`permitted;${UPN}@shop.test`);
     await sign(`-subj /CN=a -addext subjectAltName=${UPN}a@shop.test`);

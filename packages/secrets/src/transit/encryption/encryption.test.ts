@@ -255,6 +255,22 @@ describe("the padding pkcs1v15", () => {
     expect(await mount.ask("POST decrypt/r", body)).toEqual(first);
   });
 
+  it("refuses a truncated ciphertext", async () => {
+    const ciphertext = sealed().slice(0, -4);
+    expect((await mount.ask("POST decrypt/r", { ciphertext, ...V15 })).error).toContain("has 255 of 256 bytes");
+  });
+
+  it("causes a warning where a batch ignores it", async () => {
+    const ciphertext = await mount.get("ciphertext", "POST encrypt/r", { plaintext: SECRET });
+    const beside = { ...V15, plaintext: SECRET, key_version: 0, batch_input: [{ plaintext: SECRET }] };
+    expect((await mount.ask("POST encrypt/r", beside)).warnings).toEqual([
+      "padding_scheme has no effect beside batch_input: set it in each item.",
+    ]);
+    expect((await mount.ask("POST rewrap/r", { batch_input: [{ ciphertext, ...V15, typo: 1 }] })).warnings).toEqual([
+      "Endpoint ignored these unrecognized parameters: [batch_input.padding_scheme batch_input.typo]",
+    ]);
+  });
+
   it("is refused where it cannot be applied, as is an unknown one", async () => {
     await mount.create("aes");
     const errorOf = async (name: string, body: object) =>

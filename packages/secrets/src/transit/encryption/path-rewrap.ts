@@ -76,7 +76,7 @@ export const pathRewrap: PathDefinition = definePath({
 
 /** The `padding_scheme` of each item is that of its ciphertext. */
 function itemsIn(fields: Fields<typeof FIELDS>): Items {
-  const { items, isBatch } = itemsOf(fields, fields.get("batch_input"), [
+  const { items, ...rest } = itemsOf(fields, fields.get("batch_input"), [
     "ciphertext",
     "context",
     "associated_data",
@@ -85,5 +85,5 @@ function itemsIn(fields: Fields<typeof FIELDS>): Items {
     "encrypt_padding_scheme",
     "key_version",
   ]);
-  return { items: items.map((item) => ({ ...item, padding_scheme: item.decrypt_padding_scheme ?? "" })), isBatch };
+  return { items: items.map((item) => ({ ...item, padding_scheme: item.decrypt_padding_scheme ?? "" })), ...rest };
 }

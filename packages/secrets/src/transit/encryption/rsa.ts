@@ -34,6 +34,7 @@ export function decryptRsa(
 ): Buffer {
   if (!key.hasSecret) throw refused("the key has no private part");
   const padding = paddingOf(scheme, associatedData);
+  if (padding === PKCS1_V15) checkLength(key, sealed);
   // Otherwise a rewrap that is run twice would replace the data with meaningless bytes.
   if (padding === PKCS1_V15 && isOaep(key, sealed)) throw invalid("the ciphertext has the padding oaep, not pkcs1v15");
   try {
@@ -51,6 +52,15 @@ function paddingOf(scheme: string | undefined, oaepLabel: Buffer | undefined): P
   if (scheme !== "pkcs1v15") throw invalid("the padding scheme must be oaep or pkcs1v15");
   if (oaepLabel !== undefined) throw invalid("pkcs1v15 cannot authenticate associated_data");
   return PKCS1_V15;
+}
+
+/** OpenSSL would decrypt a truncated ciphertext to meaningless bytes. The length is no secret (RFC 8017 §7.2.2). */
+function checkLength(key: VersionKey, sealed: Uint8Array): void {
+  const bytes = Math.ceil((key.privateObject.asymmetricKeyDetails?.modulusLength ?? 0) / 8);
+  if (sealed.length < bytes)
+    throw invalid(
+      `the ciphertext has ${sealed.length} of ${bytes} bytes: it is truncated, or has lost its leading zeros`,
+    );
 }
 
 /** Tells the client no more than a request with that padding does. */

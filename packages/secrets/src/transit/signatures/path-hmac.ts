@@ -75,13 +75,14 @@ function hmac(
   const { storage } = context;
   const name = nameOf(fields);
   const hash = hmacHash(algorithm);
-  const items = itemsOf(fields, fields.get("batch_input"), ["input", "key_version"]);
+  const items = itemsOf(fields, fields.get("batch_input"), ["input"]);
   const settings = settingsForUse(context, name, "encryption key not found");
   if (settings === undefined) return NEEDS_PREPARE;
   const key = { storage, name, settings };
   return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
     if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");
     const input = fromBase64(item.input, "unable to decode input as base64: ");
-    return { hmac: hmacText(key, versionToUse(settings, item.key_version ?? 0, "HMAC"), hash, input) };
+    const version = versionToUse(settings, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
+    return { hmac: hmacText(key, version, hash, input) };
   });
 }

@@ -68,14 +68,15 @@ async function sign(
   const { storage, entropy } = context;
   const name = nameOf(fields);
   const options = signatureOptions(fields, hash);
-  const items = itemsOf(fields, fields.get("batch_input"), ["input", "context", "key_version"]);
+  const items = itemsOf(fields, fields.get("batch_input"), ["input", "context"]);
   const settings = settingsForUse(context, name, "signing key not found");
   if (settings === undefined) return NEEDS_PREPARE;
   const signing = await Signing.of({ storage, name, settings }, options, "signing");
   return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
     if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
-    const { publicKey, version, signature } = signing.sign(input, item.key_version ?? 0, item.context, entropy);
+    const requested = item.key_version || (fields.get("key_version") ?? 0);
+    const { publicKey, version, signature } = signing.sign(input, requested, item.context, entropy);
     // Vault names and orders the members differently in a batch.
     return items.isBatch
       ? { signature, key_version: version, ...(publicKey !== undefined && { publickey: publicKey }) }

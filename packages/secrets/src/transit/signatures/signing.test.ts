@@ -93,6 +93,16 @@ describe("HMACs", () => {
     expect(await mount.data("POST verify/k", { input: SECRET, hmac: older })).toEqual({ valid: false });
   });
 
+  it("and signatures have the key_version of their batch, unless an item names its own", async () => {
+    const mount = await mountWith("ed25519");
+    await mount.ask("POST keys/k/rotate");
+    const body = { key_version: 1, batch_input: [{ input: SECRET }, { input: SECRET, key_version: 2 }] };
+    for (const path of ["hmac", "sign"]) {
+      const { text, warnings } = await mount.ask(`POST ${path}/k`, body);
+      expect([text.match(/vault:v\d/g), warnings], path).toEqual([["vault:v1", "vault:v2"], []]);
+    }
+  });
+
   it("and signatures cannot be verified in one batch", async () => {
     const mount = await mountWith("ed25519");
     const signature = await mount.get("signature", "POST sign/k", { input: SECRET });
