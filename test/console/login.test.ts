@@ -17,7 +17,10 @@ const newPage = browsers();
 const nodes = consoleCluster(async ({ api }) => {
   await api("POST", "secret/data/app", { data: { password: "hunter2" } });
   await api("POST", "sys/policies/acl/app", { policy: 'path "secret/data/app" { capabilities = ["read", "update"] }' });
+  await api("POST", "sys/mounts/ssh", { type: "ssh" });
+  await api("POST", "sys/policies/acl/signer", { policy: 'path "ssh/sign/web" { capabilities = ["update"] }' });
   await api("POST", "sys/auth/userpass", { type: "userpass" });
+  await api("POST", "auth/userpass/users/eli", { password: "eli's", token_policies: "app,signer" });
   await api("POST", "auth/userpass/users/ann", { password: "ann's", token_policies: "app" });
   await api("POST", "auth/userpass/users/bob", { password: "bob's", token_policies: "app" });
   await api("POST", "sys/policies/acl/issuer", {
@@ -63,13 +66,14 @@ describe("the first page", () => {
     await inspect(page, "login");
 
     // A user who is logged in begins at the start page, in a browser that has nothing cached.
-    const session = await logInAs(page, "ann")
+    const session = await logInAs(page, "eli")
       .then(() => tokenOf(page))
       .then(() => page.evaluate("JSON.stringify(sessionStorage)"));
     const fresh = await newPage();
     await fresh.addInitScript(`Object.assign(sessionStorage, ${String(session)})`);
     await fresh.goto(url(""), { waitUntil: "networkidle" });
     await link(fresh, "secret/app").waitFor();
+    await sees(fresh, /from ssh\//);
     expect(
       await fresh.evaluate("performance.getEntries().reduce((sum, e) => sum + (e.transferSize ?? 0), 0)"),
     ).toBeLessThan(200_000);

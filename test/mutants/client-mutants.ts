@@ -106,7 +106,7 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
     [
       "import-ignores-lost-alias",
       "a login escapes the restrictions of its entity",
-      "!isLinked && (isDisabled || (await this.#isRestricted(principal)))",
+      "!isLinked && (isDisabled || (await this.isRestricted(principal)))",
       "false",
     ],
   ]),

@@ -5,3 +5,4 @@
 export type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";
 export { backendOf, isVaultDefault, routeOf } from "./find.ts";
 export { CATALOGUE } from "./gen/catalogue.ts";
+export { TASKS } from "./gen/tasks.ts";

@@ -48,7 +48,7 @@ export interface DelegatingToken {
 }
 
 /** The owner of a delegation, under today's names. */
-export interface StandingOwner extends Pick<Origin, "creator"> {
+export interface StandingOwner extends Pick<Origin, "creator" | "credential" | "credentialOwner"> {
   /** Empty without an entity. The id follows merges. */
   readonly entityId: string;
   readonly entityName: string;

@@ -2,7 +2,9 @@
  * What a backend grants and the core stores: tokens for logins, leases for secrets. Times are in seconds; 0 means the
  * mount's or system's default.
  */
+
 import type { ClientCertificates } from "./client-certificates.ts";
+import type { IssuedCredential } from "./issued-credential.ts";
 
 export type TokenType = "default" | "service" | "batch" | "default-service" | "default-batch";
 
@@ -15,8 +17,8 @@ export interface TokenGrant {
   readonly role?: string;
   /** The path of the role or user below the mount, as `LoginRole` has it. The audit trail names it. */
   readonly rolePath?: string;
-  /** The accessor of the `IssuedCredential` that admitted the login. */
-  readonly credential?: string | undefined;
+  /** The credential that admitted the login. */
+  readonly credential?: Pick<IssuedCredential, "accessor" | "origin"> | undefined;
   readonly displayName: string;
   readonly policies: readonly string[];
   readonly metadata: ReadonlyMap<string, string>;

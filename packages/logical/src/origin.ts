@@ -11,6 +11,8 @@ export interface Origin {
   readonly creator?: TokenCreators | undefined;
   /** The accessor of the secret ID with which the login at the start of the chain was made. */
   readonly credential?: string | undefined;
+  /** The tokens behind that secret ID, and behind those that led to it. The secret ID may be used up long before its login ends. */
+  readonly credentialOwner?: TokenCreators | undefined;
   /** The creators whose gates apply besides its own. They belong to its namespace. */
   readonly gates?: readonly GatedCreator[] | undefined;
   /** It ends with the first of these. */

@@ -68,7 +68,7 @@ export async function printSecret(
 ): Promise<number> {
   const { envelope, data, hidden = {} } = secretFields(body);
   // A single field hides what else the token has got.
-  if (field !== undefined && body.auth != null) printWarnings(context, body);
+  if (field !== undefined && (body.auth ?? body.wrap_info) != null) printWarnings(context, body);
   if (field !== undefined && !Object.hasOwn(data, field) && Object.hasOwn(hidden, field)) {
     return print(context, format, { body, fields: hidden }, field);
   }

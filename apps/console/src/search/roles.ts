@@ -2,7 +2,7 @@
 import type { Mount } from "../api/node.ts";
 import { encodePath, queryString } from "../api/paths.ts";
 import type { Rules } from "../api/rules.ts";
-import type { Task } from "../pages/engines/tasks.ts";
+import { type Task, tasksOf } from "../pages/engines/tasks.ts";
 import type { Listings } from "./listings.ts";
 import type { Finder } from "./survey.ts";
 
@@ -16,12 +16,7 @@ export interface Role {
   readonly href: string | undefined;
 }
 
-/** They come with the catalogue, which the first page need not wait for. */
-const loadTasks = () => import("../pages/engines/tasks.ts");
-
 export const findEngineRoles: Finder<Role> = async ({ engines }, rules, listings) => {
-  if (engines.length === 0) return [];
-  const { tasksOf } = await loadTasks();
   const lists = engines.flatMap((mount) =>
     [...new Set(tasksOf(mount).flatMap(({ names }) => names ?? []))].map((list) =>
       rolesIn(mount, list, rules, listings),
@@ -31,7 +26,8 @@ export const findEngineRoles: Finder<Role> = async ({ engines }, rules, listings
 };
 
 export const findRoles: Finder<Role> = async (mounts, rules, listings) => {
-  const { backendAt } = await loadTasks();
+  // The start page loads this file, and has no room for the whole catalogue.
+  const { backendAt } = await import("../pages/engines/backend.ts");
   const lists = mounts.logins.flatMap((mount) =>
     (backendAt(mount)?.routes ?? []).flatMap(({ object }) =>
       object?.grantsLogins && object.list ? [rolesIn(mount, object.list.replace(/\/\*\w+$/, ""), rules, listings)] : [],
@@ -42,7 +38,7 @@ export const findRoles: Finder<Role> = async (mounts, rules, listings) => {
 
 async function rolesIn(mount: Mount, list: string, rules: Rules, listings: Listings): Promise<Role[]> {
   const { may, namesBelow } = rules;
-  const tasks = (await loadTasks()).tasksOf(mount).filter(({ names }) => names === list);
+  const tasks = tasksOf(mount).filter(({ names }) => names === list);
   const folder = `${mount.path}${list}/`;
   const mayList = may(folder, "list");
   const folders = [folder, ...tasks.map(({ pattern }) => mount.path + pattern.slice(0, pattern.indexOf("{")))];

@@ -122,7 +122,8 @@ function grant(
   });
   const own = secret?.tokenBoundCidrs ?? [];
   const cidrs = boundCidrs(role.token, remoteAddress, own.length === 0 ? role.token.boundCidrs : own);
-  return { kind: "auth", grant: { ...granted, boundCidrs: cidrs, credential: secret?.accessor } };
+  const credential = secret && { accessor: secret.accessor, origin: secret.origin };
+  return { kind: "auth", grant: { ...granted, boundCidrs: cidrs, credential } };
 }
 
 function admits(cidrs: readonly string[], { remoteAddress }: LogicalRequest): boolean {

@@ -24,6 +24,8 @@ const MAX_FALLBACKS = 32;
 export const CONNECTION_FIELDS = {
   access_key: {
     type: "string",
+    // An ID, which the read shows.
+    secret: false,
     meaning: "trimmed",
     description: "The ID of an access key (default in the root namespace: the node's credentials).",
   },

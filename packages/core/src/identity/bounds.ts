@@ -64,14 +64,39 @@ export class Bounds {
 
   /** Records a new lease of the transaction's namespace. `bounds` were derived in this transaction, or checked in it. */
   bind(tx: Transaction, bounds: readonly MembershipBound[], leaseId: string): void {
-    const name = createHash("sha256").update(leaseId).digest("hex").slice(0, 32);
     const lease = { ...ownedBy(namespaceOf(tx)), leaseId };
     for (const bound of this.current(tx, bounds)) {
       const row = clusterVersionOf(tx) >= ORIGINS ? { ...lease, grant: bound.grant } : lease;
-      const path = `${MEMBER_LEASES}${bound.groupId}/${bound.entityId}/${name}`;
+      const path = leasePath(bound, leaseId);
       const home = this.#homeOf(tx, bound);
       if (home) inNamespace(tx, home, () => MEMBER_LEASE_ROW.write(this.#identities.rows.view(tx), path, row));
     }
+  }
+
+  /**
+   * Returns the bounds of a lease or a token from before cluster version 10, which only their records show. `member` is the
+   * entity that has asked for it.
+   */
+  recorded(
+    tx: Transaction,
+    member: Owned & { readonly entityId: string },
+    leaseId: string,
+  ): readonly MembershipBound[] {
+    const { entities, rows } = this.#identities;
+    const home = member.entityId === "" ? undefined : this.#homeOf(tx, member);
+    if (home === undefined) return [];
+    return inNamespace(tx, home, () => {
+      const entity = entities.surviving(tx, member.entityId);
+      if (entity === undefined) return [];
+      return Object.entries(entity.groupEndsMs ?? {}).flatMap(([groupId, endMs]) =>
+        // The job moves the records of a merged entity.
+        [...new Set([member.entityId, entity.id])].flatMap((entityId) => {
+          const row = MEMBER_LEASE_ROW.read(rows.view(tx), leasePath({ groupId, entityId }, leaseId));
+          const grant = row?.grant ?? grantsOf(entity, groupId, this.#nowMs())[0] ?? entityId;
+          return row === undefined ? [] : { ...ownedBy(home), groupId, entityId, grant, endMs };
+        }),
+      );
+    });
   }
 
   #find(tx: Transaction, bound: MembershipBound): Membership | undefined {
@@ -81,7 +106,7 @@ export class Bounds {
     return home && inNamespace(tx, home, () => this.membership(tx, bound));
   }
 
-  #homeOf(tx: Transaction, bound: MembershipBound): Namespace | undefined {
+  #homeOf(tx: Transaction, bound: Owned): Namespace | undefined {
     const home = this.#namespaces.tree(tx, "read").ownerOf(bound);
     return home?.closing ? undefined : home;
   }
@@ -97,4 +122,8 @@ export function secondsUntil(endMs: number, nowMs: number): number {
 /** Returns the warning for a token or a lease that a bound has shortened. */
 export function boundWarning(endMs: number): string {
   return `the lease ends at ${formatTimestamp(endMs)}, with the group membership that allows it`;
+}
+
+function leasePath({ groupId, entityId }: Named, leaseId: string): string {
+  return `${MEMBER_LEASES}${groupId}/${entityId}/${createHash("sha256").update(leaseId).digest("hex").slice(0, 32)}`;
 }

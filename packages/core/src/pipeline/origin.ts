@@ -6,6 +6,7 @@ import { grantsOf } from "../identity/entity.ts";
 import { identityOf } from "../identity/identities.ts";
 import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import type { Bearer } from "../token/authenticator.ts";
+import type { TokenEntry } from "../token/token-entry.ts";
 import { creatorsWith, ORIGIN_LIST_MAX } from "../token/token-origin.ts";
 import { isPermittedAs } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
@@ -20,6 +21,7 @@ export function originOf(attempt: Attempt, uses?: "sudo"): Origin {
   return {
     creator: creatorsWith(entry),
     credential: entry.origin?.credential,
+    credentialOwner: entry.origin?.credentialOwner,
     gates: entry.origin?.gates,
     bounds: bounds.length === 0 ? undefined : bounds,
   };
@@ -34,7 +36,8 @@ export function boundsOf(attempt: Attempt, suffices: (bearer: Bearer) => boolean
   if (bearer === undefined) return [];
   const { identities } = services;
   const { entry } = bearer;
-  const bounds = [...services.bounds.current(tx, entry.origin?.bounds ?? [])];
+  const own = entry.origin?.bounds ?? earlierBounds(attempt, entry);
+  const bounds = [...services.bounds.current(tx, own)];
   if (state.grounds === undefined) return bounds;
   const home = present(enclosingOwner(namespaceOf(tx), entry), "a token works in its namespace and below");
   const creators = (entry.origin?.gates ?? []).map((creator) => ({
@@ -59,6 +62,13 @@ export function boundsOf(attempt: Attempt, suffices: (bearer: Bearer) => boolean
     else bounds.push({ ...ownedBy(home), groupId, entityId: entity.id, grant, endMs });
   }
   return bounds;
+}
+
+/** Before cluster version 10, a membership gave a token only an explicit maximum and a record. */
+function earlierBounds({ services, tx }: Attempt, token: TokenEntry): readonly MembershipBound[] {
+  const entityId = token.origin?.creator?.entityId;
+  if (!entityId || token.explicitMaxTtlSeconds === 0) return [];
+  return services.bounds.recorded(tx, { ...token, entityId }, token.leaseHandle);
 }
 
 /** Leaves out those of deleted groups. */

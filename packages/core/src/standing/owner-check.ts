@@ -82,6 +82,8 @@ export function ownerOf(parts: OwnerParts, tx: Transaction, delegation: Delegati
     paths: [...new Set(tokens.flatMap(({ path }) => path || []))],
     sinceMs: origin?.sinceMs,
     creator: origin?.creator,
+    credential: origin?.credential,
+    credentialOwner: origin?.credentialOwner,
   };
 }
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from "node:crypto";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
-import { expiringRows } from "@strongroom/logical";
+import { expiringRows, type TokenCreators } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
@@ -63,6 +63,13 @@ export class BatchLogins implements BackgroundTask {
     const expireTimeMs = Math.max(known?.expireTimeMs ?? 0, token.expireTimeMs + slackMs);
     view.put(DIRECTORY + id, encodeTokenEntry({ ...recorded, origin, meta: {}, expireTimeMs }));
     return recorded;
+  }
+
+  /** Gives a record of the transaction's namespace another owner of its tokens' secret IDs, if it still exists. */
+  adopt(tx: Transaction, id: string, credentialOwner: TokenCreators): void {
+    const view = this.#parts.rows.view(tx);
+    const known = view.decoded(DIRECTORY + id, decodeTokenEntry);
+    if (known) view.put(DIRECTORY + id, encodeTokenEntry({ ...known, origin: { ...known.origin, credentialOwner } }));
   }
 
   /**

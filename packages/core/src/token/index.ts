@@ -21,7 +21,7 @@ export { PLAIN_TOKEN, type TokenEntry } from "./token-entry.ts";
 export { isBatchId, SERVICE_TOKEN_CHARACTERS } from "./token-id.ts";
 export type { NewToken } from "./token-issuer.ts";
 export { ACCESSOR_RANGE, childHashOf, childrenRange } from "./token-keys.ts";
-export { creatorsWith, gatesOfChild, ORIGIN_LIST_MAX } from "./token-origin.ts";
+export { creatorsWith, gatesOfChild, joinedCreators, ORIGIN_LIST_MAX, ownerOfCredential } from "./token-origin.ts";
 export { grantPolicies, matcher } from "./token-policies.ts";
 export type { Commands } from "./token-revoker.ts";
 export { NEW_ROLE, type TokenRole } from "./token-role.ts";

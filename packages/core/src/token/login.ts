@@ -8,6 +8,7 @@ import { calculateTtl } from "../common/ttl.ts";
 import type { AuthInfo } from "../request/request.ts";
 import { cleanPolicies } from "./policy-names.ts";
 import type { TokenIssuer } from "./token-issuer.ts";
+import { ownerOfCredential } from "./token-origin.ts";
 
 export interface LoginContext {
   readonly mount: MountInfo;
@@ -73,7 +74,8 @@ export function issueLogin(
       loginRole: grant.role,
       origin: {
         role: grant.rolePath === undefined ? "" : namespaceOf(tx).path + mount.path + grant.rolePath,
-        credential: grant.credential,
+        credential: grant.credential?.accessor,
+        credentialOwner: ownerOfCredential(grant.credential?.origin),
       },
     },
     nowMs,

@@ -17,6 +17,11 @@ export function creatorsWith(token: TokenEntry): TokenCreators {
   return joinedCreators(own, token.origin?.creator);
 }
 
+/** Returns the tokens behind a secret ID: its creators, and the owner of the secret ID with which they logged in. */
+export function ownerOfCredential({ creator, credentialOwner }: Origin = {}): TokenCreators | undefined {
+  return creator && joinedCreators(creator, credentialOwner);
+}
+
 /** Puts `near` before `far`. */
 export function joinedCreators(near: TokenCreators, far: TokenCreators | undefined): TokenCreators {
   const { entityId, displayName } = far ?? near;

@@ -87,8 +87,9 @@ export class ResponseWrapper {
     const wrapping = { creationPath: request.path, creationTimeMs, ttlSeconds, wrappedAccessor };
     const wrap = this.#store(tx, envelope, wrapping, origin);
     envelope.fill(0);
-    // Warnings belong to the response, and are returned when it is unwrapped.
-    return { kind: "data", status: 200, data: null, mountType: wrapped.mountType, wrap };
+    // Warnings are returned when the response is unwrapped. Those about a token concern its creator too.
+    const warnings = wrapped.auth && wrapped.warnings;
+    return { kind: "data", status: 200, data: null, mountType: wrapped.mountType, wrap, ...(warnings && { warnings }) };
   }
 
   /**
@@ -130,12 +131,13 @@ export class ResponseWrapper {
   rewrap(tx: Transaction, old: WrappingToken, own: Origin, nowMs: number): WrapInfo {
     if (!isWithin(old.namespace, namespaceOf(tx))) throw notAWrappingToken();
     const envelope = this.unwrap(tx, old);
-    const { creator, credential = own.credential, bounds = [] } = old.entry.origin ?? {};
+    const { creator, credential = own.credential, credentialOwner, bounds = [] } = old.entry.origin ?? {};
     const all = new Map([...bounds, ...(own.bounds ?? [])].map((bound) => [bound.groupId + bound.grant, bound]));
     if (all.size > ORIGIN_LIST_MAX) throw refused(`a wrapping can depend on at most ${ORIGIN_LIST_MAX} memberships`);
     const origin = {
       creator: own.creator && joinedCreators(own.creator, creator),
       credential,
+      credentialOwner: own.credentialOwner ? joinedCreators(own.credentialOwner, credentialOwner) : credentialOwner,
       bounds: all.size === 0 ? undefined : [...all.values()],
     };
     return inNamespace(tx, old.namespace, () =>

@@ -28,7 +28,8 @@ export const pathRoot: PathDefinition = definePath({
         const { storage, nowMs, entropy } = context;
         const before = ROOT.read(storage) ?? DEFAULT_ROOT;
         const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
-        makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
+        if (fields.has("username_template"))
+          makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
         const stsFallback = changedFallback(before.connection, fields);
         const row = { connection: { ...changedConnection(before.connection, fields), stsFallback }, usernameTemplate };
         return RETIRED.replace(context, () => ROOT.write(storage, row));

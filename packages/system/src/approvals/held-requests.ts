@@ -4,7 +4,7 @@ import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Identity } from "@strongroom/core/identity";
 import { ORIGINS } from "@strongroom/core/node";
-import { creatorsWith, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
+import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex } from "@strongroom/runtime";
@@ -223,9 +223,12 @@ export class HeldRequests {
   }
 }
 
-/** Returns a token with its creators. Throws `LogicalError` if its origin may have left out an entity. */
+/**
+ * Returns a token with its creators, and with the owner of its login's secret ID. Throws `LogicalError` if its origin may have
+ * left out an entity.
+ */
 export function knownCreators(token: TokenEntry): TokenCreators {
-  const creators = creatorsWith(token);
+  const creators = joinedCreators(creatorsWith(token), token.origin?.credentialOwner);
   if (creatorEntities(creators).length < ORIGIN_LIST_MAX) return creators;
   throw refused("this token descends from too many entities to ask for an approval or to give one: log in");
 }

@@ -218,6 +218,22 @@ describe("what descends from a timed membership", () => {
     await expect(read(orphan)).rejects.toThrow(DENIED);
     await eventually(() => world.outside.live.size).toBe(0);
   });
+
+  it("ends too if a token or a lease from before cluster version 10 passes it on", async () => {
+    await world.close();
+    await open(9);
+    await world.policy("own", rule("sys/leases/renew"));
+    await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
+    const [token, { leaseId }] = [await create(ann(), "create/admin"), await lease(ann())];
+    for (const node of world.nodes) await setClusterVersion(node, 10);
+    await world.write(membership, { ttl: "10m" });
+    const renewed = await as(ann(), "sys/leases/renew", { lease_id: leaseId, increment: "5h" });
+    expect(renewed).toMatchObject({ lease: { ttlSeconds: 600 } });
+    const orphan = await create(token, "create-orphan");
+    expect(await world.write("auth/token/lookup", { token: orphan })).toMatchObject({ ttl: 600 });
+    await withdraw();
+    await expect(read(orphan)).rejects.toThrow(DENIED);
+  });
 });
 
 describe("what a timed administrator sets up for others", () => {

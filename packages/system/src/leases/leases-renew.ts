@@ -86,7 +86,9 @@ async function renew(
     issueTimeMs,
     nowMs,
   });
-  const endMs = services.bounds.endOf(transaction, entry.origin?.bounds ?? []);
+  const isTimed = context.bearer.identity.endMs !== undefined;
+  const bounds = entry.origin?.bounds ?? (isTimed ? services.bounds.recorded(transaction, context.token, leaseId) : []);
+  const endMs = services.bounds.endOf(transaction, bounds);
   const ttlSeconds = Math.min(limited.ttlSeconds, secondsUntil(endMs, nowMs));
   const renewed = { expireTimeMs: Math.floor(nowMs) + ttlSeconds * 1000, internal: granted.internal };
   leases.manager.renew(transaction, leaseId, { ...renewed, renewable: granted.renewable });

@@ -50,16 +50,21 @@ export async function endHoldings(run: Offboarding, target: Target, client: Clie
   for (let round = 1; ; round++) {
     const { holdings, leases: more } = await heldBy(run, target, client);
     leases = [...leases, ...more];
-    const live = holdings.tokens.filter(({ isLive }) => isLive);
-    // One that has stopped for another reason would run again when that reason ends.
-    const standing = holdings.standing.filter(({ reason }) => reason !== STOPPED);
-    if (live.length + standing.length === 0 || round > ROUNDS) return { holdings, leases };
-    await revoke(run, holdings, live);
-    await inCommands(run, standing, (tx, { namespace, path }) =>
-      run.services.standing.stop(tx, namespace, path, STOPPED),
-    );
-    for (const token of live) run.report.token(token, "revoked");
+    if (round > ROUNDS || !(await endLive(run, holdings))) return { holdings, leases };
   }
+}
+
+/** Revokes the valid tokens, and stops the standing access. Returns false if there was nothing to end. */
+export async function endLive(run: Offboarding, holdings: Holdings): Promise<boolean> {
+  const live = holdings.tokens.filter(({ isLive }) => isLive);
+  // One that has stopped for another reason would run again when that reason ends.
+  const standing = holdings.standing.filter(({ reason }) => reason !== STOPPED);
+  await revoke(run, holdings, live);
+  await inCommands(run, standing, (tx, { namespace, path }) =>
+    run.services.standing.stop(tx, namespace, path, STOPPED),
+  );
+  for (const token of live) run.report.token(token, "revoked");
+  return live.length + standing.length > 0;
 }
 
 export function heldBy(run: Offboarding, { subjects }: Target, client: Client): Promise<Held> {

@@ -1,9 +1,10 @@
 import { enclosingOwner, inNamespace, isBehindSeal, lockedBy, type Namespace, ownerId } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
 import { hasExpired, type TokenEntry, WRAPPING_POLICY } from "@strongroom/core/token";
+import type { Origin } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
-import { type Client, isOwnerOf, isTokenOf } from "../clients/client.ts";
+import { type Client, isCreatorOf, isOwnerOf, isTokenOf } from "../clients/client.ts";
 import type { Review } from "../policies/review.ts";
 
 export const TOKEN_ROWS: KeyRange = prefixRange(makeKey(KEY_KIND.token));
@@ -22,6 +23,8 @@ export interface Holdings {
   readonly namespaces: readonly Namespace[];
   readonly tokens: readonly HeldToken[];
   readonly standing: readonly Standing[];
+  /** What descends from the logins with secret IDs that the client has made. It may be an application's. */
+  readonly issued: Pick<Holdings, "tokens" | "standing">;
   /** Links and webhooks that may be the client's, since no owner is recorded. */
   readonly ownerless: readonly Standing[];
   /** Wrapping tokens from before cluster version 10, which may be the client's too. */
@@ -39,6 +42,9 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
   const byId = new Map(namespaces.map((each) => [each.id, each]));
   const isOwn = ownerTest(review, client);
   const tokens: HeldToken[] = [];
+  const issued: { tokens: HeldToken[]; standing: Standing[] } = { tokens: [], standing: [] };
+  const isIssued = (origin: Origin | undefined, { id }: Namespace): boolean =>
+    isCreatorOf(services, client, origin?.credentialOwner, id);
   const unseen = new Set<string>();
   const unownedWrappings: TokenEntry[] = [];
   let isAbove = false;
@@ -47,9 +53,9 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
     const [namespace, isLive] = [byId.get(ownerId(entry)), !entry.closing && !hasExpired(entry, nowMs)];
     const isUnowned = entry.origin === undefined && entry.policies[0] === WRAPPING_POLICY;
     if (isUnowned && isLive && namespace !== undefined) unownedWrappings.push(entry);
-    if (!isOwn(entry)) continue;
-    if (namespace !== undefined) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
-    else if (isLive && enclosingOwner(within, entry)) isAbove = true;
+    if (namespace === undefined) isAbove ||= isLive && isOwn(entry) && enclosingOwner(within, entry) !== undefined;
+    else if (isOwn(entry)) tokens.push({ hash: key.slice(1), entry, namespace, isLive });
+    else if (isIssued(entry.origin, namespace)) issued.tokens.push({ hash: key.slice(1), entry, namespace, isLive });
   }
   const [standing, ownerless]: [Standing[], Standing[]] = [[], []];
   for (const namespace of namespaces) {
@@ -59,13 +65,19 @@ export async function holdingsOf(review: Review, within: Namespace, client: Clie
       continue;
     }
     if (lockedBy(namespace)) unseen.add(`the namespace ${path} is locked, so its secrets were not examined`);
-    for await (const token of batchTokensIn(review, namespace, isOwn)) tokens.push(token);
+    for await (const token of batchTokensIn(
+      review,
+      namespace,
+      (each) => isOwn(each) || isIssued(each.origin, namespace),
+    ))
+      (isOwn(token.entry) ? tokens : issued.tokens).push(token);
     for await (const each of services.standing.list(tx, namespace)) {
       if (each.owner === undefined) ownerless.push(each);
       else if (isOwnerOf(review, client, each)) standing.push(each);
+      else if (isIssued(each.owner, namespace)) issued.standing.push(each);
     }
   }
-  return { namespaces, tokens, standing, ownerless, unownedWrappings, isAbove, unseen: [...unseen] };
+  return { namespaces, tokens, standing, issued, ownerless, unownedWrappings, isAbove, unseen: [...unseen] };
 }
 
 export async function* batchTokensIn(

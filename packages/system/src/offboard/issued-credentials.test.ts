@@ -51,7 +51,11 @@ describe("the offboarding of Eve", () => {
       wrapOf(await as(world.token(user), "sys/wrapping/rewrap", { token }));
     const hers = [await wrap("eve"), await rewrap("ann", await wrap("eve")), await rewrap("eve", await wrap("ann"))];
     const other = await wrap("ann");
-    expect(await offboard()).toMatchObject({ ...CLEAN, standing: [{ path: WEBHOOK, state: "stopped" }] });
+    expect(await offboard()).toMatchObject({
+      ...CLEAN,
+      standing: [{ path: WEBHOOK, state: "stopped" }],
+      tokens: expect.arrayContaining([expect.objectContaining({ display_name: "wrapping token", origin: "orphan" })]),
+    });
     for (const { token } of hers)
       await expect(world.write("sys/wrapping/unwrap", { token })).rejects.toThrow("not valid");
     await world.write("sys/wrapping/lookup", { token: other.token });
@@ -106,11 +110,61 @@ describe("the offboarding of Eve", () => {
     await Promise.all([read(kept), read(keptBatch)]);
   });
 
+  describe.each(["service", "batch"])("with a %s token from a secret ID of hers that is used up", (token_type) => {
+    const LEFT = {
+      verdict: { answer: "no" },
+      tokens: expect.arrayContaining([expect.objectContaining({ state: "live" })]),
+    };
+    let tokens: Record<"hers" | "anns", string>;
+
+    beforeEach(async () => {
+      await world.write(ROLE, { token_type, secret_id_num_uses: 1 });
+      await read(world.token("eve"));
+      const first = await logIn(await secretId());
+      tokens = { hers: await logIn(await secretId(first)), anns: await logIn(await secretId(world.token("ann"))) };
+    });
+
+    it("is not clean, and rotates nothing, until all that descends from it has ended", async () => {
+      const derived = await secretId(tokens.hers);
+      await as(tokens.hers, "secret/references/web", { keys: { pw: "secret/db#password" } });
+      const left = { ...LEFT, standing: [{ state: "running" }], grants: [{ state: "live" }] };
+      expect(await world.read("sys/offboard/eve")).toMatchObject(left);
+      expect(await offboard({ rotate: true })).toMatchObject({ ...left, secrets: [{ state: "due" }] });
+      await read(tokens.hers);
+      expect(await offboard({ destroy_secret_ids: true, rotate: true })).toMatchObject({
+        ...CLEAN,
+        secrets: [{ state: "rotated" }],
+      });
+      await expect(read(tokens.hers)).rejects.toThrow("permission denied");
+      await expect(logIn(derived)).rejects.toThrow("invalid role or secret ID");
+      expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
+      await read(tokens.anns);
+    });
+
+    it("keeps the token, for good, if it is adopted", async () => {
+      expect(await offboard({ rotate: true })).toMatchObject({ ...LEFT, secrets: [{ state: "due" }] });
+      expect(await offboard({ adopt_secret_ids: true })).toMatchObject(CLEAN);
+      expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+      await read(tokens.hers);
+      expect(await world.read("sys/offboard/cat")).toMatchObject(LEFT);
+    });
+  });
+
+  it("leaves a reference running whose secret ID was adopted before", async () => {
+    await as(await logIn(await secretId()), "secret/references/web", { keys: { pw: "secret/db#password" } });
+    for (const wish of [{ adopt_secret_ids: true }, { destroy_secret_ids: true }])
+      expect(await offboard(wish)).toMatchObject(CLEAN);
+    expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "running" }] });
+  });
+
   it("is not clean if the caller may not destroy them", async () => {
     await secretId();
     await world.policy("own", 'path "auth/approle/*" { capabilities = ["deny"] }');
     expect(await offboard({ destroy_secret_ids: true })).toMatchObject({
-      verdict: { answer: "no", reasons: [expect.stringContaining("permission denied")] },
+      verdict: {
+        answer: "no",
+        reasons: [expect.stringMatching(/secret-id-accessor\/destroy has failed: permission denied/)],
+      },
     });
   });
 
@@ -118,10 +172,12 @@ describe("the offboarding of Eve", () => {
     await world.close();
     await open(9);
     const [secret, wrapping] = [await secretId(), await wrap("eve")];
+    await read(world.token("eve"));
     await as(world.token("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" });
     await expect(world.write("sys/standing/stop", { path: WEBHOOK })).rejects.toThrow("cluster version 10");
     await expect(offboard({ adopt_unowned_secret_ids: true })).rejects.toThrow("cluster version 10");
     for (const node of world.nodes) await setClusterVersion(node, 10);
+    expect(await offboard({ rotate: true })).toMatchObject({ secrets: [{ state: "due" }] });
     expect(await offboard()).toMatchObject({
       verdict: { answer: "unknown" },
       standing: [{ path: WEBHOOK, state: "running", has_owner: false }],
@@ -131,5 +187,17 @@ describe("the offboarding of Eve", () => {
     await world.write("sys/wrapping/unwrap", { token: wrapping.token });
     await world.write(WEBHOOK, { adopt: true });
     expect(await offboard({ adopt_unowned_secret_ids: true })).toMatchObject(CLEAN);
+  });
+});
+
+describe("the owner of a secret ID", () => {
+  it("counts as the requester if a login with it asks for an approval", async () => {
+    const gate = 'control_group = { factor "s" { identity { group_names = ["Security"] approvals = 1 } } }';
+    await world.policy("gated", `path "secret/data/*" { capabilities = ["read"] ${gate} }`);
+    await world.write(ROLE, { token_policies: "gated" });
+    const { accessor } = wrapOf(await read(await logIn(await secretId(world.token("bob")))));
+    const approve = (user: "bob" | "cat") => as(world.token(user), "sys/control-group/authorize", { accessor });
+    await expect(approve("bob")).rejects.toThrow("counts as the requester");
+    expect(bodyOf(await approve("cat"))).toMatchObject({ approved: true });
   });
 });

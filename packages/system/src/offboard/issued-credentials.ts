@@ -2,14 +2,18 @@
  * The credentials that a client has made for others, such as secret IDs. Applications may depend on them, so they stay until the
  * operator destroys or adopts them. The client may have kept a copy, so until then the result is not clean.
  */
-import { enterNamespace, inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
 import type { Mount } from "@strongroom/core/mounts";
-import { creatorsWith, credentialSubject } from "@strongroom/core/token";
+import { ORIGINS } from "@strongroom/core/node";
+import { creatorsWith, ownerOfCredential } from "@strongroom/core/token";
 import type { IssuedCredential } from "@strongroom/logical";
+import { clusterVersionOf } from "@strongroom/storage";
 import { type Client, isCreatorOf } from "../clients/client.ts";
 import type { Review } from "../policies/review.ts";
 import { inCommands } from "./end-access.ts";
-import { type HeldToken, TOKEN_ROWS } from "./holdings.ts";
+import type { HeldLease } from "./held-leases.ts";
+import { type Holdings, holdingsOf } from "./holdings.ts";
+import { adoptLogins, endLogins, loginsWithout, REMEDY, reportLogins } from "./issued-logins.ts";
 import type { Offboarding } from "./offboarding.ts";
 
 export interface CredentialWish {
@@ -29,28 +33,62 @@ interface Credentials {
   /** Those that the client has made, and those that were made after a login with one of them. */
   readonly own: readonly Found[];
   readonly unowned: readonly Found[];
+  /** The accessors of all credentials, whoever owns them. */
+  readonly valid: ReadonlySet<string>;
 }
 
-const SUBJECTS_PER_COMMAND = 128;
-
-/** Destroys or adopts credentials as the caller wishes. Returns true if none of the client's is left. */
-export async function settleCredentials(run: Offboarding, client: Client, wish: CredentialWish): Promise<boolean> {
-  const { own, unowned } = await credentialsOf(run, client);
-  if (wish.adoptsUnowned) await adopt(run, unowned);
-  if (own.length === 0 || wish.own === "keep") return own.length === 0;
-  await (wish.own === "adopt" ? adopt(run, own) : destroy(run, own));
-  return (await credentialsOf(run, client)).own.length === 0;
+interface Settled {
+  /** False while the client may still get in with a credential, or with one of its logins. */
+  readonly isShutOut: boolean;
+  /** Those of the logins that have ended. */
+  readonly leases: readonly HeldLease[];
 }
 
-/** Lists the credentials that are left. `skipped` is the path of a role that the offboarding deletes, and reports itself. */
-export async function reportCredentials(run: Offboarding, client: Client, skipped?: string): Promise<void> {
+/** Destroys or adopts credentials, with their logins, as the caller wishes. */
+export async function settleCredentials(
+  run: Offboarding,
+  client: Client,
+  holdings: Holdings,
+  wish: CredentialWish,
+): Promise<Settled> {
+  const look = () => run.review((review) => holdingsOf(review, run.within, client));
+  let credentials = await credentialsOf(run, client);
+  if (wish.adoptsUnowned) await adopt(run, credentials.unowned);
+  const { own } = credentials;
+  const { tokens, standing } = holdings.issued;
+  const acts = wish.own !== "keep" && own.length + tokens.length + standing.length > 0;
+  let leases: readonly HeldLease[] = [];
+  if (acts && wish.own === "adopt") {
+    await adopt(run, own);
+    await adoptLogins(run, (await look()).issued.tokens);
+  } else if (acts) {
+    // The logins end first, since a repeated run could not find all of them, and again for those that came in between.
+    leases = await endLogins(run, withoutAdopted(holdings, credentials), own);
+    await destroy(run, own);
+    leases = [...leases, ...(await endLogins(run, withoutAdopted(await look(), credentials), own))];
+  }
+  if (acts || wish.adoptsUnowned) credentials = await credentialsOf(run, client);
+  const left = loginsWithout(acts ? await look() : holdings, credentials.valid);
+  // Before cluster version 10 nobody could adopt them.
+  const hasUnowned = credentials.unowned.length > 0 && (await run.review(({ tx }) => clusterVersionOf(tx))) >= ORIGINS;
+  return { isShutOut: !hasUnowned && credentials.own.length + left.tokens.length + left.standing.length === 0, leases };
+}
+
+/** Lists the credentials and logins that are left. `skipped` is the path of a role that the offboarding deletes, and reports itself. */
+export async function reportCredentials(
+  run: Offboarding,
+  client: Client,
+  holdings: Holdings,
+  skipped?: string,
+): Promise<void> {
   const { report } = run;
-  const { own, unowned } = await credentialsOf(run, client);
+  const { own, unowned, valid } = await credentialsOf(run, client);
+  reportLogins(run, loginsWithout(holdings, valid));
   for (const [role, some] of Map.groupBy(own, (each) => roleOf(run, each))) {
     if (role === skipped) continue;
     for (const each of some) list(run, each, "live");
-    const failure = some.map((each) => run.failures.get(destroyPath(run, each))).find(Boolean);
-    const remedy = failure ?? "repeat with -destroy-secret-ids, or with -adopt-secret-ids to keep them";
+    const failed = some.map((each) => destroyPath(run, each)).find((path) => run.failures.has(path));
+    const remedy = failed ? `the update of ${failed} has failed: ${run.failures.get(failed)}` : REMEDY;
     report.problems.add(`${role} accepts ${counted(some)} that the client has made: ${remedy}`);
   }
   for (const [role, some] of Map.groupBy(unowned, (each) => roleOf(run, each))) {
@@ -66,11 +104,13 @@ function credentialsOf(run: Offboarding, client: Client): Promise<Credentials> {
   return run.review(async (review) => {
     const own: Found[] = [];
     const unowned: Found[] = [];
+    const valid = new Set<string>();
     const byLogin = new Map<string, Found[]>();
     for await (const each of allCredentials(review, run.within)) {
       const { origin, namespace } = each;
+      valid.add(each.accessor);
       if (origin === undefined) unowned.push(each);
-      else if (isCreatorOf(review.services, client, origin.creator, namespace.id)) own.push(each);
+      else if (isCreatorOf(review.services, client, ownerOfCredential(origin), namespace.id)) own.push(each);
       else if (origin.credential !== undefined) {
         if (!byLogin.has(origin.credential)) byLogin.set(origin.credential, []);
         byLogin.get(origin.credential)?.push(each);
@@ -78,7 +118,7 @@ function credentialsOf(run: Offboarding, client: Client): Promise<Credentials> {
     }
     // The loop also visits what it appends.
     for (const { accessor } of own) for (const each of byLogin.get(accessor) ?? []) own.push(each);
-    return { own, unowned };
+    return { own, unowned, valid };
   });
 }
 
@@ -110,46 +150,22 @@ async function adopt(run: Offboarding, credentials: readonly Found[]): Promise<v
   for (const each of credentials) list(run, each, "adopted");
 }
 
-/**
- * Each is destroyed by a request of the caller. Its logins end before that, since a repeated run could not find them, and
- * again afterwards for those that came in between.
- */
+/** Each is destroyed by a request of the caller. */
 async function destroy(run: Offboarding, credentials: readonly Found[]): Promise<void> {
-  await endLogins(run, credentials);
   for (const each of credentials) {
     const path = destroyPath(run, each);
     if (!run.failures.has(path) && (await run.request("update", path, each.destroy.body)) === "")
       list(run, each, "destroyed");
   }
-  await endLogins(run, credentials);
 }
 
-/** Ends the tokens and the standing access that descend from logins with these credentials. */
-async function endLogins(run: Offboarding, credentials: readonly Found[]): Promise<void> {
-  const { store, revoker, cutoffs } = run.services.tokens;
-  for (const [namespace, some] of Map.groupBy(credentials, (each) => each.namespace)) {
-    const subjects = some.map(({ accessor }) => credentialSubject(accessor));
-    for (let at = 0; at < subjects.length; at += SUBJECTS_PER_COMMAND) {
-      const page = subjects.slice(at, at + SUBJECTS_PER_COMMAND);
-      await run.commands.write((tx) => cutoffs.set(enterNamespace(tx, namespace), page, run.nowMs()));
-    }
-  }
-  const accessors = new Set(credentials.map(({ accessor }) => accessor));
-  const tokens = await run.review(async ({ services, tx }) => {
-    const tree = services.namespaces.tree(tx, "read");
-    const found: HeldToken[] = [];
-    for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
-      const entry = store.openUncached(key, row);
-      const namespace = !entry.closing && accessors.has(entry.origin?.credential ?? "") && tree.ownerOf(entry);
-      if (namespace) found.push({ hash: key.slice(1), entry, namespace, isLive: true });
-    }
-    return found;
-  });
-  await inCommands(run, tokens, (tx, { hash }) => {
-    const entry = hash && store.lookup(tx, hash, "write");
-    if (hash && entry && !entry.closing) revoker.mark(tx, hash, entry, "tree");
-  });
-  for (const token of tokens) run.report.token(token, "revoked");
+/** A delegation keeps its origin when its secret ID is adopted, so a valid secret ID decides whose it is. */
+function withoutAdopted(holdings: Holdings, { own, valid }: Credentials): Holdings {
+  const accessors = new Set(own.map(({ accessor }) => accessor));
+  const standing = holdings.issued.standing.filter(
+    ({ owner }) => accessors.has(owner?.credential ?? "") || !valid.has(owner?.credential ?? ""),
+  );
+  return { ...holdings, issued: { ...holdings.issued, standing } };
 }
 
 function list(run: Offboarding, credential: Found, state: string): void {

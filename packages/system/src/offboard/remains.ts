@@ -73,6 +73,7 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
   await reportCredentials(
     run,
     history?.client ?? target.client,
+    holdings,
     target.role && report.pathOf(target.client.namespace, target.role),
   );
   for (const { accessor, path, expireTimeMs } of holdings.unownedWrappings) {

@@ -1,6 +1,7 @@
 /** The response of an offboarding or its plan. Paths begin at the request's namespace. */
 import type { Namespace } from "@strongroom/core/common";
 import type { Standing } from "@strongroom/core/standing";
+import { WRAPPING_POLICY } from "@strongroom/core/token";
 import { formatTimestamp, type JsonValue, type LogicalResponse, withWarnings } from "@strongroom/logical";
 import { verdictOf } from "@strongroom/runtime";
 import type { HeldLease } from "./held-leases.ts";
@@ -45,12 +46,13 @@ export class Report {
     this.#lists.logins.set(name, { kind: entity === undefined ? "role" : "entity", name, state });
   }
 
-  token({ entry, namespace }: HeldToken, state: "live" | "revoked"): void {
+  token({ entry, namespace }: HeldToken, state: "live" | "revoked" | "adopted"): void {
     const { accessor, type, displayName, expireTimeMs, orphan, path } = entry;
-    const isLogin = !path.startsWith("auth/token/") || path === "auth/token/root";
+    const isWrapping = entry.policies[0] === WRAPPING_POLICY;
+    const isLogin = !isWrapping && (!path.startsWith("auth/token/") || path === "auth/token/root");
     this.#lists.tokens.set(accessor || `${namespace.id}/${entry.record?.id}`, {
       accessor,
-      display_name: displayName,
+      display_name: isWrapping ? "wrapping token" : displayName,
       expire_time: expireTimeMs === 0 ? null : formatTimestamp(expireTimeMs),
       origin: isLogin ? "login" : orphan ? "orphan" : "child",
       path: this.pathOf(namespace, path),

@@ -81,14 +81,14 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
     await history.addReads(new Date(Math.max(startMs - OVERLAP_MS, Date.parse(wish.since) || 0)).toISOString());
     await history.addReadsOf(holdings.standing);
   }
-  const hasNoCredentials = await settleCredentials(run, history?.client ?? target.client, wish.credentials);
+  const settled = await settleCredentials(run, history?.client ?? target.client, holdings, wish.credentials);
   await markDue(run, await secretsOf(run, history, holdings));
   const isShutOut = !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
-  const rotates = wish.rotates && isShutOut && hasNoCredentials && target.openAt === undefined;
+  const rotates = wish.rotates && isShutOut && settled.isShutOut && target.openAt === undefined;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");
   const rotated = rotates ? await rotate(run, () => secretsOf(run, history, holdings)) : undefined;
-  await reportLeases(run, history, { own: leases, holdings });
+  await reportLeases(run, history, { own: [...leases, ...settled.leases], holdings });
   await reportRemains(run, opened, rotated);
   const { name } = target.client;
   const problems = report.problems.size + report.doubts.size;

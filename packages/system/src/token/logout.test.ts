@@ -127,4 +127,12 @@ describe("a token that gets more than the named policies", () => {
       warns ? [expect.stringMatching(/also gets "admin" from its creator's entity.*create-orphan/)] : [],
     );
   });
+
+  it("says so to its creator if the token is wrapped", async () => {
+    const options = { body: { policies: ["own"] }, wrapTtlSeconds: 60 };
+    expect(await world.call("ann", "update", "auth/token/create", options)).toMatchObject({
+      wrap: { ttlSeconds: 60 },
+      warnings: [expect.stringContaining('also gets "admin"')],
+    });
+  });
 });

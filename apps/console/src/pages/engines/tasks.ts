@@ -1,5 +1,5 @@
 /** The everyday uses of a mount, as its routes declare them. Their forms are generated like all others. */
-import { type BackendEntry, backendOf, CATALOGUE } from "@strongroom/catalogue";
+import { type BackendEntry, backendOf, type Catalogue, TASKS } from "@strongroom/catalogue";
 import type { Mount } from "../../api/node.ts";
 
 export interface Task {
@@ -12,13 +12,14 @@ export interface Task {
 }
 
 /** Undefined for a type that this release of the console does not know. */
-export function backendAt({ path, type, options }: Mount): BackendEntry | undefined {
-  if (path === "auth/token/") return backendOf(CATALOGUE, { category: "system", type: path });
-  return backendOf(CATALOGUE, { category: path.startsWith("auth/") ? "auth" : "secret", type, options });
+export function backendIn(catalogue: Catalogue, { path, type, options }: Mount): BackendEntry | undefined {
+  if (path === "auth/token/") return backendOf(catalogue, { category: "system", type: path });
+  return backendOf(catalogue, { category: path.startsWith("auth/") ? "auth" : "secret", type, options });
 }
 
+/** The start page needs these, and has no room for the whole catalogue. */
 export function tasksOf(mount: Mount): readonly Task[] {
-  return (backendAt(mount)?.routes ?? []).flatMap(({ pattern, operations, task }): Task | [] => {
+  return (backendIn(TASKS, mount)?.routes ?? []).flatMap(({ pattern, operations, task }): Task | [] => {
     if (task === undefined) return [];
     const operation = operations.includes("read") ? "read" : "update";
     return { ...task, pattern: pattern.replace(/[:*](\w+)/g, "{$1}"), operation };

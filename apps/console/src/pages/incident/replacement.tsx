@@ -11,7 +11,7 @@ import { useRules } from "../../api/rules.ts";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
-import { backendAt } from "../engines/tasks.ts";
+import { backendAt } from "../engines/backend.ts";
 
 /** A secret of a key-value engine. */
 export interface StoredSecret {

@@ -55,7 +55,8 @@ export const LINK_FIELDS = {
     description: "Uses the leader's own cloud identity. Only in the root namespace.",
   },
   region: { type: "string", meaning: "trimmed", description: "AWS: the region." },
-  access_key: { type: "string", meaning: "trimmed", description: "AWS: the ID of an access key." },
+  // An ID, which the read shows.
+  access_key: { type: "string", secret: false, meaning: "trimmed", description: "AWS: the ID of an access key." },
   secret_key: {
     type: "string",
     secret: true,

@@ -1,0 +1,98 @@
+/**
+ * What descends from the logins with a client's secret IDs. A secret ID may be used up, expired or destroyed while these last,
+ * so each names the owner in its own origin.
+ */
+import { enterNamespace, inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
+import { creatorsWith, credentialSubject } from "@strongroom/core/token";
+import { endLive, inCommands } from "./end-access.ts";
+import { type HeldLease, ownLeases } from "./held-leases.ts";
+import { type HeldToken, type Holdings, TOKEN_ROWS } from "./holdings.ts";
+import type { Offboarding } from "./offboarding.ts";
+
+export const REMEDY = "repeat with -destroy-secret-ids, or with -adopt-secret-ids to keep them";
+const SUBJECTS_PER_COMMAND = 128;
+
+interface Credential {
+  readonly accessor: string;
+  readonly namespace: Namespace;
+}
+
+/** Returns what still works, unless one of the `valid` secret IDs stands for it. A record of batch tokens names no secret ID. */
+export function loginsWithout({ issued }: Holdings, valid: ReadonlySet<string>): Holdings["issued"] {
+  return {
+    tokens: issued.tokens.filter(({ isLive, entry }) => isLive && !valid.has(entry.origin?.credential ?? "")),
+    standing: issued.standing.filter(({ state, owner }) => state !== "stopped" && !valid.has(owner?.credential ?? "")),
+  };
+}
+
+export function reportLogins({ report }: Offboarding, { tokens, standing }: Holdings["issued"]): void {
+  for (const token of tokens) report.token(token, "live");
+  if (tokens.length > 0) report.problems.add(`logins with secret IDs that the client has made are valid: ${REMEDY}`);
+  for (const each of standing) {
+    const name = `the ${each.kind} ${report.pathOf(each.namespace, each.path)}`;
+    report.standing(each);
+    report.problems.add(
+      `${name} comes from a secret ID that the client has made: adopt it, or repeat with -destroy-secret-ids`,
+    );
+  }
+}
+
+/** Makes the caller the owner of the tokens' secret IDs. */
+export async function adoptLogins(run: Offboarding, tokens: readonly HeldToken[]): Promise<void> {
+  const { store, batchLogins } = run.services.tokens;
+  const credentialOwner = creatorsWith(run.context.token);
+  const live = tokens.filter(({ isLive }) => isLive);
+  await inCommands(run, live, (tx, { hash, entry: { record }, namespace }) => {
+    if (record) inNamespace(tx, namespace, () => batchLogins.adopt(tx, record.id, credentialOwner));
+    const entry = hash && store.lookup(tx, hash, "write");
+    if (hash && entry) store.put(tx, hash, { ...entry, origin: { ...entry.origin, credentialOwner } });
+  });
+  for (const token of live) run.report.token(token, "adopted");
+}
+
+/** Ends what `holdings` lists as issued, and all that descends from logins with `own`. Returns the leases that must end. */
+export async function endLogins(
+  run: Offboarding,
+  holdings: Holdings,
+  own: readonly Credential[],
+): Promise<HeldLease[]> {
+  const { issued } = holdings;
+  const used = issued.tokens.flatMap(({ entry: { origin }, namespace }) =>
+    origin?.credential === undefined ? [] : { accessor: origin.credential, namespace },
+  );
+  const credentials = [...own, ...used];
+  await cutOff(run, credentials);
+  const accessors = new Set(credentials.map(({ accessor }) => accessor));
+  const tokens = [...issued.tokens.filter(({ hash }) => hash === undefined), ...(await tokensOf(run, accessors))];
+  const ending = { ...holdings, tokens, standing: issued.standing };
+  const leases = await run.review((review) => ownLeases(review, ending, [...accessors].map(credentialSubject)));
+  await endLive(run, ending);
+  for (const each of issued.standing) run.report.standing({ ...each, state: "stopped" });
+  return leases;
+}
+
+/** Ends the batch tokens and delegations of these credentials, and keeps their service tokens from creating others. */
+async function cutOff(run: Offboarding, credentials: readonly Credential[]): Promise<void> {
+  const { cutoffs } = run.services.tokens;
+  const open = credentials.filter(({ namespace }) => !isBehindSeal(namespace));
+  for (const [namespace, some] of Map.groupBy(open, (each) => each.namespace)) {
+    const subjects = [...new Set(some.map(({ accessor }) => credentialSubject(accessor)))];
+    for (let at = 0; at < subjects.length; at += SUBJECTS_PER_COMMAND) {
+      const page = subjects.slice(at, at + SUBJECTS_PER_COMMAND);
+      await run.commands.write((tx) => cutoffs.set(enterNamespace(tx, namespace), page, run.nowMs()));
+    }
+  }
+}
+
+function tokensOf(run: Offboarding, accessors: ReadonlySet<string>): Promise<HeldToken[]> {
+  return run.review(async ({ services, tx }) => {
+    const tree = services.namespaces.tree(tx, "read");
+    const found: HeldToken[] = [];
+    for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
+      const entry = services.tokens.store.openUncached(key, row);
+      const namespace = accessors.has(entry.origin?.credential ?? "") && tree.ownerOf(entry);
+      if (namespace) found.push({ hash: key.slice(1), entry, namespace, isLive: !entry.closing });
+    }
+    return found;
+  });
+}
