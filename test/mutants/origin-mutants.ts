@@ -14,7 +14,7 @@ const inFile = (unit: string, file: string, test = ORIGINS) =>
 
 export const ORIGIN_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(inFile("core", "pipeline/origin"), [
-    ["orphan-sheds-bound", "a bound token's orphan has no bound", "entry.origin?.bounds ?? []", "[]"],
+    ["orphan-sheds-bound", "a bound token's orphan has no bound", "current(tx, own)", "current(tx, [])"],
   ]),
   ...mutantsOf(inFile("core", "pipeline/other-paths"), [
     [
@@ -27,7 +27,12 @@ export const ORIGIN_MUTANTS: readonly Mutant[] = [
     ["merge-ends-bound", "a merge ends what a membership allows", "entities.surviving(", "entities.get("],
   ]),
   ...mutantsOf(inFile("system", "leases/leases-renew"), [
-    ["renewal-passes-bound", "a renewal passes the end of a membership", "entry.origin?.bounds ?? []", "[]"],
+    [
+      "renewal-passes-bound",
+      "a renewal passes the end of a membership",
+      "endOf(transaction, bounds)",
+      "endOf(transaction, [])",
+    ],
   ]),
   ...mutantsOf(inFile("system", "identity/membership-end"), [
     ["lock-delays-end", "a lock keeps the leases of an ended membership", "endsAccess: true,"],
