@@ -221,11 +221,10 @@ function memberTexts(body: string): string[] {
 
 /** The complete response as text. Its JSON must be valid. */
 function render(response: LogicalResponse): string {
-  const plain =
-    response.kind === "auth"
-      ? { ...response.grant, metadata: Object.fromEntries(response.grant.metadata) }
-      : { ...response };
-  const bytes = encodeJson(plain as Parameters<typeof encodeJson>[0]);
+  // A grant is not sent as it is, and may have undefined members.
+  if (response.kind === "auth")
+    return JSON.stringify(response.grant, (_key, value: unknown) => (value instanceof Map ? [...value] : value));
+  const bytes = encodeJson({ ...response } as Parameters<typeof encodeJson>[0]);
   parseJson(bytes);
   return fromUtf8(bytes);
 }

@@ -92,7 +92,7 @@ describe("a login with a second factor", () => {
 });
 
 describe("a method of another provider", () => {
-  const shown = async (type: string, settings: object) => {
+  const shown = async (type: string, settings: Readonly<Record<string, unknown>>) => {
     const method = await world.call("update", `identity/mfa/method/${type}`, settings);
     return world.call("read", `identity/mfa/method/${type}/${String(method?.["method_id"])}`);
   };
