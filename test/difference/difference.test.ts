@@ -15,7 +15,7 @@ const SEEDS = [1, 2, 3];
 describe("the same random steps at Vault and at Strongroom", () => {
   it("show only declared differences", { timeout: SERVICE_START_MS }, async () => {
     const servers = await startServers(VAULTS[0]);
-    onTestFinished(servers.close);
+    onTestFinished(() => servers.close());
     const comparison = await Comparison.open(servers);
     for (const seed of SEEDS) await comparison.run(seed);
     comparison.close();

@@ -41,15 +41,18 @@ export async function objectsOf(
     const { policy } = await read(`sys/policies/acl/${name}`);
     if (typeof policy === "string") rules.push(...parsePolicy(name, policy).rules);
   }
-  const appRole = (token?.["meta"] as Body | null | undefined)?.["role_name"];
-  const rolePath =
-    step.role ??
-    (token?.["role"]
-      ? `auth/token/roles/${String(token["role"])}`
-      : appRole
-        ? `auth/approle/role/${String(appRole)}`
-        : undefined);
-  const entity = token?.["entity_id"] ? await read(`identity/entity/id/${String(token["entity_id"])}`) : {};
+  const {
+    role,
+    meta,
+    entity_id: entityId,
+  } = (token ?? {}) as {
+    readonly role?: string;
+    readonly meta?: { readonly role_name?: string } | null;
+    readonly entity_id?: string;
+  };
+  const appRolePath = meta?.role_name ? `auth/approle/role/${meta.role_name}` : undefined;
+  const rolePath = step.role ?? (role ? `auth/token/roles/${role}` : appRolePath);
+  const entity = entityId ? await read(`identity/entity/id/${entityId}`) : {};
   return {
     role: rolePath === undefined ? {} : await read(rolePath),
     token: token ?? {},

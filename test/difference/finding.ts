@@ -41,7 +41,8 @@ export function describeFinding({
     `  Strongroom: ${JSON.stringify(gap.ours)} ${ours.status} ${ours.error}`,
     ...Object.entries({ role, token, entity }).map(([what, body]) => `  ${what}: ${withValues(body)}`),
     ...matching.map(
-      ({ policy, pattern, template: _, at: __, ...rule }) => `  ${policy} ${pattern}: ${withValues(rule)}`,
+      ({ policy, pattern, ...rule }) =>
+        `  ${policy} ${pattern}: ${withValues({ ...rule, template: undefined, at: undefined })}`,
     ),
     ...earlier.map((one) => `  earlier: ${lineOf(one.step)}: ${one.outcome.status} ${withValues(one.outcome.facts)}`),
   ].join("\n");

@@ -26,15 +26,47 @@ import {
 } from "./step.ts";
 
 const DOMAINS = [
-  ...["shop.test", "shop.test", "shop.test", "Shop.test", "a.shop.test", "bank.test", "bo@shop.test", "localhost"],
-  ...["*.shop.test", "a*.shop.test", "*shop.test", "*", "{{identity.entity.name}}.shop.test"],
+  "shop.test",
+  "shop.test",
+  "shop.test",
+  "Shop.test",
+  "a.shop.test",
+  "bank.test",
+  "bo@shop.test",
+  "localhost",
+  "*.shop.test",
+  "a*.shop.test",
+  "*shop.test",
+  "*",
+  "{{identity.entity.name}}.shop.test",
   "{{identity.entity.metadata.team}}.shop.test",
 ];
 const HOSTS = [
-  ...["shop.test", "shop.test", "a.shop.test", "a.shop.test", "b.a.shop.test", "ab.shop.test", "e0.shop.test"],
-  ...["A.SHOP.test", "myshop.test", "bank.test", "shop.test.bank.test", "localhost", "a.localhost", "localdomain"],
-  ...["*.shop.test", "*.a.shop.test", "a*.shop.test", "a.*.shop.test", "*.localhost", "*", "a_b.shop.test"],
-  ...["-a.shop.test", "a.shop.test.", ".shop.test", "xn--bcher-kva.shop.test"],
+  "shop.test",
+  "shop.test",
+  "a.shop.test",
+  "a.shop.test",
+  "b.a.shop.test",
+  "ab.shop.test",
+  "e0.shop.test",
+  "A.SHOP.test",
+  "myshop.test",
+  "bank.test",
+  "shop.test.bank.test",
+  "localhost",
+  "a.localhost",
+  "localdomain",
+  "*.shop.test",
+  "*.a.shop.test",
+  "a*.shop.test",
+  "a.*.shop.test",
+  "*.localhost",
+  "*",
+  "a_b.shop.test",
+  "-a.shop.test",
+  "a.shop.test.",
+  ".shop.test",
+  "xn--bcher-kva.shop.test",
 ];
 const EMAILS = ["bo@shop.test", "al@a.shop.test", "bo@bank.test", "bo@localhost", "Bo@Shop.test", "*@shop.test"];
 const ADDRESSES = ["10.0.0.1", "::1"];
@@ -137,14 +169,15 @@ function someCsr(choices: Choices): string {
 
 function certificateOf({ data }: Reply): Facts {
   const {
-    subject = "",
+    subject,
     subjectAltName = "",
     validToDate,
     ca,
     keyUsage,
   } = new X509Certificate(String(data?.["certificate"]));
   return {
-    subject: subject.split("\n"),
+    // Node has no subject for a certificate with an empty one.
+    subject: (subject || "").split("\n"),
     // Case has no meaning in a host name.
     names: subjectAltName.toLowerCase().split(", "),
     ca,

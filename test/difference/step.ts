@@ -41,9 +41,9 @@ export interface Scene {
   /** The few names of secrets that this seed uses, so that its rules and its requests meet. */
   readonly secrets: readonly string[];
   /** Returns one of the latest bound names with this beginning. */
-  known(prefix: string): string | undefined;
+  readonly known: (prefix: string) => string | undefined;
   /** Returns a name that is not bound yet. */
-  fresh(prefix: string): string;
+  readonly fresh: (prefix: string) => string;
 }
 
 /** A kind of step, with its share of all steps. It returns undefined if the step needs something that does not exist yet. */
@@ -54,7 +54,7 @@ export const DURATIONS = ["20m", "1h", "3h", "10h", "40h"] as const;
 export const NETWORKS = [["127.0.0.0/8"], ["127.0.0.1/32", "10.0.0.0/8"], ["127.0.0.1"], ["10.0.0.0/8"], []] as const;
 export const BOOLEANS = [true, false] as const;
 
-export const numbered = (prefix: string, count: number): readonly string[] =>
+const numbered = (prefix: string, count: number): readonly string[] =>
   Array.from({ length: count }, (_, i) => prefix + i);
 
 export const POLICIES = numbered("p", 5);

@@ -24,7 +24,7 @@ export const ORIGIN_MUTANTS: readonly Mutant[] = [
     ],
   ]),
   ...mutantsOf(inFile("core", "identity/bounds"), [
-    ["merge-ends-bound", "a merge ends what a membership allows", "entities.surviving(", "entities.get("],
+    ["merge-ends-bound", "a merge ends what a membership allows", "surviving(tx, entityId)", "get(tx, entityId)"],
   ]),
   ...mutantsOf(inFile("system", "leases/leases-renew"), [
     [

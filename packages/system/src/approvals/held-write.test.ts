@@ -244,7 +244,7 @@ describe("an approved write", () => {
     await world.write(DB, { data: { text } });
     const id = await hold("update", DB, { data: { text } });
     await world.send("cat", AUTHORIZE, id);
-    const { requireUnchanged } = GATEKEEPER;
+    const requireUnchanged = GATEKEEPER.requireUnchanged.bind(GATEKEEPER);
     let counts: readonly number[] = [];
     vi.spyOn(GATEKEEPER, "requireUnchanged").mockImplementationOnce(async (run, held) => {
       using step = vi.spyOn(run.tx.pacer, "step");
