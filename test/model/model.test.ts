@@ -2,8 +2,8 @@ import { describe, expect, it } from "vitest";
 import { runSeed } from "./run.ts";
 import { Tally } from "./tally.ts";
 
-/** Together these runs reach everything, in half of the time that consecutive seeds take. */
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 10, 11, 14, 19, 22, 30, 41];
+/** These runs have all themes and reach everything together. Consecutive seeds would need many more. */
+const SEEDS = [1, 3, 6, 11, 14, 19, 22, 30, 41, 127];
 /** After a change of the steps, or with other seeds, further runs follow until everything is reached. */
 const MAX_FURTHER_RUNS = 100;
 const OFFSET = (Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) - 1) * 1000;
