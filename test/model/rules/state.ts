@@ -58,8 +58,10 @@ export interface Token extends Bound {
   readonly parent?: Token | undefined;
   /** An orphan has a creator too. */
   readonly creator?: Token | undefined;
-  /** The secret ID of its login. */
-  readonly secretId?: SecretId;
+  /** The secret ID of the login that it descends from. */
+  readonly secretId?: SecretId | undefined;
+  /** The owner of that secret ID at the login, or the token that has adopted this one since. */
+  sponsor?: Token | undefined;
   /** A token that is logged out is refused, but its children and leases go on. */
   isLoggedOut?: true;
   /** True if it was created without `sudo`. */

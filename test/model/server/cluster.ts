@@ -22,7 +22,7 @@ import { AuditReader } from "./audit-reader.ts";
 import { memoryBackups } from "./memory-backups.ts";
 
 /** The tasks that end tokens, in the order in which they wait for each other. */
-const SWEEPS = ["lease-tasks", "mount-sweep", "lease-expiry", "token-sweep"];
+const SWEEPS = ["lease-tasks", "mount-sweep", "lease-unpark", "lease-expiry", "token-sweep"];
 const TURNS_TO_SETTLE = 4;
 
 /** Code that yields between its steps goes on while time stands still. */

@@ -117,6 +117,8 @@ async function create(world: World, { slot, from, variant, only, type, ttlSecond
     parent,
     creator,
     keepsGates: !hasSudo,
+    secretId: creator.secretId,
+    sponsor: creator.sponsor,
     user: parent?.user,
     entity: body?.entity_alias ? entityOfAlias(world, JOB, auth) : parent?.entity,
     policies: asked ? [...asked, DEFAULT] : creator.policies,

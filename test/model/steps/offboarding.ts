@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { judgeExposure } from "../oracles/traced.ts";
-import { refusalOf } from "../rules/access.ts";
+import { endOfLife, refusalOf } from "../rules/access.ts";
 import { lineOf } from "../rules/origin.ts";
 import type { SecretId, State, Token } from "../rules/state.ts";
 import { Violation } from "../violation.ts";
@@ -55,18 +55,28 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   const fate = isRole ? "keep" : offboarding.fate;
   const report = await send(world, isRole ? client : (entity?.id ?? ""), { ...offboarding, fate });
 
-  const made = client === APP_ROLE ? state.secretIds : secretIdsOf(state, isLeavers);
-  const ends = (token: Token): boolean => isLeavers(token) || (fate === "destroy" && comesFrom(token, made));
+  // The logins with a leaver's secret ID outlast that secret ID.
+  const isLeftOver = ({ secretId, sponsor }: Token): boolean =>
+    sponsor !== undefined && isLeavers(sponsor) && !state.secretIds.some((each) => each === secretId);
+  const leftOver = state.tokens.filter(isLeftOver);
+  const logins = leftOver.filter((token) => token.type === "service" && !endOfLife(state, token) && !isLeavers(token));
+  const made =
+    client === APP_ROLE ? state.secretIds : secretIdsOf(state, (token) => isLeavers(token) || isLeftOver(token));
+  const destroyed = fate === "destroy" ? [...made, ...logins.flatMap(({ secretId }) => secretId ?? [])] : [];
+  const ends = (token: Token): boolean => isLeavers(token) || comesFrom(token, destroyed);
   endAccess(world, ends);
   for (const each of [...state.leases, state.parcel, state.notices]) if (each && ends(each.owner)) each.isCutOff = true;
   if (entity !== undefined && !isRole) entity.isDisabled = true;
   if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
   if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
+  if (fate === "adopt") for (const each of logins) each.sponsor = tokenIn(world, "operator");
   const secretIds = fate === "adopt" ? [] : made;
   const keepsRole = isRole && gated === "deletion";
   if (isRole && !keepsRole) deleteRole(world, client);
 
   if (report.clean) {
+    if (fate === "keep" && logins.length > 0)
+      throw new Violation("the offboarding is clean, but a login with a secret ID of the leaver works");
     for (const secretId of secretIds) {
       if ((await logInWith(world, secretId)).result === undefined) continue;
       throw new Violation(
@@ -79,8 +89,8 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   } else if (keepsRole) tally.reached("a gate prevents a clean offboarding");
   else if (secretIds.some((each) => state.secretIds.includes(each)))
     tally.reached("a secret ID prevents a clean offboarding");
-  // A rotation can fail, and a namespace below can be closed.
-  else if (!rotate && state.locked.size + state.sealed.size === 0)
+  // A rotation can fail, a namespace below can be closed, and a login can have left a wrapping token.
+  else if (!rotate && state.locked.size + state.sealed.size + leftOver.length === 0)
     throw new Violation(`nothing is left, but the offboarding is not clean: ${report.problems.join("; ")}`);
 
   await judgeSecrets(world, { report, rotate, isLeavers });
@@ -105,8 +115,8 @@ function secretIdsOf(state: State, isLeavers: (token: Token) => boolean): readon
   return own;
 }
 
-function comesFrom(token: Token, secretIds: readonly SecretId[]): boolean {
-  return lineOf(token).some(({ secretId }) => secretId !== undefined && secretIds.includes(secretId));
+function comesFrom({ secretId }: Token, secretIds: readonly SecretId[]): boolean {
+  return secretId !== undefined && secretIds.includes(secretId);
 }
 
 function deleteRole({ state }: World, path: string): void {

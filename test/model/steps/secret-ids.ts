@@ -63,6 +63,7 @@ export const SECRET_ID_STEPS: readonly StepKind[] = [
         issuer: LOGIN,
         role: APP_ROLE,
         secretId,
+        sponsor: secretId.owner,
         entity,
         policies: [...POLICIES, DEFAULT],
         bounds: [],
