@@ -24,6 +24,8 @@ interface Held extends Approval {
 
 class Requests {
   latest: Held | undefined;
+  /** The tokens that have approved, by the ID of the request. */
+  readonly approvers = new Map<unknown, readonly Token[]>();
 }
 
 export function nameApprovers(world: World, users: readonly string[]): Promise<void> {
@@ -51,6 +53,12 @@ export async function decide(world: World, { id, requester, approver, approves, 
   const { result, text } = await world.ask("update", path, { token: approver.id, body: { accessor: id } });
   const isAble = isPerson(world, approver) && (!approves || (isOpen && may(state, approver, "update", path)));
   const isTaken = result !== undefined;
+  const { approvers } = world.part(Requests);
+  const earlier = approvers.get(id) ?? [];
+  if (isTaken && approves) approvers.set(id, [...earlier, approver]);
+  // One person counts once, also with tokens of two entities.
+  if (approves && !isTaken && earlier.some((each) => each.entity !== approver.entity && isSamePerson(each, approver)))
+    return false;
   if (isTaken !== (isAble && isApprover(state, approver, requester))) {
     const outcome = isTaken ? "decides" : `cannot decide (${text})`;
     throw new Violation(`${nameOf(approver)} ${outcome} about a request of ${nameOf(requester)}`);

@@ -56,7 +56,7 @@ export function approve(found: FoundRequest, approver: Approver): HeldRequest {
   const approvals = [...request.approvals, { entityId, creatorIds, timeMs: requests.nowMs }];
   let approved = isNew ? { ...request, approvals } : request;
   if (!requests.approversOf(approved).some(({ entity }) => entity?.id === entityId))
-    throw denied("a creator of this token has already approved the request");
+    throw denied("the person behind this token has already approved the request");
   if (isNew) requests.save(approved);
   if (requests.missing(approved).length > 0) return approved;
   if (approved.subject.kind === "access") {
