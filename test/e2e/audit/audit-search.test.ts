@@ -149,10 +149,10 @@ describe("audit search", { timeout: 240_000 }, () => {
     await root("write secret/rotation/other period=1h key=a");
     await root("write -force secret/rotate/other");
     const expected = {
-      moved: "actor:token-writer operation:update",
-      "copy/db": "actor:token-copy operation:copy",
-      back: "actor:token-recover operation:recover",
-      other: "actor:root operation:rotate",
+      moved: "actor:token-writer client_id: operation:update",
+      "copy/db": "actor:token-copy client_id: operation:copy",
+      back: "actor:token-recover client_id: operation:recover",
+      other: "actor:root client_id: operation:rotate",
     };
     for (const [name, author] of Object.entries(expected))
       expect(await root(`kv metadata get secret/${name}`)).toContain(author);

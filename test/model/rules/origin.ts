@@ -17,9 +17,16 @@ export function lineOf(token: Token): readonly Token[] {
   return [token, ...(token.creator ? lineOf(token.creator) : [])];
 }
 
-/** True if one entity stands behind both tokens: as their own, or as that of a creator. */
+/** Returns the owner of the secret ID that a token comes from, then the owner of that one's, and so on. */
+export function sponsorsOf({ sponsor }: Token): readonly Token[] {
+  return sponsor ? [sponsor, ...sponsorsOf(sponsor)] : [];
+}
+
+/** True if one entity stands behind both tokens: as their own, as that of a creator, or as the owner of a secret ID. */
 export function isSamePerson(one: Token, other: Token): boolean {
-  return lineOf(one).some(({ entity }) => entity !== undefined && lineOf(other).some((each) => each.entity === entity));
+  const entitiesOf = (token: Token) =>
+    [token, ...sponsorsOf(token)].flatMap(lineOf).flatMap(({ entity }) => entity ?? []);
+  return entitiesOf(one).some((entity) => entitiesOf(other).includes(entity));
 }
 
 /** Returns the creators whose gates the token meets. */

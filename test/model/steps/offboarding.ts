@@ -3,7 +3,7 @@
 import fc from "fast-check";
 import { judgeExposure } from "../oracles/traced.ts";
 import { endOfLife, refusalOf } from "../rules/access.ts";
-import { lineOf } from "../rules/origin.ts";
+import { lineOf, sponsorsOf } from "../rules/origin.ts";
 import type { SecretId, State, Token } from "../rules/state.ts";
 import { Violation } from "../violation.ts";
 import type { World } from "../world.ts";
@@ -56,12 +56,14 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   const report = await send(world, isRole ? client : (entity?.id ?? ""), { ...offboarding, fate });
 
   // The logins with a leaver's secret ID outlast that secret ID.
-  const isLeftOver = ({ secretId, sponsor }: Token): boolean =>
-    sponsor !== undefined && isLeavers(sponsor) && !state.secretIds.some((each) => each === secretId);
+  const isSponsored = (token: Token): boolean => sponsorsOf(token).some(isLeavers);
+  const sponsored = state.tokens.filter(isSponsored);
+  const isLeftOver = (token: Token): boolean =>
+    isSponsored(token) && !state.secretIds.some((each) => each === token.secretId);
   const leftOver = state.tokens.filter(isLeftOver);
-  const logins = leftOver.filter((token) => token.type === "service" && !endOfLife(state, token) && !isLeavers(token));
+  const logins = leftOver.filter((token) => !endOfLife(state, token) && !isLeavers(token));
   const made =
-    client === APP_ROLE ? state.secretIds : secretIdsOf(state, (token) => isLeavers(token) || isLeftOver(token));
+    client === APP_ROLE ? state.secretIds : secretIdsOf(state, (token) => isLeavers(token) || isSponsored(token));
   const destroyed = fate === "destroy" ? [...made, ...logins.flatMap(({ secretId }) => secretId ?? [])] : [];
   const ends = (token: Token): boolean => isLeavers(token) || comesFrom(token, destroyed);
   endAccess(world, ends);
@@ -69,7 +71,7 @@ async function offboard(world: World, offboarding: Offboarding): Promise<void> {
   if (entity !== undefined && !isRole) entity.isDisabled = true;
   if (fate === "destroy") state.secretIds = state.secretIds.filter((each) => !made.includes(each));
   if (fate === "adopt") for (const each of made) each.owner = tokenIn(world, "operator");
-  if (fate === "adopt") for (const each of logins) each.sponsor = tokenIn(world, "operator");
+  if (fate === "adopt") for (const each of sponsored) each.sponsor = tokenIn(world, "operator");
   const secretIds = fate === "adopt" ? [] : made;
   const keepsRole = isRole && gated === "deletion";
   if (isRole && !keepsRole) deleteRole(world, client);
