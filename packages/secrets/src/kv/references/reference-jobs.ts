@@ -22,8 +22,8 @@ const ACTOR = "reference";
 const LANE = "references";
 /** The followers of a group share the rounds of consensus and the writes of the audit log. */
 const GROUP = 50;
-/** A group ends once its followers read this much, so that large secrets are in memory only a few at a time. */
-const GROUP_BYTES = 4 * 1024 * 1024;
+/** A group ends once its followers read this much. Other tenants wait for its round of consensus, and it is held in memory. */
+const GROUP_BYTES = 512 * 1024;
 /** A source that changes without pause gives its place in the lane to others after so many passes. */
 const PASSES = 8;
 
