@@ -48,7 +48,7 @@ export function isVaultDefault(schema: FieldSchema, input: FieldInput, value: un
   return Array.isArray(value) ? value.every((item) => item === "") : value !== undefined && value === schema.default;
 }
 
-/** True for `null`, and for the values that Go sends for a member that nobody has set. */
+/** True for `null`, and for the values that Go sends for a member that the client has not set. */
 export function isEmptyInput(input: FieldInput): boolean {
   if (!(input instanceof JsonNode)) return [input].flat().every((text) => text === "");
   if (input.kind === "array") return input.elements().length === 0;

@@ -37,7 +37,7 @@ export function nameConstraints(given: Readonly<Record<ConstraintField, readonly
   return { id: EXTENSION.nameConstraints, critical: true, value };
 }
 
-/** Verifiers compare the text as it is, so a pattern or a URL would exclude nothing, and nobody would notice. */
+/** Verifiers compare the text as it is, so a pattern or a URL would silently exclude nothing. */
 function checkExclusions(given: Readonly<Record<ConstraintField, readonly string[]>>): void {
   const isDomain = (name: string): boolean => DOMAIN.test(asciiName(name));
   const useless =

@@ -5,7 +5,7 @@ import { freePort } from "@strongroom/network/testing";
 import type { DevServer } from "../../e2e/dev-process.ts";
 
 export interface DescribedOperation {
-  /** With a leading slash, and parameters in braces. */
+  /** The path as OpenAPI spells it, with a leading slash and parameters in braces. */
   readonly path: string;
   readonly operation: string;
   readonly fields: Readonly<Record<string, Schema>>;

@@ -12,7 +12,7 @@ export interface TimedChange {
   /** Names that outlast the group and the entity. */
   readonly groupName: string;
   readonly entityName: string;
-  /** From the namespace of the group. */
+  /** The path of the changed object, relative to the namespace of the group. */
   readonly path: string;
   readonly operation: Operation;
   /** The accessor of the credential that was made; empty for other changes. */

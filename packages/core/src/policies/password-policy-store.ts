@@ -12,7 +12,7 @@ import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 const DIRECTORY = "core/policies/password";
 
 interface StoredPasswordPolicy {
-  /** As written. */
+  /** The value as the client wrote it. */
   readonly text: string;
   /** Kept only so that it reads back: there is one source. */
   readonly entropySource?: string | undefined;

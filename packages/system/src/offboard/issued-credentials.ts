@@ -33,7 +33,7 @@ interface Credentials {
   /** Those that the client has made, and those that were made after a login with one of them. */
   readonly own: readonly Found[];
   readonly unowned: readonly Found[];
-  /** The accessors of all credentials, whoever owns them. */
+  /** The accessors of all valid credentials, of any owner. */
   readonly valid: ReadonlySet<string>;
 }
 
@@ -69,7 +69,7 @@ export async function settleCredentials(
   }
   if (acts || wish.adoptsUnowned) credentials = await credentialsOf(run, client);
   const left = loginsWithout(acts ? await look() : holdings, credentials.valid);
-  // Before cluster version 10 nobody could adopt them.
+  // Before cluster version 10 an operator cannot adopt them.
   const hasUnowned = credentials.unowned.length > 0 && (await run.review(({ tx }) => clusterVersionOf(tx))) >= ORIGINS;
   return { isShutOut: !hasUnowned && credentials.own.length + left.tokens.length + left.standing.length === 0, leases };
 }

@@ -17,7 +17,7 @@ import type { PacedApi } from "../paced-api.ts";
 import type { Body } from "./kind.ts";
 
 export interface Mounted {
-  /** With the namespace, and with a slash at the end. */
+  /** The path of the mount. It begins with the namespace, and ends with a slash. */
   readonly path: string;
   readonly backend: BackendEntry;
 }

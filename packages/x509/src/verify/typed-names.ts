@@ -9,7 +9,7 @@ import { EXTENSION, type ExtensionList } from "../extensions.ts";
 /** A GeneralName (RFC 5280 §4.2.1.6). The kind of one that cannot be compared is `other`, with its tag or its OID. */
 export type TypedName =
   | { readonly kind: "dns" | "email" | "uri" | "principal" | `other ${string}`; readonly text: string }
-  /** In a constraint, a mask follows the address. */
+  /** An IP address. In a constraint, its bytes are followed by those of a mask. */
   | { readonly kind: "ip"; readonly text: string; readonly bytes: Uint8Array }
   /** `parts` are the relative names in a form that can be compared. */
   | { readonly kind: "directory"; readonly text: string; readonly parts: readonly string[] };

@@ -14,7 +14,7 @@ import {
 } from "@strongroom/x509";
 import { allIssuers, type Issuer } from "../issuers/issuer-row.ts";
 
-/** By the cached row. */
+/** Keeps the parsed limits of each issuer for as long as its row is cached. */
 const rulesByIssuer = new WeakMap<Issuer, NameRules>();
 
 /** `chain` begins with the issuer. Throws `LogicalError` for a certificate that one of its CAs forbids. */
