@@ -8,6 +8,17 @@ export const VAULTS = ["Vault 2.0.1", "Vault 1.21.4"] as const;
 export const PEERS = ["OpenBao", ...VAULTS] as const;
 export type Peer = (typeof PEERS)[number];
 
+/** Returns the sources of the tests of a complete move: Vault 2.0.1, or those that `MOVE_SOURCES` names, or `all`. */
+export function moveSources(): readonly Peer[] {
+  const given = process.env["MOVE_SOURCES"] || VAULTS[0];
+  if (given === "all") return [...VAULTS, "OpenBao"];
+  return given.split(",").map((name) => {
+    const peer = PEERS.find((one) => one === name.trim());
+    if (peer === undefined) throw new Error(`MOVE_SOURCES must be "all", or some of ${PEERS.join(", ")}`);
+    return peer;
+  });
+}
+
 /** The ports on 127.0.0.1 that a peer shares with its caller. Vault has no other connection. */
 export interface PeerPorts {
   /** The peer's own listeners. */

@@ -18,7 +18,7 @@ import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
 import type { PrepareContext } from "./prepare.ts";
-import type { JsonObject, LogicalRequest, MountInfo, RequestContext } from "./request.ts";
+import type { JsonObject, LogicalRequest, MountInfo, MoveState, RequestContext } from "./request.ts";
 import type { LogicalResponse, NeedResponse } from "./response.ts";
 import { captureNames } from "./router.ts";
 import type { StandingHooks, StandingScope } from "./standing.ts";
@@ -130,6 +130,11 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly batchable?: true;
   /** Root-protected: requires the sudo capability besides the operation's own. */
   readonly sudo?: true;
+  /**
+   * The path takes what another server has issued, and works only while a complete move is in this state. It needs the sudo
+   * capability, and a token of the root namespace.
+   */
+  readonly move?: MoveState;
   /** Turns an `update` of something absent into a `create` before the policy check. Receives the captures only. */
   existence?(context: RequestContext, request: LogicalRequest, fields: Fields<S>): boolean;
 }

@@ -76,7 +76,7 @@ export function openApiPaths(
 }
 
 function declaredAccess(path: PathDefinition): PathAccess {
-  return { unauthenticated: path.access === "login", sudo: path.sudo === true };
+  return { unauthenticated: path.access === "login", sudo: path.sudo === true || path.move !== undefined };
 }
 
 function mountHelp(backend: Backend): string {

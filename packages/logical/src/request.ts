@@ -72,6 +72,9 @@ export interface Ended {
   readonly of?: string | undefined;
 }
 
+/** While a complete move is `open`, the old server revokes, rotates and spends counted uses. */
+export type MoveState = "open" | "cut-over";
+
 export interface RequestContext {
   readonly storage: LogicalStorage;
   /**
@@ -92,6 +95,8 @@ export interface RequestContext {
   readonly renderIdentity?: (text: string) => string | undefined;
   /** Returns the version that all members of the cluster support, for rows that older ones do not know. */
   readonly clusterVersion?: () => number;
+  /** Returns the state of the complete move that covers the mount's namespace, if there is one. */
+  readonly moveState?: () => MoveState | undefined;
   /** The client that the request's token belongs to, or the job that writes. */
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */

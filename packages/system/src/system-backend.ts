@@ -15,6 +15,7 @@ import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
 import { batchWritePath } from "./batch-write.ts";
+import { movePaths } from "./bridge/move.ts";
 import { bridgeOpenPaths } from "./bridge/open.ts";
 import { bridgeStatusPaths } from "./bridge/status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
@@ -164,6 +165,7 @@ const SYSTEM_PATHS = [
   decodeTokenPath,
   generateRootAttemptPaths,
   bridgeOpenPaths,
+  movePaths,
   generateRootUpdatePaths,
   haStatusPath,
   healthPath,

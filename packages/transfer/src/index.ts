@@ -6,6 +6,7 @@ export { inventoryOf, UNAVAILABLE } from "./move/inventory.ts";
 export { put } from "./move/kind.ts";
 export { move, planMove } from "./move/move.ts";
 export { deletionsText, movePlanReport, moveReport } from "./move/move-report.ts";
+export { openMove, recordProof } from "./move/move-state.ts";
 export type { OtherEffect } from "./move/other-effects.ts";
 export { PacedApi } from "./paced-api.ts";
 export { listed, outcomeReport, planReport, reasonLines } from "./report.ts";

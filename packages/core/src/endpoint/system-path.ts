@@ -142,6 +142,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
       | "returnsSecrets"
       | "object"
       | "comparison"
+      | "move"
     >,
     Pick<
       PathDefinition<S>,
@@ -163,7 +164,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
 ): SystemPath {
   const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect, comparison } =
     definition;
-  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form, task } = definition;
+  const { names, caseless, keepsSpelling, requestHeaders, emptyIsAbsent, form, task, move } = definition;
   const operations = Object.entries(definition.operations).map(([name, operation]) => [name, forRouter(operation)]);
   const path = definePath<S>({
     pattern,
@@ -174,6 +175,7 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
     ...(effect && { effect }),
     ...(form && { form }),
     ...(task && { task }),
+    ...(move && { move }),
     ...(names && { names }),
     ...(caseless && { caseless }),
     ...(keepsSpelling && { keepsSpelling }),

@@ -104,7 +104,8 @@ export function aclPathOf(
 ): Pick<AclQuery, "path" | "canonicalPath" | "spelling" | "sudo" | "route" | "captures"> {
   if (target?.match === undefined) return { path };
   const { route, captures } = target.match;
-  const sudo = route.sudo === true || (target.kind === "system" && target.declared?.access === "sudo");
+  const sudo =
+    route.sudo === true || route.move !== undefined || (target.kind === "system" && target.declared?.access === "sudo");
   if (target.spelling === undefined) return { path, sudo, route, captures };
   const isLiteral = target.kind === "engine" && route.isCaseSensitive?.(storageOf(target.engine)) === true;
   return { path, sudo, route, captures, canonicalPath: target.path, spelling: isLiteral ? undefined : target.spelling };

@@ -4,6 +4,7 @@ import type { Catalogue } from "@strongroom/catalogue";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
+import type { Gaps } from "./gaps.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, put, secretsOf, sourceOf, without } from "./kind.ts";
@@ -37,6 +38,7 @@ export interface Ends {
   /** Follows the writes. */
   readonly to: Inventory;
   readonly record: ImportRecord;
+  readonly gaps: Gaps;
   readonly replace: boolean;
   /** This run was asked to keep IDs, so an earlier copy with another ID counts as different. */
   readonly keepIds: boolean;

@@ -18,6 +18,7 @@ import {
 import { type AccessReport, compareAccess } from "./compare-access.ts";
 import { Copier, type Ends } from "./copier.ts";
 import { comesFirst, Deleter, type Deletion, planDeletions } from "./deletions.ts";
+import { Gaps } from "./gaps.ts";
 import { Guard } from "./guard.ts";
 import { inventoryOf } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
@@ -83,7 +84,7 @@ export async function planMove(
   const record = new ImportRecord(target, name);
   await record.read();
   if (options.keepIds) record.keepIds();
-  const ends = { ...options, catalogue, from, to, record, clusterId: name.slice(0, name.indexOf(" ")) };
+  const ends = { ...options, catalogue, from, to, record, gaps: new Gaps(), clusterId: name.slice(0, name.indexOf(" ")) };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 

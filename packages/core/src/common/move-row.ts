@@ -1,0 +1,45 @@
+/** The state of a complete move from another server (docs/formats/import-record.md). A cluster has one move at a time. */
+import { JsonRow } from "@strongroom/logical";
+import type { Transaction } from "@strongroom/storage";
+import { namespaceOf } from "./namespace.ts";
+import { type BarrierViews, SYSTEM_SCOPE } from "./system-scope.ts";
+
+export interface Move {
+  /** While the move is `open`, the old server revokes, rotates and spends counted uses. */
+  readonly state: "open" | "cut-over";
+  /** The old server's cluster ID, a slash, and its namespace. */
+  readonly source: string;
+  /** The addresses of the old server's nodes, and their CA in PEM. The cut-over asks each for its seal. */
+  readonly addresses: readonly string[];
+  readonly caCertificate: string;
+  /** The path of the namespace that is imported into. */
+  readonly namespace: string;
+  /** Log time. `cutOverMs` is 0 while the move is open. */
+  readonly openedMs: number;
+  readonly cutOverMs: number;
+}
+
+type Views = Pick<BarrierViews, "view">;
+
+/** The cluster version from which on all members know moves and their gaps. */
+export const MOVES = 10;
+
+const PATH = "core/move";
+const ROW = new JsonRow<Move>("the state of a move", { version: 1 });
+
+/** Returns the move that covers the transaction's namespace. The transaction then conflicts with the cut-over. */
+export function moveHere(views: Views, tx: Transaction): Move | undefined {
+  const move = findMove(views, tx);
+  return move !== undefined && namespaceOf(tx).path.startsWith(move.namespace) ? move : undefined;
+}
+
+export function findMove(views: Views, tx: Transaction): Move | undefined {
+  return ROW.read(views.view(tx, SYSTEM_SCOPE), PATH);
+}
+
+/** Deletes the row if `move` is undefined. */
+export function writeMove(views: Views, tx: Transaction, move: Move | undefined): void {
+  const view = views.view(tx, SYSTEM_SCOPE);
+  if (move === undefined) view.delete(PATH);
+  else ROW.write(view, PATH, move);
+}

@@ -1,0 +1,184 @@
+/** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
+import { findMove, MOVES, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refused } from "@strongroom/logical";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { withSlash } from "./bridged-mounts.ts";
+
+type Services = Pick<CoreServices, "namespaceKeys">;
+
+/** The last import that has reached its end. */
+interface Proof {
+  readonly snapshotIndex: number;
+  readonly snapshotMs: number;
+  readonly provenMs: number;
+  readonly mounts: readonly string[];
+}
+
+const PROOF_PATH = "core/move-proof";
+const PROOF = new JsonRow<Proof>("the proof of a move", { version: 1 });
+const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
+
+export function movePaths(services: Services): readonly SystemPath[] {
+  return [statePath(services), proofPath(services), cutOverPath(services)];
+}
+
+function statePath({ namespaceKeys }: Services): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "move",
+    effect: "access",
+    fields: {
+      source: { type: "string", description: "The old server's cluster ID, a slash, and its namespace.", default: "" },
+      addresses: {
+        type: "comma-string-slice",
+        secret: publicAddress,
+        description: "The addresses of the old server's nodes.",
+      },
+      ca_cert: { type: "string", size: "large", pem: ["certificate"], description: "Their CA in PEM.", default: "" },
+      namespace: { type: "string", description: "The namespace that is imported into.", default: "" },
+    },
+    operations: {
+      read: {
+        summary: "Show the state of the move, and what was proven.",
+        handler({ transaction: tx }) {
+          const move = findMove(namespaceKeys, tx);
+          if (move === undefined) return { kind: "not-found" };
+          const proof = PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH);
+          return { kind: "data", data: describe(move, proof) };
+        },
+      },
+      update: {
+        summary: "Open the move, and withdraw the proof of an earlier import.",
+        handler({ transaction: tx, nowMs }, fields) {
+          if (clusterVersionOf(tx) < MOVES) {
+            throw refused(`a complete move needs cluster version ${MOVES}: upgrade all members first`);
+          }
+          const [source, addresses] = [fields.get("source"), fields.get("addresses") ?? []];
+          if (source === "" || addresses.length === 0) throw invalid("missing source or addresses");
+          if (!addresses.every(isPlainAddress)) throw invalid("an address must be like https://old-vault:8200");
+          const namespace = withSlash(fields.get("namespace"));
+          const earlier = findMove(namespaceKeys, tx);
+          const isSame = earlier?.source === source && earlier.namespace === namespace;
+          if (earlier?.state === "open" && !isSame) {
+            throw refused(`a move from ${earlier.addresses[0]} is open: cut over, or delete sys/move to abandon it`);
+          }
+          if (earlier?.state === "cut-over" && isSame) {
+            throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
+          }
+          writeMove(namespaceKeys, tx, {
+            state: "open",
+            source,
+            addresses: [...new Set(addresses)],
+            caCertificate: fields.get("ca_cert"),
+            namespace,
+            openedMs: isSame ? earlier.openedMs : Math.floor(nowMs),
+            cutOverMs: 0,
+          });
+          namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
+          return { kind: "empty" };
+        },
+      },
+      delete: {
+        summary: "Abandon the move, or forget one that was cut over.",
+        handler({ transaction: tx }) {
+          writeMove(namespaceKeys, tx, undefined);
+          namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "The state of a complete move.",
+    description:
+      "`strongroom import -complete` opens the move. The paths that take another server's tokens, secret IDs and leases work only while it is open.",
+  });
+}
+
+function proofPath({ namespaceKeys }: Services): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "move/proof",
+    effect: "setting",
+    fields: {
+      snapshot_index: { type: "int", description: "The Raft index of the snapshot.", default: 0 },
+      snapshot_time: { type: "string", description: "When the snapshot was saved, in RFC 3339.", default: "" },
+      mounts: { type: "string-slice", size: "body", description: "What was proven, copied and left in each mount." },
+    },
+    operations: {
+      update: {
+        summary: "Record that an import has reached its end.",
+        handler({ transaction: tx, nowMs }, fields) {
+          const snapshotMs = Date.parse(fields.get("snapshot_time"));
+          if (!(snapshotMs > 0)) throw invalid("snapshot_time must be a time of RFC 3339");
+          if (requireMove(namespaceKeys, tx).state !== "open") throw refused("the move was cut over");
+          PROOF.write(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH, {
+            snapshotIndex: fields.get("snapshot_index"),
+            snapshotMs,
+            provenMs: Math.floor(nowMs),
+            mounts: fields.get("mounts") ?? [],
+          });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "Record what a complete import has proven, and from which snapshot.",
+    description: "The cut-over needs this record. Each import withdraws it before its first write.",
+  });
+}
+
+function cutOverPath({ namespaceKeys }: Services): SystemPath {
+  return defineSystemPath({
+    ...ENDPOINT,
+    pattern: "move/cut-over",
+    effect: "access",
+    fields: {},
+    operations: {
+      update: {
+        summary: "End the move.",
+        handler({ transaction: tx, nowMs }) {
+          const move = requireMove(namespaceKeys, tx);
+          if (move.state === "cut-over") return { kind: "empty" };
+          if (PROOF.read(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH) === undefined) {
+            throw refused("the last import has not reached its end: repeat `strongroom import -complete`");
+          }
+          writeMove(namespaceKeys, tx, { ...move, state: "cut-over", cutOverMs: Math.floor(nowMs) });
+          return { kind: "empty" };
+        },
+      },
+    },
+    synopsis: "End a complete move, so that this cluster may take the leases.",
+    description: "`strongroom cut-over` calls it once it has found no gap, and the old server sealed or stopped.",
+  });
+}
+
+function requireMove(views: Services["namespaceKeys"], tx: Transaction): Move {
+  const move = findMove(views, tx);
+  if (move === undefined) throw refused("no move is open: `strongroom import -complete` opens one");
+  return move;
+}
+
+function isPlainAddress(address: string): boolean {
+  const url = URL.parse(address);
+  return url !== null && /^https?:$/.test(url.protocol) && url.href === url.origin + url.pathname;
+}
+
+function describe(move: Move, proof: Proof | undefined): Record<string, JsonValue> {
+  return {
+    state: move.state,
+    source: move.source,
+    addresses: move.addresses,
+    ca_cert: move.caCertificate,
+    namespace: move.namespace,
+    open_time: formatTimestamp(move.openedMs),
+    cut_over_time: move.cutOverMs === 0 ? null : formatTimestamp(move.cutOverMs),
+    proof:
+      proof === undefined
+        ? null
+        : {
+            snapshot_index: proof.snapshotIndex,
+            snapshot_time: formatTimestamp(proof.snapshotMs),
+            time: formatTimestamp(proof.provenMs),
+            mounts: proof.mounts,
+          },
+  };
+}

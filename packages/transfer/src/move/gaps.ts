@@ -1,0 +1,27 @@
+/** What an import leaves at the source. The destination keeps each gap as a condition until it is mended or dismissed. */
+
+export interface Gap {
+  /** The name by which an operator dismisses it: the path of the object, with its namespace and its mount. */
+  readonly path: string;
+  /** Says what is missing and what to do, in whole sentences and without a secret. */
+  readonly reason: string;
+}
+
+/** The gaps that the steps of one import find, besides the objects that the copier leaves out. */
+export class Gaps {
+  readonly reported: Map<string, Gap> = new Map();
+  readonly #mended = new Set<string>();
+
+  report(gap: Gap): void {
+    this.reported.set(gap.path, gap);
+  }
+
+  /** Records that an object has its key or its secret here. `path` is the one at the source. */
+  mend(path: string): void {
+    this.#mended.add(path);
+  }
+
+  isMended(path: string): boolean {
+    return this.#mended.has(path);
+  }
+}
