@@ -173,6 +173,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "http",
     "output",
     "login",
+    "people",
     "run",
     "pki",
     "reconcile",
