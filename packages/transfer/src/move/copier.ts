@@ -5,6 +5,7 @@ import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
 import type { Gaps } from "./gaps.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, put, secretsOf, sourceOf, without } from "./kind.ts";
@@ -44,6 +45,8 @@ export interface Ends {
   readonly keepIds: boolean;
   /** The ID of the source's cluster. */
   readonly clusterId: string;
+  /** The source's opened snapshot, in a complete move. It has only mounts that are the same at the running source. */
+  readonly snapshot?: Snapshot | undefined;
 }
 
 export interface CopyOptions {

@@ -1,0 +1,55 @@
+/**
+ * A carrier brings one kind of data from the source's snapshot that no API reveals, such as the keys of transit. The
+ * settings have come through the API before it runs. `carriers.ts` lists all carriers.
+ */
+import type { Copier, Ends } from "../move/copier.ts";
+import type { Stage } from "../move/kind.ts";
+import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
+import type { Progress } from "../transfer.ts";
+import type { Tally } from "./tally.ts";
+
+export interface Carrier {
+  /**
+   * The rows that it knows, by the type of mount: those that it carries, those that come through the API, and those that
+   * need not move. A path with a slash at the end is a folder, and "" is the whole mount. A row that no carrier knows is
+   * reported as not understood.
+   */
+  readonly understands: Readonly<Record<string, readonly string[]>>;
+  /** It runs after this stage of the move. `secrets` follows logins, certificates and KV, and precedes the quotas. */
+  readonly after: Exclude<Stage, "last" | "namespace"> | "secrets";
+  /**
+   * Gets the mounts of its types that `-only` selects, that have arrived here, and that are the same in the snapshot and
+   * at the source. It is not called without one. Throws only if a server is unavailable.
+   */
+  carry(mounts: readonly SnapshotMount[], context: CarryContext): Promise<void>;
+}
+
+export interface CarryContext {
+  /** Both servers, their objects and the record. A path at either server begins with the `path` of its mount. */
+  readonly ends: Ends;
+  /** Knows what became of each object of the source, and the IDs and accessors here. */
+  readonly copier: Copier;
+  readonly snapshot: Snapshot;
+  /** True for `-plan`: the carrier writes to neither server, and counts as `copied` what it would bring. */
+  readonly plans: boolean;
+  /** The operator has asked for the root tokens. */
+  readonly rootTokens: boolean;
+  readonly progress: Progress;
+  /** True for a mount of any type that is selected, has arrived here, and is the same in the snapshot and at the source. */
+  readonly hasArrived: (mount: SnapshotMount) => boolean;
+  /** Returns the mount's lines in the table of the report. */
+  readonly tally: (mount: Pick<SnapshotMount, "path">) => Tally;
+}
+
+/** Makes the `carry` of a carrier that takes one mount at a time. A row that it cannot read there is a gap. */
+export function eachMount(
+  what: string,
+  carry: (mount: SnapshotMount, context: CarryContext, tally: Tally) => Promise<void>,
+): Carrier["carry"] {
+  return async (mounts, context) => {
+    for (const mount of mounts) {
+      const tally = context.tally(mount);
+      await tally.attempt(what, mount.path, () => carry(mount, context, tally));
+    }
+  };
+}

@@ -1,0 +1,8 @@
+/** All carriers. Those of one stage run in this order. */
+import type { Carrier } from "./carrier.ts";
+
+export const CARRIERS: readonly Carrier[] = [
+  // Engines, logins and identity.
+
+  // Tokens and what belongs to them.
+];

@@ -1,0 +1,72 @@
+/** The rows of an opened snapshot below one prefix. Reading is synchronous, and keeps nothing that grows. */
+import { decompress } from "./compression.ts";
+import type { Keyring } from "./keyring.ts";
+import { Message } from "./message.ts";
+import type { RowStore } from "./row-store.ts";
+import { StoredJson } from "./stored-json.ts";
+
+/** A row is decrypted each time that a method is called. Each method throws `RowError` for another form. */
+export class Row {
+  /** The path below the folder that it was read from. */
+  readonly path: string;
+  readonly bytes: () => Buffer;
+
+  constructor(path: string, bytes: () => Buffer) {
+    this.path = path;
+    this.bytes = bytes;
+  }
+
+  text(): string {
+    return this.bytes().toString();
+  }
+
+  /** Reads a JSON object, which may be compressed. */
+  json(): StoredJson {
+    return StoredJson.parse(decompress(this.bytes()).toString());
+  }
+
+  message(): Message {
+    return new Message(this.bytes());
+  }
+
+  /** Reads a protobuf message that may be compressed, such as a bucket of entities. */
+  compressedMessage(): Message {
+    return new Message(decompress(this.bytes()));
+  }
+}
+
+export class Folder {
+  /** The whole path of the folder in the snapshot: "", or a path with a slash at the end. */
+  readonly prefix: string;
+  readonly #store: RowStore;
+  readonly #keyring: Keyring;
+
+  constructor(store: RowStore, keyring: Keyring, prefix = "") {
+    this.#store = store;
+    this.#keyring = keyring;
+    this.prefix = prefix;
+  }
+
+  /** `path` ends with a slash. */
+  folder(path: string): Folder {
+    return new Folder(this.#store, this.#keyring, this.prefix + path);
+  }
+
+  get(path: string): Row | undefined {
+    const value = this.#store.get(this.prefix + path);
+    return value && this.#row(path, value);
+  }
+
+  /** Yields all rows of the folder and of those below it, sorted by path. It may be resumed after an `await`. */
+  *all(): Generator<Row, void> {
+    for (const { path, value } of this.#store.rows(this.prefix)) yield this.#row(path.slice(this.prefix.length), value);
+  }
+
+  count(): number {
+    return this.#store.rows(this.prefix).reduce((count) => count + 1, 0);
+  }
+
+  #row(path: string, value: Buffer): Row {
+    return new Row(path, () => this.#keyring.decrypt(this.prefix + path, value));
+  }
+}
