@@ -177,6 +177,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "run",
     "pki",
     "reconcile",
+    "setup",
     "demo",
     "diagnose",
     "debug",

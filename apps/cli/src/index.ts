@@ -1,5 +1,5 @@
 /** Clusters of real processes on this machine, for benchmarks and end-to-end tests. */
-export type { LocalClusterOptions, LocalMember, LocalNode } from "./demo/local-cluster.ts";
+export type { LocalClusterOptions, LocalNode } from "./demo/local-cluster.ts";
 export { LocalCluster } from "./demo/local-cluster.ts";
 export type { ApiRequest, ApiResponse } from "./http/server-api.ts";
 export { ServerApi } from "./http/server-api.ts";

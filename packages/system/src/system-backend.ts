@@ -104,6 +104,7 @@ import { rekeyVerifyPaths } from "./rekey/rekey-verify.ts";
 import { rolloutPaths } from "./rollouts/rollouts.ts";
 import { turnPaths } from "./rollouts/turns.ts";
 import { initPath } from "./seal/init.ts";
+import { initUnusedPath } from "./seal/init-unused.ts";
 import { memberUnsealPath } from "./seal/member-unseal.ts";
 import { keyStatusPath, rotateConfigPaths, rotatePaths } from "./seal/rotate.ts";
 import { sealPath } from "./seal/seal.ts";
@@ -172,6 +173,7 @@ const SYSTEM_PATHS = [
   hostInfoPath,
   inFlightRequestsPath,
   initPath,
+  initUnusedPath,
   overviewPath,
   keyStatusPath,
   leaderPath,

@@ -6,7 +6,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalCluster } from "../demo/local-cluster.ts";
 import { setUp } from "../demo/setup.ts";
-import { Steps } from "../demo/steps.ts";
+import { Steps } from "../output/steps.ts";
 import { tour } from "../demo/tour.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { isIgnored } from "../ignored-signals.ts";

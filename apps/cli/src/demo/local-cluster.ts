@@ -9,6 +9,16 @@ import { present } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { type ApiRequest, type ApiResponse, ServerApi } from "../http/server-api.ts";
+import {
+  initialize,
+  joinToken,
+  type Member,
+  membersOf,
+  mountKv,
+  unsealWith,
+  untilServing,
+  untilVoters,
+} from "../setup/cluster-calls.ts";
 import { pause, waitFor } from "../wait.ts";
 import { type NodeFileOptions, type NodePlan, planNodes, writeNodeFiles, writePrivately } from "./node-files.ts";
 import { NodeProcess } from "./node-process.ts";
@@ -34,18 +44,10 @@ export interface LocalNode extends NodePlan {
   readonly pid: number | undefined;
 }
 
-export interface LocalMember {
-  readonly id: string;
-  readonly address: string;
-  readonly leader: boolean;
-  readonly voter: boolean;
-}
-
 /** Timeouts for busy machines; a process that exits is noticed at once. */
 const START_TIMEOUT_MS = 120_000;
 const OPEN_TIMEOUT_MS = 120_000;
 const LEADER_TIMEOUT_MS = 20_000;
-const VOTERS_TIMEOUT_MS = 60_000;
 const STOP_TIMEOUT_MS = 10_000;
 
 export class LocalCluster {
@@ -133,14 +135,9 @@ export class LocalCluster {
 
   /** Initializes a cluster of one, node 0, which stays sealed unless its configuration has a key service. */
   async initialize(): Promise<void> {
-    const status = await this.#call(0, { method: "GET", path: "sys/seal-status" });
-    const isAuto = status.json?.["recovery_seal"] === true;
-    const kind = isAuto ? "recovery" : "secret";
-    const body = JSON.stringify({ [`${kind}_shares`]: this.#shares, [`${kind}_threshold`]: this.#threshold });
-    const { json } = await this.#call(0, { method: "PUT", path: "sys/init", body });
-    const keys = json?.[isAuto ? "recovery_keys_base64" : "keys_base64"];
-    this.#unsealKeys = present(keys as readonly string[] | undefined, "init gives the shares");
-    this.#rootToken = String(json?.["root_token"]);
+    const { shares, rootToken } = await initialize(this.#api(0), { shares: this.#shares, threshold: this.#threshold });
+    this.#unsealKeys = shares;
+    this.#rootToken = rootToken;
   }
 
   /** Gives one key share to one node, once. Throws `RemoteError`. */
@@ -158,47 +155,23 @@ export class LocalCluster {
    * serves requests.
    */
   async openNode(index: number): Promise<void> {
-    const { id } = this.#plan(index);
-    await waitFor(`${id} to be unsealed`, OPEN_TIMEOUT_MS, async () => {
-      this.#processes.get(index)?.assertRunning();
-      if (!(await this.#isSealed(index))) return true;
-      for (const share of this.#unsealKeys.slice(0, this.#threshold)) {
-        try {
-          if (!(await this.unseal(share, index)).sealed) return true;
-        } catch (error) {
-          if (!(error instanceof RemoteError) || (error.status !== 0 && error.status < 500)) throw error;
-          return undefined;
-        }
-      }
-      return undefined;
-    });
+    await unsealWith(this.#watched(index), this.#unsealKeys.slice(0, this.#threshold));
     await this.waitUntilServing(index);
   }
 
   /** Resolves when the node responds to a request that needs its keys, its state and a leader. */
   async waitUntilServing(index: number): Promise<void> {
-    const { id } = this.#plan(index);
-    await waitFor(`${id} to serve`, OPEN_TIMEOUT_MS, async () => {
-      this.#processes.get(index)?.assertRunning();
-      const answer = await this.#tryRequest(index, { method: "GET", path: "auth/token/lookup-self" });
-      return answer?.status === 200 ? true : undefined;
-    });
+    await untilServing(this.#watched(index));
   }
 
   /** Creates a join token for one node. */
   async joinToken(): Promise<string> {
-    const { json } = await this.#call(await this.#anyOpenNode(), {
-      method: "POST",
-      path: "sys/storage/raft/join-token",
-      body: "{}",
-    });
-    return String(json?.data?.["token"]);
+    return (await joinToken(this.#api(await this.#anyOpenNode()))).token;
   }
 
   /** Enables KV version 2 at `secret/`, as on a development server. */
   async mountKv(): Promise<void> {
-    const body = JSON.stringify({ type: "kv", options: { version: "2" } });
-    await this.#call(await this.#anyOpenNode(), { method: "POST", path: "sys/mounts/secret", body });
+    await mountKv(this.#api(await this.#anyOpenNode()));
   }
 
   /** Starts the whole cluster: all nodes unsealed and voting, KV enabled. */
@@ -234,24 +207,12 @@ export class LocalCluster {
   }
 
   /** Lists the members. Throws `RemoteError` when no unsealed node responds. */
-  async members(): Promise<readonly LocalMember[]> {
-    const { json } = await this.#call(await this.#anyOpenNode(), {
-      method: "GET",
-      path: "sys/storage/raft/configuration",
-    });
-    const config = json?.data?.["config"] as { readonly servers?: readonly Record<string, unknown>[] } | undefined;
-    return (config?.servers ?? []).map((server) => ({
-      id: String(server["node_id"]),
-      address: String(server["address"]),
-      leader: server["leader"] === true,
-      voter: server["voter"] === true,
-    }));
+  async members(): Promise<readonly Member[]> {
+    return membersOf(this.#api(await this.#anyOpenNode()));
   }
 
   async waitForVoters(count: number): Promise<void> {
-    await waitFor(`${count} voting members`, VOTERS_TIMEOUT_MS, async () =>
-      (await this.members()).filter(({ voter }) => voter).length === count ? true : undefined,
-    );
+    await untilVoters(this.#api(await this.#anyOpenNode()), count);
   }
 
   /** Applied Raft index, as the node reports it. */
@@ -371,6 +332,16 @@ export class LocalCluster {
 
   #api(index: number): ServerApi {
     return new ServerApi(this.connection(index));
+  }
+
+  /** Calls a node, and fails for good once its process has exited. */
+  #watched(index: number): Pick<ServerApi, "call"> {
+    return {
+      call: async (request, accepted) => {
+        this.#processes.get(index)?.assertRunning();
+        return this.#api(index).call(request, accepted);
+      },
+    };
   }
 
   #call(index: number, request: ApiRequest): Promise<ApiResponse> {

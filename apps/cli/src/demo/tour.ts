@@ -7,7 +7,7 @@ import { RemoteError } from "../errors.ts";
 import { pause, waitFor } from "../wait.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { inWords, listed, setUp } from "./setup.ts";
-import { formatDuration, type Steps } from "./steps.ts";
+import { formatDuration, type Steps } from "../output/steps.ts";
 import { Writers } from "./writers.ts";
 
 /** Rows of the summary table. */

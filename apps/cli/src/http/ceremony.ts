@@ -91,3 +91,15 @@ export async function* followCeremony(api: ServerApi, id: string): AsyncGenerato
     }
   }
 }
+
+/** Decodes a root token with its one-time password. Throws `LocalError` if the two do not belong together. */
+export function decodeRootToken(encoded: string, otp: string): string {
+  const bytes = Buffer.from(encoded, "base64");
+  if (otp === "") throw new LocalError("Give the one-time password with -otp.");
+  if (bytes.length !== Buffer.byteLength(otp)) {
+    throw new LocalError("This is not the one-time password of this token: their lengths differ.");
+  }
+  const token = Buffer.from(bytes.map((byte, i) => byte ^ otp.charCodeAt(i))).toString("latin1");
+  if (!/^[\w.-]+$/.test(token)) throw new LocalError("This is not the one-time password of this token.");
+  return token;
+}

@@ -1,5 +1,6 @@
 /** Standard input, output and error, and a prompt that hides its input. */
 
+import { fstatSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { StringDecoder } from "node:string_decoder";
 import type { ReadStream } from "node:tty";
@@ -13,6 +14,8 @@ export interface Terminal {
   error(text: string): void;
   /** True if standard output is a terminal. */
   readonly interactive: boolean;
+  /** True if standard output is a regular file. */
+  readonly outputIsFile?: boolean;
   /** True if standard input is a terminal. */
   readonly inputIsTerminal?: boolean;
   /** Reads all of standard input, up to 32 MiB. */
@@ -36,6 +39,9 @@ export function processTerminal(): Terminal {
       }),
     error: (text) => void process.stderr.write(text),
     interactive: process.stdout.isTTY === true,
+    get outputIsFile() {
+      return fstatSync(process.stdout.fd).isFile();
+    },
     get inputIsTerminal() {
       return process.stdin.isTTY === true;
     },

@@ -1,6 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
-import { describeCluster, followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
+import { decodeRootToken, describeCluster, followCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";
@@ -11,7 +11,6 @@ import { showLive } from "../../output/live-view.ts";
 import { unsealSummary } from "../../output/member-state.ts";
 import { giveShare, readPgpKey } from "../common/read-share.ts";
 import { CUSTODIAN_FLAGS, custodianFields, SHARE_FLAGS, shareNumbers } from "../common/share-flags.ts";
-import { decodeRootToken } from "../operator/generate-root.ts";
 
 type Answer = Readonly<Record<string, unknown>>;
 

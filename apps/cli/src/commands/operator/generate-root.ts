@@ -1,6 +1,7 @@
 import { randomInt } from "node:crypto";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { decodeRootToken } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { unsupported } from "../../input/flags.ts";
@@ -88,18 +89,6 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
 /** A password of letters and digits, as long as a token. */
 export function oneTimePassword(length: number): string {
   return Array.from({ length }, () => ALPHABET[randomInt(ALPHABET.length)]).join("");
-}
-
-/** Decodes a root token with its one-time password. Throws `LocalError` if the two do not belong together. */
-export function decodeRootToken(encoded: string, otp: string): string {
-  const bytes = Buffer.from(encoded, "base64");
-  if (otp === "") throw new LocalError("Give the one-time password with -otp.");
-  if (bytes.length !== Buffer.byteLength(otp)) {
-    throw new LocalError("This is not the one-time password of this token: their lengths differ.");
-  }
-  const token = Buffer.from(bytes.map((byte, i) => byte ^ otp.charCodeAt(i))).toString("latin1");
-  if (!/^[\w.-]+$/.test(token)) throw new LocalError("This is not the one-time password of this token.");
-  return token;
 }
 
 function startedText(status: Answer): string {

@@ -1,0 +1,94 @@
+/**
+ * The authority of a set-up. The root token exists only in the memory of one run. A later run gets a new one from the
+ * custodians' shares, and the last run revokes all of them.
+ */
+import { LocalError, RemoteError } from "../errors.ts";
+import { decodeRootToken } from "../http/ceremony.ts";
+import type { Connection } from "../http/connection.ts";
+import { type ApiBody, ServerApi } from "../http/server-api.ts";
+import type { Terminal } from "../input/terminal.ts";
+import { patiently, sealStateOf, unsealWith, write } from "./cluster-calls.ts";
+
+/**
+ * Returns a root token of an unfinished cluster, which it unseals if necessary. That is the connection's own token if it is
+ * one. Otherwise it prompts for shares. Throws `LocalError` if there are too few.
+ */
+export async function regainAuthority(terminal: Terminal, connection: Connection): Promise<string> {
+  const api = new ServerApi({ ...connection, token: undefined });
+  const { sealed, hasKeyService, threshold } = await sealStateOf(api);
+  let shares: readonly string[] | undefined;
+  const ask = async (): Promise<readonly string[]> => (shares ??= await askShares(terminal, threshold));
+  if (sealed && !hasKeyService) await unsealWith(api, await ask());
+  await untilUnsealed(api);
+  if (connection.token !== undefined && (await isRoot(new ServerApi(connection)))) return connection.token;
+  const [first, ...others] = await ask();
+  const started = await patiently("the node to serve", () => write(api, "sys/ceremony/generate-root", { key: first }));
+  let last: ApiBody = started;
+  for (const key of others) last = await giveShare(terminal, api, { key, nonce: String(started["nonce"]) });
+  return decodeRootToken(String(last["encoded_token"]), String(started["otp"]));
+}
+
+/** Waits until a key service has unsealed the node. A timeout names the reason that the node gives. */
+export async function untilUnsealed(api: ServerApi): Promise<void> {
+  await patiently("the key service to unseal the node", async () => {
+    const { sealed, problem } = await sealStateOf(api);
+    if (sealed && problem !== undefined) throw new RemoteError(problem, 503);
+    return sealed ? undefined : true;
+  });
+}
+
+/** Revokes all root tokens, also those of interrupted runs, and the caller's own last. */
+export async function revokeRootTokens(api: ServerApi): Promise<void> {
+  const own = (await api.call({ method: "GET", path: "auth/token/lookup-self" })).json?.data?.["accessor"];
+  const listed = (await api.call({ method: "LIST", path: "auth/token/accessors" })).json?.data?.["keys"];
+  for (const accessor of (listed as readonly string[]).filter((each) => each !== own)) {
+    const request = { method: "POST", body: JSON.stringify({ accessor }) } as const;
+    // A token may have expired since the list, or ended with its parent.
+    const { json } = await api.call({ ...request, path: "auth/token/lookup-accessor" }, [403]);
+    if (hasRootPolicy(json)) await api.call({ ...request, path: "auth/token/revoke-accessor" });
+  }
+  // The caller's token has ended already if it was the child of another root token.
+  await api.call({ method: "POST", path: "auth/token/revoke-self" }, [403]);
+}
+
+async function isRoot(api: ServerApi): Promise<boolean> {
+  const lookUp = () => api.call({ method: "GET", path: "auth/token/lookup-self" }, [403]);
+  return hasRootPolicy((await patiently("the node to serve", lookUp)).json);
+}
+
+function hasRootPolicy(body: ApiBody | undefined): boolean {
+  return (body?.data?.["policies"] as readonly string[] | undefined)?.includes("root") === true;
+}
+
+/** All are collected before the ceremony starts, because an abandoned ceremony blocks the next one for ten minutes. */
+async function askShares(terminal: Terminal, threshold: number): Promise<readonly string[]> {
+  terminal.error(`The set-up was interrupted, and no root token was kept. ${threshold} shares let it continue.\n`);
+  const shares = new Set<string>();
+  while (shares.size < threshold) {
+    const share = (await terminal.promptHidden(`Share ${shares.size + 1} of ${threshold} (will be hidden): `)).trim();
+    if (share === "") {
+      throw new LocalError(
+        `The set-up needs ${threshold} different shares: at the prompt, or one on each line of standard input. Custodians elsewhere can give theirs to \`strongroom ceremony start generate-root -with-share\`; then log in with that token, and run this command again.`,
+      );
+    }
+    if (shares.has(share)) terminal.error("That share was given already.\n");
+    shares.add(share);
+  }
+  return [...shares];
+}
+
+/** At a terminal, a share that the node refuses is asked for again. */
+async function giveShare(
+  terminal: Terminal,
+  api: ServerApi,
+  fields: { readonly key: string; readonly nonce: string },
+): Promise<ApiBody> {
+  try {
+    return await write(api, "sys/generate-root/update", fields);
+  } catch (error) {
+    if (!(error instanceof RemoteError) || error.status !== 400 || terminal.ask === undefined) throw error;
+    const key = (await terminal.promptHidden("One share was refused. Give another (will be hidden): ")).trim();
+    if (key === "") throw error;
+    return giveShare(terminal, api, { ...fields, key });
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The steps from a running node to a cluster that is fit for production, for `setup` and `kubernetes init`. Each looks at the
+ * state and does what is missing, so a second run resumes.
+ */
+import type { ConditionReport } from "@strongroom/runtime";
+import { EXIT, LocalError } from "../errors.ts";
+import { conditionsOf } from "../http/conditions.ts";
+import { type Connection, refuseUnverified } from "../http/connection.ts";
+import { ServerApi } from "../http/server-api.ts";
+import type { Terminal } from "../input/terminal.ts";
+import { conditionsText } from "../output/conditions.ts";
+import { Steps } from "../output/steps.ts";
+import { EXIT_INCOMPLETE } from "../output/verdict.ts";
+import { createAdministrator } from "./administrator.ts";
+import { regainAuthority, revokeRootTokens, untilUnsealed } from "./authority.ts";
+import { initialize, mountKv, sealStateOf, unsealWith, untilServing, write } from "./cluster-calls.ts";
+import { checkHandOver, handOver } from "./hand-over.ts";
+import type { SetupHost, SetupPlan } from "./plan.ts";
+import { enableAudit, scheduleBackups } from "./safeguards.ts";
+
+interface Run {
+  readonly terminal: Terminal;
+  readonly steps: Steps;
+  readonly host: SetupHost;
+  readonly plan: SetupPlan;
+}
+
+/**
+ * Sets the cluster up, or resumes. `askPlan` is called at most once, and only if a step is missing. Returns the exit code: 3
+ * if a critical condition is open or the first backup has failed. Throws `LocalError` for a cluster that the host has not
+ * begun, and for lost data.
+ */
+export async function setUpCluster(
+  terminal: Terminal,
+  host: SetupHost,
+  askPlan: () => Promise<SetupPlan>,
+): Promise<number> {
+  const phase = await host.readPhase();
+  let connection = await host.connect();
+  refuseUnverified(connection);
+  const { initialized } = await sealStateOf(anonymous(connection));
+  if (!initialized && phase !== undefined && phase !== "begun") throw new LocalError(host.lostDataText());
+  if (initialized && phase === undefined) {
+    throw new LocalError(
+      "This node belongs to a cluster that this command has not begun, so nothing was changed. `strongroom status` shows its state.",
+    );
+  }
+  if (phase === "finished") {
+    terminal.out("The cluster is set up already.\n");
+    return reportConditions(terminal, await conditionsOf(connection));
+  }
+  const run: Run = { terminal, steps: new Steps(terminal), host, plan: await askPlan() };
+  if (initialized && !(phase === "begun" && (await isUnused(connection)))) {
+    const token = await regainAuthority(terminal, connection);
+    await host.writePhase("handed-over");
+    return finish(run, { ...connection, token });
+  }
+  checkHandOver(terminal, run.plan);
+  if (initialized) {
+    await run.steps.run("Discard the empty cluster of the interrupted run", () => host.discardCluster());
+    connection = await host.connect();
+  }
+  return finish(run, { ...connection, token: await begin(run, anonymous(connection)) });
+}
+
+/** Prints the open conditions, and returns the exit code. */
+export function reportConditions(terminal: Terminal, report: ConditionReport | undefined): number {
+  if (report === undefined) {
+    terminal.out("\nThe node has not reported its conditions. Run: strongroom status\n");
+    return EXIT_INCOMPLETE;
+  }
+  const { conditions, unseen } = report;
+  const none = unseen.length === 0 ? "\nNo condition is open.\n" : "";
+  terminal.out(conditions.length === 0 ? none : `\nOpen conditions:\n${conditionsText(conditions)}`);
+  if (unseen.length > 0) terminal.out(`\n${unseen.join(" ")} Log in, and run: strongroom status\n`);
+  return conditions.some(({ state, severity }) => state === "open" && severity === "critical")
+    ? EXIT_INCOMPLETE
+    : EXIT.ok;
+}
+
+/** Returns the root token. It is not used before the shares are handed over, so until then the cluster stays empty. */
+async function begin({ terminal, steps, host, plan }: Run, api: ServerApi): Promise<string> {
+  await host.writePhase("begun");
+  const { hasKeyService } = await sealStateOf(api);
+  const { shares, rootToken } = await steps.run("Initialize the cluster", () => initialize(api, plan));
+  await handOver(terminal, plan, { shares, areRecoveryKeys: hasKeyService });
+  await host.writePhase("handed-over");
+  await steps.run("Unseal the node", () => (hasKeyService ? untilUnsealed(api) : unsealWith(api, shares)));
+  return rootToken;
+}
+
+async function finish({ terminal, steps, host, plan }: Run, connection: Connection): Promise<number> {
+  const api = new ServerApi(connection);
+  const ensure = (title: string, work: () => Promise<boolean>): Promise<boolean> =>
+    steps.run(title, work, (isNew) => (isNew ? title : `${title}: there is one already`));
+  await untilServing(api);
+  await ensure("Enable an audit device", () => enableAudit(api, plan.auditFile));
+  await ensure("Enable the KV engine at secret/", () => mountKv(api));
+  if (plan.memberUnseal)
+    await steps.run("Let members unseal each other", () => write(api, "sys/member-unseal", { enabled: true }));
+  const login = await steps.run(`Create the administrator ${plan.administrator.name}`, () =>
+    createAdministrator(connection, plan.administrator),
+  );
+  // The first backup has the administrator, so that its restore needs no ceremony.
+  const failure = await steps.run(
+    "Schedule backups",
+    () => scheduleBackups(api, plan.backups),
+    (reason) => `Schedule backups: the first ${reason === undefined ? "is saved and verified" : "has FAILED"}`,
+  );
+  const members = await host.addMembers(api);
+  const report = await conditionsOf(connection);
+  await steps.run("Revoke the root token", () => revokeRootTokens(api));
+  await host.writePhase("finished");
+  terminal.out(`\n${login}${members}`);
+  const code = reportConditions(terminal, report);
+  return failure === undefined ? code : EXIT_INCOMPLETE;
+}
+
+/** False if the node does not say so. Somebody may have used the shares that an interrupted run has printed. */
+async function isUnused(connection: Connection): Promise<boolean> {
+  const { json } = await anonymous(connection).call({ method: "GET", path: "sys/init/unused" }, [403, 404, 503]);
+  return json?.["unused"] === true;
+}
+
+function anonymous(connection: Connection): ServerApi {
+  return new ServerApi({ ...connection, token: undefined });
+}
