@@ -45,7 +45,7 @@ export interface InvitationLink {
 }
 
 const PAGE = "/ui/invitation/";
-const PASSWORD_LOGIN = {
+export const PASSWORD_LOGIN = {
   type: "userpass",
   options: { password_change: "true" },
   config: { listing_visibility: "unauth" },

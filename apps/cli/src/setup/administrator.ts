@@ -1,6 +1,7 @@
 /** The first administrator: a user of `auth/userpass` in the group `admins`, which has the policy `admin`. */
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
+import { invitationPath, invite, PASSWORD_LOGIN } from "../people/invitation.ts";
 import { read, write } from "./cluster-calls.ts";
 import type { Administrator } from "./plan.ts";
 
@@ -11,24 +12,62 @@ const POLICY = `path "*" {
 }
 `;
 
-/** Creates what is missing, and tries the login. `connection` has a root token. Returns text for the operator. */
-export async function createAdministrator(connection: Connection, { name, password }: Administrator): Promise<string> {
+interface Login {
+  readonly entityId: string;
+  /** Tells the operator how the administrator gets in. */
+  readonly text: string;
+}
+
+/**
+ * Creates what is missing. `connection` has a root token, and `address` is where the administrator reaches the cluster.
+ * Returns text for the operator.
+ */
+export async function createAdministrator(
+  connection: Connection,
+  { name, password }: Administrator,
+  address: URL,
+): Promise<string> {
   const api = new ServerApi(connection);
   const policy = (await read(api, POLICY_PATH))?.["policy"];
   if (policy === undefined) await write(api, POLICY_PATH, { policy: POLICY });
   const edited = policy === undefined || policy === POLICY ? "" : "The policy admin was edited, and stays as it is.\n";
-  if ((await read(api, "sys/auth"))?.["userpass/"] === undefined)
-    await write(api, "sys/auth/userpass", { type: "userpass" });
-  await write(api, `auth/userpass/users/${name}`, { password, token_ttl: "1h" });
-  // The first login creates the entity.
-  const { auth } = await write(new ServerApi({ ...connection, token: undefined }), `auth/userpass/login/${name}`, {
-    password,
-  });
-  const entity = String(auth?.["entity_id"]);
-  await write(api, "auth/token/revoke", { token: auth?.["client_token"] });
-  await write(api, `identity/entity/id/${entity}`, { name });
+  if ((await read(api, "sys/auth"))?.["userpass/"] === undefined) await write(api, "sys/auth/userpass", PASSWORD_LOGIN);
+  const { entityId, text } =
+    password === undefined ? await invited(api, name, address) : await withPassword(connection, { name, password });
   const group = await read(api, GROUP_PATH);
-  const members = new Set([...((group?.["member_entity_ids"] ?? []) as readonly string[]), entity]);
+  const members = new Set([...((group?.["member_entity_ids"] ?? []) as readonly string[]), entityId]);
   await write(api, GROUP_PATH, { ...(group ? {} : { policies: ["admin"] }), member_entity_ids: [...members] });
-  return `${edited}The administrator logs in with: strongroom login -method=userpass username=${name}\n`;
+  return `${edited}${text}`;
+}
+
+/** Also proves the login, which creates the entity, before the root token is given up. */
+async function withPassword(
+  connection: Connection,
+  { name, password }: { readonly name: string; readonly password: string },
+): Promise<Login> {
+  const api = new ServerApi(connection);
+  await write(api, `auth/userpass/users/${name}`, { password, token_ttl: "1h" });
+  const anonymous = new ServerApi({ ...connection, token: undefined });
+  const { auth } = await write(anonymous, `auth/userpass/login/${name}`, { password });
+  const entityId = String(auth?.["entity_id"]);
+  await write(api, "auth/token/revoke", { token: auth?.["client_token"] });
+  await write(api, `identity/entity/id/${entityId}`, { name });
+  return { entityId, text: loginText(name) };
+}
+
+/** An interrupted run may have left a user who has a password by now. */
+async function invited(api: ServerApi, name: string, address: URL): Promise<Login> {
+  const entity = await read(api, `identity/entity/name/${name}`);
+  if (entity !== undefined && (await read(api, invitationPath(name))) === undefined)
+    return { entityId: String(entity["id"]), text: loginText(name) };
+  const { entity_id: entityId, link, expire_time: end } = await invite(api, { name, address, mount: "userpass" });
+  await write(api, `auth/userpass/users/${name}`, { token_ttl: "1h" });
+  return {
+    entityId,
+    text: `With this link ${name} sets a password, in a browser or with \`strongroom invite accept\`. It works once, until ${end}:\n\n  ${link}\n`,
+  };
+}
+
+function loginText(name: string): string {
+  return `The administrator logs in with:\n\n  strongroom login -method=userpass username=${name}\n`;
 }

@@ -38,6 +38,8 @@ export interface Administrator {
 
 /** The machine or the release on which a cluster is set up. */
 export interface SetupHost {
+  /** The address at which people reach the cluster, if that is not the connection's. An invitation names it. */
+  readonly publicAddress?: URL | undefined;
   /** Reads the phase from a place that outlives the cluster's storage. Undefined if no set-up has begun here. */
   readPhase(): Promise<SetupPhase | undefined>;
   /** Resolves when the phase is durable. */

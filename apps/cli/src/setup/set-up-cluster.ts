@@ -99,7 +99,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   if (plan.memberUnseal)
     await steps.run("Let members unseal each other", () => write(api, "sys/member-unseal", { enabled: true }));
   const login = await steps.run(`Create the administrator ${plan.administrator.name}`, () =>
-    createAdministrator(connection, plan.administrator),
+    createAdministrator(connection, plan.administrator, host.publicAddress ?? connection.address),
   );
   // The first backup has the administrator, so that its restore needs no ceremony.
   const failure = await steps.run(

@@ -2,10 +2,11 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { KEY_KIND, KEYRING_KEY, makeKey, prefixRange, type SnapshotReader } from "@strongroom/storage";
 
-/** Each setting raises an epoch, each other write needs a token, and each member has a row. Init writes one of each. */
-const WITNESSES = [KEY_KIND.epoch, KEY_KIND.token, KEY_KIND.node] as const;
+/** Each setting raises an epoch, and each other write needs a token. Init writes one row of both kinds. */
+const WITNESSES = [KEY_KIND.epoch, KEY_KIND.token] as const;
 
-export function initUnusedPath({ dependencies: { store } }: Pick<CoreServices, "dependencies">): SystemPath {
+export function initUnusedPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
+  const { store, cluster } = dependencies;
   return defineSystemPath({
     pattern: "init/unused",
     access: "open",
@@ -16,9 +17,10 @@ export function initUnusedPath({ dependencies: { store } }: Pick<CoreServices, "
       read: {
         summary: "Show whether the cluster is still as its initialisation left it.",
         handler: async () => {
+          const isAlone = (await cluster.status()).members.length <= 1;
           const snapshot = store.localSnapshot();
           try {
-            return { kind: "data", data: { unused: await isUnused(snapshot) } };
+            return { kind: "data", data: { unused: isAlone && (await isUnused(snapshot)) } };
           } finally {
             snapshot.release();
           }
@@ -37,11 +39,10 @@ async function isUnused(snapshot: SnapshotReader): Promise<boolean> {
     const iterator = snapshot.iterate(prefixRange(makeKey(kind)));
     try {
       const rows = [...(await iterator.next(1)), ...(await iterator.next(1))];
-      if (rows.length > 1) return false;
-      if (kind !== KEY_KIND.node && rows[0]?.row.revision.index !== initIndex) return false;
+      if (rows.length !== 1 || rows[0]?.row.revision.index !== initIndex) return false;
     } finally {
       await iterator.close();
     }
   }
-  return initIndex !== undefined;
+  return true;
 }
