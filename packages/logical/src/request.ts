@@ -95,8 +95,8 @@ export interface RequestContext {
   readonly renderIdentity?: (text: string) => string | undefined;
   /** Returns the version that all members of the cluster support, for rows that older ones do not know. */
   readonly clusterVersion?: () => number;
-  /** Returns the state of the complete move that covers the mount's namespace, if there is one. */
-  readonly moveState?: () => MoveState | undefined;
+  /** Returns the state of a complete move, or undefined if it was abandoned. The default is the move of the mount's namespace. */
+  readonly moveState?: (id?: string) => MoveState | undefined;
   /** The client that the request's token belongs to, or the job that writes. */
   readonly client?: Pick<Caller, "displayName" | "entityId"> | undefined;
   /** Absent where no request runs. */

@@ -7,7 +7,7 @@ import {
   resolveOperation,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { moveHere } from "../common/move-row.ts";
+import { moveHere, stateOfMove } from "../common/move-row.ts";
 import { SystemContext } from "../endpoint/system-context.ts";
 import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
@@ -98,7 +98,8 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     delegate: (names) => delegate(services, tx, present(entry, "a login delegates nothing"), originOf(attempt), names),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => services.clusterVersion.of(tx),
-    moveState: () => moveHere(services.namespaceKeys, tx)?.state,
+    moveState: (id) =>
+      id === undefined ? moveHere(services.namespaceKeys, tx)?.state : stateOfMove(services.namespaceKeys, tx, id),
   };
   return state.prepared === undefined ? context : { ...context, prepared: state.prepared.value };
 }

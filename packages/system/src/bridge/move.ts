@@ -1,7 +1,8 @@
 /** `sys/move`: opens a complete move, records its proof, and cuts over. Only the root namespace has these endpoints. */
-import { findMove, MOVES, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
+import { findMove, finishedMoves, MOVES, type Move, SYSTEM_SCOPE, writeMove } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refused } from "@strongroom/logical";
+import { toHex } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
 
@@ -50,7 +51,7 @@ function statePath({ namespaceKeys }: Services): SystemPath {
       },
       update: {
         summary: "Open the move, and withdraw the proof of an earlier import.",
-        handler({ transaction: tx, nowMs }, fields) {
+        handler({ transaction: tx, nowMs, entropy }, fields) {
           if (clusterVersionOf(tx) < MOVES) {
             throw refused(`a complete move needs cluster version ${MOVES}: upgrade all members first`);
           }
@@ -63,10 +64,11 @@ function statePath({ namespaceKeys }: Services): SystemPath {
           if (earlier?.state === "open" && !isSame) {
             throw refused(`a move from ${earlier.addresses[0]} is open: cut over, or delete sys/move to abandon it`);
           }
-          if (earlier?.state === "cut-over" && isSame) {
+          if (finishedMoves(namespaceKeys, tx).some((move) => move.source === source && move.namespace === namespace)) {
             throw refused("the move from this source was cut over, and its snapshot would bring back outdated state");
           }
           writeMove(namespaceKeys, tx, {
+            id: isSame ? earlier.id : toHex(entropy.bytes(8)),
             state: "open",
             source,
             addresses: [...new Set(addresses)],
@@ -80,8 +82,9 @@ function statePath({ namespaceKeys }: Services): SystemPath {
         },
       },
       delete: {
-        summary: "Abandon the move, or forget one that was cut over.",
+        summary: "Abandon the move.",
         handler({ transaction: tx }) {
+          if (findMove(namespaceKeys, tx)?.state === "cut-over") throw refused("the move was cut over");
           writeMove(namespaceKeys, tx, undefined);
           namespaceKeys.view(tx, SYSTEM_SCOPE).delete(PROOF_PATH);
           return { kind: "empty" };
@@ -164,6 +167,7 @@ function isPlainAddress(address: string): boolean {
 
 function describe(move: Move, proof: Proof | undefined): Record<string, JsonValue> {
   return {
+    id: move.id,
     state: move.state,
     source: move.source,
     addresses: move.addresses,
