@@ -38,7 +38,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   auth: ["runtime", "x509", "network", "storage", "logical", "cloud", "ldap"],
   client: ["runtime", "network", "proto"],
   delivery: ["runtime", "network", "catalogue", "client", "cloud"],
-  transfer: ["runtime", "logical", "catalogue", "policy", "client", "x509"],
+  transfer: ["runtime", "logical", "catalogue", "policy", "client", "x509", "seal", "hcl"],
   core: ["runtime", "storage", "barrier", "seal", "logical", "policy", "audit", "backup"],
   system: ["runtime", "storage", "barrier", "seal", "logical", "hcl", "policy", "audit", "backup", "core"],
   api: ["runtime", "x509", "network", "proto", "logical", "audit", "core"],

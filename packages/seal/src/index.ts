@@ -56,6 +56,7 @@ export { KEY_SERVICE_KINDS } from "./key-services/key-service-kinds.ts";
 export type { ConfiguredKeyService, OpenedSeal, SealFilter } from "./key-services/key-services.ts";
 export { isStaticSeal, KeyServices } from "./key-services/key-services.ts";
 export { servePkcs11 } from "./key-services/pkcs11/pkcs11-process.ts";
+export { readStaticKey } from "./key-services/static/static-kind.ts";
 export { openShares } from "./open-seal.ts";
 export type { PgpKey } from "./pgp.ts";
 export { encryptShares, encryptToPgpKey, parsePgpKey } from "./pgp.ts";

@@ -46,6 +46,8 @@ export interface Version {
   readonly destroyed: boolean;
   /** Absent if it was deleted or destroyed. */
   readonly data?: Body;
+  /** The data of a version that was deleted and can be undeleted. Only a snapshot has it. */
+  readonly deletedData?: Body;
 }
 
 interface PlainSecret {
@@ -54,6 +56,12 @@ interface PlainSecret {
 }
 
 export type Secret = PlainSecret | VersionedSecret;
+
+/** Returns the numbers of the deleted versions whose data the secret has. */
+export function deletedVersionsOf(secret: Secret): readonly number[] {
+  if ("data" in secret) return [];
+  return Object.entries(secret.versions).flatMap(([number, { deletedData }]) => (deletedData ? Number(number) : []));
+}
 
 /** Something that exists at the source and does not arrive. */
 export interface LeftOut {
@@ -143,7 +151,13 @@ export interface Stamp {
 export function stampOf(secret: Secret): Stamp {
   if ("data" in secret) return { hash: digestOf(secret), expiresMs: Number.POSITIVE_INFINITY, isLossy: false };
   const all = Object.entries(secret.versions);
-  const versions = all.map(([number, one]) => [number, one.created_time, one.deletion_time, one.destroyed]);
+  const versions = all.map(([number, one]) => [
+    number,
+    one.created_time,
+    one.deletion_time,
+    one.destroyed,
+    ...(one.deletedData ? ["with its data"] : []),
+  ]);
   const deletions = all.flatMap(([, { data, deletion_time }]) => (data && Date.parse(deletion_time)) || []);
   return {
     hash: createHash("sha256")

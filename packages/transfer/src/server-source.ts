@@ -1,5 +1,6 @@
 /** Reads what a transfer copies from a server with Vault's API. */
 import type { ApiRequest, ApiResponse } from "@strongroom/client/commands";
+import type { Failures } from "./failures.ts";
 import {
   type KvMount,
   kvPath,
@@ -13,7 +14,7 @@ import {
 import { otherSettings } from "./move/settings.ts";
 import type { PacedApi } from "./paced-api.ts";
 import type { Selection } from "./selection.ts";
-import { outlineOf } from "./server-outline.ts";
+import { outlineOf, secretNames } from "./server-outline.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -29,6 +30,11 @@ export class ServerSource implements Source {
 
   outline(selection: Selection): Promise<Outline> {
     return outlineOf(this.#api, selection);
+  }
+
+  /** Returns the names of all secrets in a mount. A folder that cannot be listed is added to `unread`. */
+  names(mount: KvMount, unread: Failures): Promise<readonly string[]> {
+    return secretNames(this.#api, mount, unread);
   }
 
   async *secrets(mount: KvMount, names: readonly string[]): AsyncIterable<ReadSecret> {

@@ -5,12 +5,14 @@ import { canonicalJson } from "@strongroom/runtime";
 import { BatchWriter } from "./batch-writer.ts";
 import { includes } from "./includes.ts";
 import {
+  deletedVersionsOf,
   type Entry,
   type KvMount,
   kvPath,
   type Secret,
   type Source,
   type Target,
+  type Version,
   type VersionedSecret,
 } from "./items.ts";
 import type { PacedApi } from "./paced-api.ts";
@@ -120,8 +122,13 @@ export class ServerTarget implements Target {
       return [];
     }
     const path = kvPath(mount, "metadata", secret.name);
-    const continues = Object.entries(found.versions).every(([number, { data }]) => {
-      const wanted = secret.versions[number]?.data;
+    const continues = Object.entries(found.versions).every(([number, { data, destroyed, created_time }]) => {
+      const version = secret.versions[number];
+      const wanted = version?.data ?? version?.deletedData;
+      // The data of a deleted version cannot be read here, so its time must show that it is the same one.
+      if (version?.deletedData && data === undefined) {
+        return !destroyed && Date.parse(created_time) === Date.parse(version.created_time);
+      }
       return wanted === undefined
         ? Number(number) <= lastVersion(secret)
         : canonicalJson(data ?? null) === canonicalJson(wanted);
@@ -144,20 +151,20 @@ export class ServerTarget implements Target {
     if (warnings !== undefined) return warnings;
     await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
     await this.#writeVersions(mount, secret, 0);
-    await this.#destroyGone(mount, secret);
+    await this.#endVersions(mount, secret);
     return [];
   }
 
   /** Adds the versions after `current`, which the secret lacks after an interruption or a change at the source. */
   async #continue(mount: KvMount, secret: VersionedSecret, current: number): Promise<readonly string[]> {
     const numbers = Array.from({ length: Math.max(0, lastVersion(secret) - current) }, (_, i) => current + 1 + i);
-    const versions = Object.fromEntries(numbers.map((number) => [number, secret.versions[number] ?? {}]));
+    const versions = Object.fromEntries(numbers.map((number) => [number, restorable(secret.versions[number])]));
     const body = { continues: true, versions, updated_time: secret.updated_time };
     // Releases before 0.4.0 respond with 400, and a token without sudo gets 403.
     const warnings =
       numbers.length === 0 ? [] : await this.#restore(kvPath(mount, "restore", secret.name), body, [400, 403]);
     if (warnings === undefined) await this.#writeVersions(mount, secret, current);
-    await this.#destroyGone(mount, secret);
+    await this.#endVersions(mount, secret);
     return warnings ?? [];
   }
 
@@ -176,13 +183,17 @@ export class ServerTarget implements Target {
     const path = kvPath(mount, "data", secret.name);
     const last = lastVersion(secret);
     for (let number = current + 1; number <= last; number++) {
-      await this.#put(path, { data: secret.versions[number]?.data ?? {}, options: { cas: number - 1 } });
+      await this.#put(path, { data: restorable(secret.versions[number]).data ?? {}, options: { cas: number - 1 } });
     }
   }
 
-  async #destroyGone(mount: KvMount, { name, versions }: VersionedSecret): Promise<void> {
-    const gone = Object.entries(versions).flatMap(([number, { data }]) => (data === undefined ? Number(number) : []));
+  /** Destroys the versions without data, and deletes those that can be undeleted at the source. */
+  async #endVersions(mount: KvMount, secret: VersionedSecret): Promise<void> {
+    const { name, versions } = secret;
+    const gone = Object.entries(versions).flatMap(([number, one]) => (restorable(one).data ? [] : Number(number)));
     if (gone.length > 0) await this.#put(kvPath(mount, "destroy", name), { versions: gone });
+    const deleted = deletedVersionsOf(secret);
+    if (deleted.length > 0) await this.#put(kvPath(mount, "delete", name), { versions: deleted });
   }
 
   /** The number of versions that were written before. Undefined if the secret is another one. */
@@ -207,7 +218,13 @@ export class ServerTarget implements Target {
 /** Returns the body for `restore/`. */
 function historyOf(secret: VersionedSecret): object {
   const { name: _, lost: __, ...body } = secret;
-  return body;
+  const versions = Object.entries(secret.versions).map(([number, version]) => [number, restorable(version)]);
+  return { ...body, versions: Object.fromEntries(versions) };
+}
+
+/** `restore/` takes a deleted version as one with data and a time of deletion. */
+function restorable({ deletedData, ...version }: Partial<Version> = {}): Partial<Version> {
+  return { ...version, ...(deletedData && { data: deletedData }) };
 }
 
 function settingsOf({ max_versions, cas_required, delete_version_after, custom_metadata }: VersionedSecret): object {

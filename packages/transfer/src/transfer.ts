@@ -2,6 +2,7 @@
 import { forEachAtOnce } from "./at-once.ts";
 import { Failures } from "./failures.ts";
 import {
+  deletedVersionsOf,
   digestOf,
   type Entry,
   type KvMount,
@@ -117,7 +118,7 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
         const changes = [...lossesOf(secret), ...own];
         if (changes.length > 0) warnings.set(path, changes.join(" "));
         const lost = "data" in secret ? undefined : secret.lost;
-        originals.set(path, { digest: digestOf(secret), stamp: stampOf(secret), lost: lost ?? [] });
+        originals.set(path, { digest: digestOf(secret), stamp: stampOf(secret), lost: lost ?? [], deleted: deletedVersionsOf(secret) });
       });
       writing.add();
     };
@@ -156,6 +157,8 @@ interface Original {
   readonly digest: string;
   readonly stamp: Stamp;
   readonly lost: readonly string[];
+  /** The deleted versions that must not be destroyed in the copy. */
+  readonly deleted: readonly number[];
 }
 
 /** The paths of the secrets that need no transfer. A secret whose check fails is transferred, which reports the reason. */
@@ -177,9 +180,13 @@ async function unchangedSecrets(target: Target, { mounts }: Plan, progress: Prog
   return unchanged;
 }
 
+function isCopyOf(copy: Secret, { digest, deleted }: Original): boolean {
+  return digestOf(copy) === digest && deleted.every((number) => "versions" in copy && copy.versions[number]?.destroyed === false);
+}
+
 function lossesOf(secret: Secret): readonly string[] {
   if ("data" in secret) return [];
-  const deleted = Object.entries(secret.versions).filter(([, { data, destroyed }]) => data === undefined && !destroyed);
+  const deleted = Object.entries(secret.versions).filter(([, one]) => !(one.data || one.deletedData || one.destroyed));
   if (deleted.length === 0) return [];
   return [`Deleted versions cannot be read, and arrive as destroyed: ${deleted.map(([number]) => number).join(", ")}.`];
 }
@@ -209,7 +216,7 @@ async function verify(
     await forEachAtOnce(stored.secrets(mount, expected), async ({ name, read }) => {
       const secret = await failures.attempt(mount.path + name, read);
       const original = originals.get(mount.path + name);
-      if (secret !== undefined && digestOf(secret) === original?.digest) {
+      if (secret !== undefined && original !== undefined && isCopyOf(secret, original)) {
         unverified.delete(name);
         target.verified?.(mount.path + name, secret, original.stamp);
         if (original.lost.length === 0) verified++;

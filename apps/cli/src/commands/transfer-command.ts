@@ -1,6 +1,7 @@
 /** The commands `import` and `export`, which differ in the direction. */
 
 import {
+  type CompleteOptions,
   deletionsText,
   ExportFileSource,
   ExportFileTarget,
@@ -10,6 +11,9 @@ import {
   movePlanReport,
   moveReport,
   outcomeReport,
+  type PacedApi,
+  type Progress,
+  planCarriage,
   planMove,
   planReport,
   planTransfer,
@@ -19,6 +23,7 @@ import {
   type Source,
   type Target,
   transfer,
+  withMounts,
 } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
@@ -31,6 +36,7 @@ import { readPem, readText } from "../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print, table } from "../output/output.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
+import { COMPLETE_FLAGS, isCompleteImport, openSource } from "./common/complete-import.ts";
 import { transferApi } from "./common/transfer-api.ts";
 
 const DEFAULT_RATE = 200;
@@ -77,6 +83,8 @@ const REMOTE = `The token for the other server is read from VAULT_REMOTE_TOKEN o
 const DESCRIPTIONS: Readonly<Record<Kind, string>> = {
   import: `Copies all that another Vault, OpenBao or Strongroom hands out: namespaces, mounts with their roles and settings, secrets with all versions, certificates with their revocations, policies, identities, MFA, quotas, and transit keys that allow it. From a file of \`strongroom export\`, it copies what the file has. To continue after an interruption, or to bring what is new, repeat the command: it reads only the secrets that have changed.
 
+With -complete it also opens a snapshot of the source's Raft storage, on this machine, and brings what no API hands out: keys, passwords, secret IDs, deleted versions, tokens and leases. A table then says for each mount what was proven, copied or left. The last such import runs after the source's clients are cut off; the exit code is 2 while the source still changes.
+
 It lists each credential to enter again, and all that cannot move. If a restriction cannot move, the logins that it restricted are withheld. Nothing is rotated: static roles and schedules for rotate-root are paused until \`strongroom cut-over\`. At the end it compares the access of each entity, role and user at both ends, and names the objects that are equal but may grant more here.
 
 The exit code is 3 if a client gained access, and 2 if anything that was asked for is left out, fails, differs or may grant more; -only asks for less. Keys that the source does not hand out are only listed.
@@ -84,6 +92,7 @@ The exit code is 3 if a client gained access, and 2 if anything that was asked f
 ${REMOTE}
 
   strongroom import -plan https://old-vault:8200
+  strongroom import -complete https://old-vault:8200
   strongroom import -keep-ids https://old-vault:8200
   strongroom import -replace -delete https://old-vault:8200`,
   export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. To continue after an interruption, repeat the command.
@@ -99,6 +108,7 @@ ${REMOTE}
 };
 
 const IMPORT_FLAGS = {
+  ...COMPLETE_FLAGS,
   replace: { kind: "switch", help: "Also bring changes to what an earlier import copied, unless it was changed here." },
   delete: {
     kind: "switch",
@@ -130,28 +140,28 @@ export function transferCommand(kind: Kind): Command {
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
       const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
       const connection = connectionFrom(context, flags);
-      const own = transferApi({ ...connection, advice: OWN_ADVICE }, rate);
-      const remote = /^https?:\/\//.test(place)
-        ? transferApi({ ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }, rate)
+      const wantsComplete = imports && isCompleteImport(flags);
+      // The clients wait during the last import of a complete move, and the destination serves none of them yet.
+      const ownRate = wantsComplete ? (flags.rate ?? 0) : rate;
+      const own = transferApi({ ...connection, advice: OWN_ADVICE }, ownRate);
+      const other = /^https?:\/\//.test(place)
+        ? { ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }
         : undefined;
-      if (imports && remote !== undefined) {
-        const options = { replace: flags.replace || flags.delete, deletes: flags.delete, keepIds: flags["keep-ids"] };
-        const plan = await planMove(
-          { source: remote, target: own, accepted: flags.accept, ...options },
-          new Selection(flags.only),
-        );
-        if (flags.plan) return print(context, format, movePlanReport(plan, table));
-        if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
-        else context.terminal.error(deletionsText(plan));
-        if (deletionsText(plan) !== "" && !flags.yes) await confirmDeletions(context);
-        const { report, complete, gained } = moveReport(plan, await move(plan, progress));
-        await print(context, format, report);
-        return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
+      const remote = other && transferApi(other, rate);
+      if (imports && other !== undefined && remote !== undefined) {
+        const source = { api: remote, connection: other, progress };
+        const opened = wantsComplete ? await openSource(context, flags, source) : undefined;
+        const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
+        try {
+          return await importServer(context, flags, { source: remote, target: own, complete: opened && { ...opened, root }, progress });
+        } finally {
+          opened?.snapshot.close();
+        }
       }
       const misplaced =
         imports && flags.accept.length > 0
           ? "accept"
-          : (["replace", "delete", "keep-ids"] as const).find((name) => flags[name]);
+          : (["replace", "delete", "keep-ids", "complete", "snapshot"] as const).find((name) => flags[name]);
       if (misplaced !== undefined) throw new LocalError(`-${misplaced} needs a server as the source, not a file.`);
       // The plan of an export writes no file.
       const keys = remote === undefined && (imports || !flags.plan) ? await fileKeys(context, kind, flags) : {};
@@ -174,6 +184,28 @@ export function transferCommand(kind: Kind): Command {
       return complete ? EXIT.ok : EXIT.remote;
     },
   });
+}
+
+async function importServer(
+  context: Context,
+  flags: Given & FlagValues<typeof IMPORT_FLAGS>,
+  { progress, ...ends }: { source: PacedApi; target: PacedApi; complete: CompleteOptions | undefined; progress: Progress },
+): Promise<number> {
+  const format = formatFrom(context, flags.format);
+  const isWhole = ends.complete !== undefined;
+  const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
+  const plan = await planMove({ ...ends, ...options, deletes: flags.delete, accepted: flags.accept }, new Selection(flags.only));
+  if (flags.plan) {
+    const carriage = await planCarriage(plan, progress);
+    return print(context, format, withMounts(movePlanReport(plan, table), carriage, { table, plans: true }));
+  }
+  if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
+  else context.terminal.error(deletionsText(plan));
+  if (deletionsText(plan) !== "" && !flags.yes) await confirmDeletions(context);
+  const outcome = await move(plan, progress);
+  const { report, complete, gained } = moveReport(plan, outcome);
+  await print(context, format, withMounts(report, outcome.carriage, { table, plans: false }));
+  return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
 }
 
 async function confirmDeletions({ terminal }: Context): Promise<void> {

@@ -3,7 +3,9 @@
  * settings have come through the API before it runs. `carriers.ts` lists all carriers.
  */
 import type { Copier, Ends } from "../move/copier.ts";
+import type { Guard } from "../move/guard.ts";
 import type { Stage } from "../move/kind.ts";
+import type { PacedApi } from "../paced-api.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import type { Progress } from "../transfer.ts";
 import type { Tally } from "./tally.ts";
@@ -29,6 +31,10 @@ export interface CarryContext {
   readonly ends: Ends;
   /** Knows what became of each object of the source, and the IDs and accessors here. */
   readonly copier: Copier;
+  /** Judges whether a login would grant more here. It knows the stages up to the carrier's own. */
+  readonly guard: Guard;
+  /** Calls the root namespace of the destination, whichever namespace is imported into. */
+  readonly root: PacedApi;
   readonly snapshot: Snapshot;
   /** True for `-plan`: the carrier writes to neither server, and counts as `copied` what it would bring. */
   readonly plans: boolean;

@@ -77,7 +77,7 @@ function deletionLine({ item, path, kept }: Deletion): string {
 
 export function moveReport(
   movePlan: MovePlan,
-  { copier, secrets, certificates, deleter, bridge, access, disabled, exposed }: MoveOutcome,
+  { copier, secrets, certificates, deleter, bridge, access, disabled, exposed, carriage }: MoveOutcome,
 ): { readonly report: Report; readonly complete: boolean; readonly gained: boolean } {
   const { ends, secrets: secretsPlan, deletions } = movePlan;
   const effects = effectsReport(movePlan);
@@ -126,7 +126,7 @@ export function moveReport(
     (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
   );
   const open = withheld.size + removed.length + Object.keys(access.doubts).length + effects.open.length;
-  const complete = isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes;
+  const complete = isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes && (carriage === undefined || ends.gaps.reported.size === 0);
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
   const credentials = credentialsOf(ends, copier);
   const paused = [...ends.from.items.values()]

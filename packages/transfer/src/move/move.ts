@@ -1,11 +1,11 @@
 /** Imports a whole server: its objects stage by stage, its secrets, and then the comparison of access. */
 import { CATALOGUE, type Catalogue } from "@strongroom/catalogue";
 import { LocalError } from "@strongroom/client/commands";
+import { Carriage, type Complete, type CompleteOptions, completeOf } from "../carry/carriage.ts";
 import { Failures } from "../failures.ts";
 import type { Source } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
-import { secretNames } from "../server-outline.ts";
 import { ServerSource } from "../server-source.ts";
 import { type Outcome, type Plan, type Progress, planTransfer, transfer } from "../transfer.ts";
 import { reserveKeys, syncBridge } from "./bridge.ts";
@@ -35,6 +35,8 @@ export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" 
   readonly catalogue?: Catalogue;
   /** The paths of the objects whose other effect here the operator accepts. */
   readonly accepted?: readonly string[];
+  /** Makes it a complete move, which also brings what only the source's snapshot has. */
+  readonly complete?: CompleteOptions | undefined;
 }
 
 export interface MovePlan {
@@ -50,6 +52,7 @@ export interface MovePlan {
   /** The objects that have another effect here, and the paths of those that the operator accepts. */
   readonly affected: readonly Affected[];
   readonly accepted: readonly string[];
+  readonly complete: Complete | undefined;
 }
 
 export interface MoveOutcome {
@@ -64,13 +67,15 @@ export interface MoveOutcome {
   readonly disabled: ReadonlyMap<string, string>;
   /** The logins and issuers that work here although a restriction is missing, with the reasons. */
   readonly exposed: ReadonlyMap<string, string>;
+  /** What a complete move has proven, copied and left. */
+  readonly carriage: Carriage | undefined;
 }
 
 const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "setting", "login", "last"];
 
 /** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
 export async function planMove(
-  { deletes, accepted = [], ...options }: MoveOptions,
+  { deletes, accepted = [], complete: given, ...options }: MoveOptions,
   selection: Selection,
 ): Promise<MovePlan> {
   const { source, target, catalogue = CATALOGUE } = options;
@@ -84,19 +89,29 @@ export async function planMove(
   const record = new ImportRecord(target, name);
   await record.read();
   if (options.keepIds) record.keepIds();
-  const ends = { ...options, catalogue, from, to, record, gaps: new Gaps(), clusterId: name.slice(0, name.indexOf(" ")) };
+  const complete = given && completeOf(given, { source, from, record });
+  const ends = { ...options, snapshot: complete?.snapshot, catalogue, from, to, record, gaps: new Gaps(), clusterId: name.slice(0, name.indexOf(" ")) };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 
   const unread = new Failures();
+  const originals = complete?.secrets ?? new ServerSource(source);
   const mounts: { mount: (typeof from.kvMounts)[number]; names: readonly string[] }[] = [];
-  for (const mount of from.kvMounts) mounts.push({ mount, names: await secretNames(source, mount, unread) });
+  for (const mount of from.kvMounts) mounts.push({ mount, names: await originals.names(mount, unread) });
   const outline = { entries: [], mounts, leftOut: [], unread: unread.reasons, notExported: [] };
   const listed: Pick<Source, "outline"> = { outline: async () => outline };
-  const secrets = await planTransfer(listed, new RecordedTarget(ends), selection);
+  const secrets = await planTransfer(listed, new RecordedTarget(ends, originals), selection);
   const [certificates, deletions] = [await planCertificates(ends), await planDeletions(ends, copier, secrets)];
   const affected = await otherEffects(ends, copier);
-  return { ends, selection, copier, secrets, certificates, deletions, deletes, affected, accepted };
+  return { ends, selection, copier, secrets, certificates, deletions, deletes, affected, accepted, complete };
+}
+
+/** Counts what a complete move would bring from the snapshot, and writes nothing. Returns undefined for another import. */
+export async function planCarriage({ complete, ends, copier, secrets }: MovePlan, progress: Progress): Promise<Carriage | undefined> {
+  const carriage = complete && new Carriage(complete, { ends, copier, plans: true, progress });
+  for (const stage of [...STAGES, "secrets"] as const) await carriage?.after(stage);
+  await carriage?.finish(secrets);
+  return carriage;
 }
 
 /** Throws the error that ended the work early. After that, the same command continues. */
@@ -105,6 +120,8 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const deletions = plan.deletes ? plan.deletions : [];
   const { record } = ends;
   const copier = new Copier(ends, { plans: false });
+  const carriage = plan.complete && new Carriage(plan.complete, { ends, copier, plans: false, progress });
+  await carriage?.open();
   const bar = progress(
     "Copying settings",
     ends.from.items.size - itemsOf(ends, "last").length + deletions.filter(({ kept }) => kept === undefined).length,
@@ -129,6 +146,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const deleter = new Deleter(ends, deletions);
   await deleter.run(comesFirst, () => bar.add());
   await run("mount");
+  await carriage?.after("mount");
   // An entity that an earlier run disabled stays so until the guard has judged it.
   const staysDisabled = (item: Item): boolean => item.kind === ENTITIES && record.get(item.path)?.partial === true;
   await run("identity", (item) =>
@@ -137,12 +155,15 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
 
   const guard = new Guard(ends, copier);
   const disabled = await disableEntities(ends, copier, guard);
+  await carriage?.after("identity", guard);
   await run("alias");
+  await carriage?.after("alias", guard);
   await guard.closeLoopholes();
   await run("setting", async (item) => {
     await copier.copy(item, { override: isSilent(item, ends, copier) ? silenced(item) : undefined });
     guard.note(item);
   });
+  await carriage?.after("setting", guard);
   const unreserved = await reserveKeys(ends, copier);
   await keepCaseOfNames(ends, copier);
   const exposed = new Map<string, string>();
@@ -161,6 +182,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
     () => bar.add(),
   );
   bar.end();
+  await carriage?.after("login", guard);
 
   const certificates = await copyCertificates(ends, copier, plan.certificates, progress);
   for (const issuer of itemsOf(ends, "setting").filter(({ kind }) => kind === ISSUERS)) {
@@ -172,20 +194,17 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
     else disabled.set(issuer.path, `It signs no CRL and no OCSP response here, because ${hazard}`);
   }
   await record.save();
-  const secrets = await transfer(new ServerSource(ends.source), new RecordedTarget(ends), plan.secrets, progress);
+  const originals = plan.complete?.secrets ?? new ServerSource(ends.source);
+  const secrets = await transfer(originals, new RecordedTarget(ends, originals), plan.secrets, progress);
   await record.save();
+  await carriage?.after("secrets", guard);
   await run("last");
   const bridge = new Map([...unreserved, ...(await syncBridge(ends))]);
-  return {
-    copier,
-    secrets,
-    bridge,
-    certificates,
-    deleter,
-    disabled,
-    exposed,
-    access: await compareAccess(ends, copier),
-  };
+  const access = await compareAccess(ends, copier);
+  await carriage?.finish(plan.secrets, secrets);
+  const outcome = { copier, secrets, bridge, certificates, deleter, disabled, exposed, access, carriage };
+  await carriage?.prove();
+  return outcome;
 }
 
 /** True for an issuer that the import brings, and whose revocations have not all arrived yet. */

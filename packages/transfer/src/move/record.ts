@@ -7,8 +7,9 @@ import type { PacedApi } from "../paced-api.ts";
 import { put, strings } from "./kind.ts";
 
 const RECORD = "sys/import-record";
-/** The name of an entry that stands for no object. */
+/** The names of the entries that stand for no object. */
 const KEEPS_IDS = "?keep-ids";
+const SNAPSHOT = "?snapshot";
 
 export interface Imported {
   /** The digest of the object at the destination, when it last equalled what the import wanted. */
@@ -64,6 +65,15 @@ export class ImportRecord {
   /** Holds for later imports too, because an entity that has arrived with another ID cannot get its own back. */
   keepIds(): void {
     this.set(KEEPS_IDS, { digest: "" });
+  }
+
+  /** The Raft index of the newest snapshot that an import has used, or 0. */
+  get snapshotIndex(): number {
+    return Number(this.get(SNAPSHOT)?.digest ?? 0);
+  }
+
+  set snapshotIndex(index: number) {
+    this.set(SNAPSHOT, { digest: String(index) });
   }
 
   digest(path: string, content: unknown): string {

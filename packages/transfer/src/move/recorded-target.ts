@@ -11,10 +11,12 @@ import type { Ends } from "./copier.ts";
 import type { ImportRecord } from "./record.ts";
 
 export class RecordedTarget extends ServerTarget {
-  readonly #ends: Pick<Ends, "record" | "replace" | "source" | "target">;
+  readonly #ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">;
+  readonly #source: ServerSource;
 
-  constructor(ends: Pick<Ends, "record" | "replace" | "source" | "target">) {
+  constructor(ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">, source: ServerSource) {
     super(ends.target);
+    this.#source = source;
     this.#ends = ends;
   }
 
@@ -25,13 +27,13 @@ export class RecordedTarget extends ServerTarget {
   }
 
   async isUnchanged(mount: KvMount, name: string): Promise<boolean> {
-    const { record, source, target } = this.#ends;
+    const { record, target } = this.#ends;
     const path = mount.path + name;
     const { there, here, until = Number.POSITIVE_INFINITY } = record.get(secretKey(path)) ?? {};
     if (there === undefined || nodeClock.wallMs() >= until) return false;
     const [original, copy] = await Promise.all(
-      [source, target].map(async (api) => {
-        const secret = await new ServerSource(api).withoutVersions(mount, name);
+      [this.#source, new ServerSource(target)].map(async (end) => {
+        const secret = await end.withoutVersions(mount, name);
         return secret && record.digest(path, stampOf(secret).hash);
       }),
     );
@@ -39,13 +41,14 @@ export class RecordedTarget extends ServerTarget {
   }
 
   override async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
-    const { record, replace, target } = this.#ends;
+    const { record, replace, snapshot, target } = this.#ends;
     const path = mount.path + secret.name;
     const earlier = record.get(secretKey(path))?.digest;
     // The secret was deleted here, and the comparison lists it.
     if (earlier !== undefined && !exists) return [];
     if (earlier === undefined) return super.putSecret(mount, secret, exists);
-    if (earlier === record.digest(path, digestOf(secret))) return [];
+    // The digest does not tell deleted versions from destroyed ones, which only a snapshot can keep apart.
+    if (snapshot === undefined && earlier === record.digest(path, digestOf(secret))) return [];
     const found = await new ServerSource(target).secret(mount, secret.name);
     if (replace && found !== undefined && isAsImported(record, path, found)) {
       return this.replaceSecret(mount, secret, found);

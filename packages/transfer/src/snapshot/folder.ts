@@ -35,6 +35,12 @@ export class Row {
   }
 }
 
+export interface RowChange {
+  readonly kind: "added" | "changed" | "removed";
+  /** The earlier row, unless it was added. */
+  readonly row: Row;
+}
+
 export class Folder {
   /** The whole path of the folder in the snapshot: "", or a path with a slash at the end. */
   readonly prefix: string;
@@ -64,6 +70,18 @@ export class Folder {
 
   count(): number {
     return this.#store.rows(this.prefix).reduce((count) => count + 1, 0);
+  }
+
+  /** Yields the rows that differ in the store of a later snapshot. A row that was written again counts as changed. */
+  *changesIn(later: RowStore): Generator<RowChange, void> {
+    for (const { path, value } of this.#store.rows(this.prefix)) {
+      const now = later.get(path);
+      const kind = now === undefined ? "removed" : "changed";
+      if (now?.equals(value) !== true) yield { kind, row: this.#row(path.slice(this.prefix.length), value) };
+    }
+    for (const { path, value } of later.rows(this.prefix)) {
+      if (this.#store.get(path) === undefined) yield { kind: "added", row: this.#row(path.slice(this.prefix.length), value) };
+    }
   }
 
   #row(path: string, value: Buffer): Row {

@@ -1,9 +1,7 @@
-/** The sizes beyond which a snapshot is refused (docs/formats/vault-snapshot.md). */
+/** The sizes beyond which a snapshot is refused. A plain tar header also limits all rows together to 8 GiB. */
 
 export const MEBIBYTE: number = 1024 * 1024;
 
-/** All rows together. A plain tar header cannot state more. */
-export const STATE_BYTES_MAX: number = 8192 * MEBIBYTE - 1;
 /** One row, as it is stored and after decompression. Vault's default limit for a stored row is 1 MiB. */
 export const ROW_BYTES_MAX: number = 32 * MEBIBYTE;
 /** The path of a row. */

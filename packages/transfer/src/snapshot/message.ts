@@ -1,7 +1,7 @@
 /** Reads a protobuf message by the numbers of its fields. An absent field has the zero value of its type. */
 import { RowError } from "./errors.ts";
 
-const VARINT_BYTES_MAX = 10;
+export const VARINT_BYTES_MAX = 10;
 /** The seconds of 0001-01-01, which Go stores for no time, and of the last second that RFC 3339 can write. */
 const [NO_TIME, LAST_TIME] = [-62_135_596_800, 253_402_300_799];
 const NOTHING = Buffer.alloc(0);

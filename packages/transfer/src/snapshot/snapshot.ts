@@ -7,14 +7,14 @@ export interface Snapshot {
   readonly clusterId: string;
   /** The index of the last Raft entry that it contains. */
   readonly index: number;
+  /** When the source saved it, by the source's clock. */
+  readonly savedMs: number;
   /** All rows, by their whole paths, such as `core/index-header-hmac-key`. */
   readonly root: Folder;
   /** The namespace that is imported, and those below it. A parent comes before its children. */
   readonly namespaces: readonly SnapshotNamespace[];
   /** The mounts of these namespaces in the same order, including those that every server has. */
   readonly mounts: readonly SnapshotMount[];
-  /** The namespaces whose rows cannot be read, with the reasons. */
-  readonly unopened: ReadonlyMap<string, string>;
   /** Wipes the keys, and removes the temporary file. Idempotent. */
   close(): void;
 }

@@ -21,16 +21,17 @@ export const staticKind: KeyServiceKind = {
   },
   connect: async ({ settings, entropy }) => {
     const read = (): StaticKeys => {
-      const current = readKey(settings, "current_key");
+      const current = readStaticKey(settings, "current_key");
       if (current === undefined) throw new KeyServiceError("misconfigured", "current_key is not set");
-      return { current, previous: readKey(settings, "previous_key") };
+      return { current, previous: readStaticKey(settings, "previous_key") };
     };
     read();
     return new StaticKeyService(read, entropy);
   },
 };
 
-function readKey(settings: KeyServiceSettings, name: string): StaticKey | undefined {
+/** Returns undefined if the setting is absent. Throws `KeyServiceError` if it is no key. */
+export function readStaticKey(settings: KeyServiceSettings, name: string): StaticKey | undefined {
   const bytes = settings.bytes(name);
   if (bytes === undefined || bytes.length === 0) return undefined;
   const key = decodeKey(bytes);

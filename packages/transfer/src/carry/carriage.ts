@@ -1,0 +1,154 @@
+/** What a complete move adds to an import: it runs the carriers between the stages, and keeps the count of each mount. */
+import { nodeClock } from "@strongroom/runtime/node";
+import type { Copier, Ends, State } from "../move/copier.ts";
+import { Guard } from "../move/guard.ts";
+import { mountPathOf } from "../move/inventory.ts";
+import type { Stage } from "../move/kind.ts";
+import { openMove, recordProof } from "../move/move-state.ts";
+import type { PacedApi } from "../paced-api.ts";
+import { SnapshotError } from "../snapshot/errors.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import { type Download, SNAPSHOT_PATH } from "../snapshot/source-snapshot.ts";
+import type { Outcome, Plan, Progress } from "../transfer.ts";
+import { Arrivals, mountItems, withSameMounts } from "./arrivals.ts";
+import type { CarryContext } from "./carrier.ts";
+import { CARRIERS } from "./carriers.ts";
+import { proveSecrets } from "./kv-proof.ts";
+import { laterChanges } from "./later-changes.ts";
+import { gapsOf, proofLines } from "./mount-report.ts";
+import { SnapshotSource } from "./snapshot-source.ts";
+import { Tally } from "./tally.ts";
+import { countUnknownRows } from "./unknown-rows.ts";
+
+const ARRIVES: ReadonlySet<State | undefined> = new Set(["new", "changed", "equal"]);
+
+export interface CompleteOptions {
+  readonly snapshot: Snapshot;
+  /** Saves another snapshot, to see whether the source has changed during the import. */
+  readonly download: Download;
+  readonly rootTokens: boolean;
+  /** Calls the root namespace of the destination. */
+  readonly root: PacedApi;
+  /** The source's CA in PEM, with which the cut-over checks that the source is sealed. */
+  readonly caCertificate?: string | undefined;
+}
+
+/** The options, with only those mounts in the snapshot that are the same at the source. */
+export interface Complete extends CompleteOptions {
+  readonly secrets: SnapshotSource;
+}
+
+/** Throws `SnapshotError` if an earlier import has used a newer snapshot. */
+export function completeOf(options: CompleteOptions, { source, from, record }: Pick<Ends, "from" | "record" | "source">): Complete {
+  if (options.snapshot.index < record.snapshotIndex) {
+    throw new SnapshotError("The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.");
+  }
+  const snapshot = withSameMounts(options.snapshot, from);
+  return { ...options, snapshot, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
+}
+
+export class Carriage {
+  /** The key is the path of the mount. */
+  readonly tallies: Map<string, Tally> = new Map();
+  /** Says why this import cannot be the last one. */
+  outdated: string | undefined;
+  readonly #complete: Complete;
+  readonly #arrivals: Arrivals;
+  readonly #context: Omit<CarryContext, "guard">;
+  /** The last time at which the source is known to have been as its snapshot has it. */
+  #currentMs: number;
+
+  constructor(complete: Complete, parts: { ends: Ends; copier: Copier; plans: boolean; progress: Progress }) {
+    const { snapshot, rootTokens, root } = complete;
+    const mounts = new Set(snapshot.mounts);
+    this.#complete = complete;
+    this.#currentMs = snapshot.savedMs;
+    this.#arrivals = new Arrivals(parts.ends, parts.copier);
+    this.#context = {
+      ...parts,
+      snapshot,
+      rootTokens,
+      root,
+      hasArrived: (mount) => mounts.has(mount) && this.#arrivals.hasArrived(mount),
+      tally: ({ path }) => this.tallies.get(path) ?? this.#newTally(path),
+    };
+  }
+
+  /** Opens the move at the destination. It is the first write. */
+  async open(): Promise<void> {
+    const { root, caCertificate, snapshot } = this.#complete;
+    const { ends } = this.#context;
+    await openMove(root, ends, caCertificate);
+    ends.record.snapshotIndex = snapshot.index;
+    await ends.record.save();
+  }
+
+  /** Runs the carriers that follow a stage. */
+  async after(stage: Stage | "secrets", guard?: Guard): Promise<void> {
+    const { ends, copier, snapshot, hasArrived, plans } = this.#context;
+    for (const carrier of CARRIERS.filter(({ after }) => after === stage)) {
+      const mounts = snapshot.mounts.filter((mount) => Object.hasOwn(carrier.understands, mount.type) && hasArrived(mount));
+      if (mounts.length > 0) await carrier.carry(mounts, { ...this.#context, guard: guard ?? new Guard(ends, copier) });
+    }
+    if (!plans) await ends.record.save();
+  }
+
+  /** Completes the count of each mount, and reports the gaps. A plan has no `outcome`. */
+  async finish(plan: Plan, outcome?: Outcome): Promise<void> {
+    const { ends, snapshot, hasArrived, tally, plans } = this.#context;
+    await proveSecrets(this.#context, { source: this.#complete.secrets, plan, outcome });
+    this.#countSettings();
+    for (const mount of snapshot.mounts.filter((each) => this.#arrivals.isSelected(each))) {
+      if (hasArrived(mount)) countUnknownRows(mount, CARRIERS, tally(mount));
+      else tally(mount).left("rows", "the mount did not arrive", mount.rows.count());
+    }
+    const paths = new Set(snapshot.mounts.map(({ path }) => path));
+    for (const [path, { selected }] of mountItems(ends.from)) {
+      if (selected && !paths.has(path)) tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
+    }
+    if (plans) return;
+    for (const gap of gapsOf(this.tallies)) ends.gaps.report(gap);
+    this.outdated = await this.#checkSource();
+    if (this.outdated !== undefined) ends.gaps.report({ path: "snapshot", reason: this.outdated });
+  }
+
+  /** Allows the cut-over. It is the last write. */
+  prove(): Promise<void> {
+    const { root, snapshot } = this.#complete;
+    return recordProof(root, { snapshotIndex: snapshot.index, snapshotMs: this.#currentMs, mounts: proofLines(this.tallies) });
+  }
+
+  /** Counts the objects that came through the API, unless a carrier has counted them. */
+  #countSettings(): void {
+    const { ends, copier, tally } = this.#context;
+    const counted = new Map([...this.tallies].map(([path, { counts }]) => [path, new Set(counts.keys())]));
+    for (const item of ends.from.items.values()) {
+      const path = item.kind.stage === "mount" ? mountPathOf(item) : item.mount;
+      const state = copier.results.get(item.path)?.state;
+      if (!item.selected || state === "default" || counted.get(path)?.has(item.kind.what)) continue;
+      if (ARRIVES.has(state)) tally({ path }).copied("settings");
+      else tally({ path }).left("settings", "they failed, differ or were left out, as the report lists");
+    }
+  }
+
+  async #checkSource(): Promise<string | undefined> {
+    const { ends, snapshot, hasArrived, progress } = this.#context;
+    const startMs = nodeClock.wallMs();
+    const changes = await laterChanges(ends.source, { ...this.#complete, progress, mounts: snapshot.mounts.filter(hasArrived) });
+    if (changes === undefined) {
+      return `The source may have changed since the snapshot. To find that out, the token needs read on ${SNAPSHOT_PATH}.`;
+    }
+    if (changes.size === 0) {
+      this.#currentMs = startMs;
+      return undefined;
+    }
+    const places = [...changes].slice(0, 5).map(([path, count]) => `${count} in ${path}`);
+    return `The source has changed rows since the snapshot: ${places.join(", ")}${changes.size > 5 ? ", and more" : ""}. Cut off its clients, and import again with a new snapshot.`;
+  }
+
+  #newTally(path: string): Tally {
+    const tally = new Tally();
+    this.tallies.set(path, tally);
+    return tally;
+  }
+}

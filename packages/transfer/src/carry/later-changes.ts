@@ -1,0 +1,105 @@
+/**
+ * Finds out whether clients have changed the source since its snapshot. What it has written or revoked since then is missing
+ * here, so only an import during which nothing changed can be the last one.
+ */
+import { RemoteError } from "@strongroom/client/commands";
+import { nodeClock } from "@strongroom/runtime/node";
+import type { PacedApi } from "../paced-api.ts";
+import { readArchive } from "../snapshot/archive.ts";
+import { RowError } from "../snapshot/errors.ts";
+import type { Row, RowChange } from "../snapshot/folder.ts";
+import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
+import type { Download } from "../snapshot/source-snapshot.ts";
+import type { StoredJson } from "../snapshot/stored-json.ts";
+import type { Progress } from "../transfer.ts";
+
+/** The rows that a server writes by itself, and its indexes, by the type of mount. */
+const UNWATCHED: Readonly<Record<string, RegExp>> = {
+  system: /^(?:counters|billing|token|expire\/token)\//,
+  "auth/token": /^(?:accessor|parent)\//,
+  "auth/approle": /^accessor\//,
+  pki: /^(?:crl|delta-|config\/auto-tidy-last-run)/,
+};
+
+interface Compared {
+  readonly snapshot: Snapshot;
+  /** The mounts whose changes count. */
+  readonly mounts: readonly SnapshotMount[];
+  readonly download: Download;
+  readonly progress: Progress;
+}
+
+/** Returns the number of changed rows by mount, or undefined if the token may not save a snapshot to compare with. */
+export async function laterChanges(
+  source: PacedApi,
+  { snapshot, mounts, download, progress }: Compared,
+): Promise<ReadonlyMap<string, number> | undefined> {
+  const leader = (await source.call({ method: "GET", path: "sys/leader", inRoot: true })).json;
+  // A standby may lag behind.
+  if (leader?.["is_self"] === true && leader["raft_committed_index"] === snapshot.index) return new Map();
+  const bytes = await download().catch((error: unknown) => {
+    if (!(error instanceof RemoteError) || error.status !== 403) throw error;
+  });
+  if (bytes === undefined) return undefined;
+  const { store } = await readArchive(bytes, { progress });
+  try {
+    const ends = new NaturalEnds(snapshot.mounts, (mount, folder) => mount.rows.folder(folder).changesIn(store));
+    const counts = mounts.map((mount) => {
+      const unwatched = UNWATCHED[mount.type];
+      const changes = mount.rows.changesIn(store).filter((change) => !unwatched?.test(change.row.path) && !ends.explains(mount, change));
+      return [mount.path, changes.reduce((count) => count + 1, 0)] as const;
+    });
+    return new Map(counts.filter(([, count]) => count > 0));
+  } finally {
+    store.close();
+  }
+}
+
+/** Tells expiry from the work of clients. What has expired at the source has expired here too. */
+class NaturalEnds {
+  readonly #nowMs = nodeClock.wallMs();
+  readonly #expiredTokens = new Set<string>();
+  readonly #parents = new Map<string, string>();
+
+  constructor(mounts: readonly SnapshotMount[], changesOf: (mount: SnapshotMount, folder: string) => Iterable<RowChange>) {
+    for (const mount of mounts.filter(({ type }) => type === "system")) {
+      for (const { row } of changesOf(mount, "expire/id/")) {
+        readOr(row, (lease) => lease.has("auth") && this.#hasExpired(lease) && this.#expiredTokens.add(lease.text("client_token")));
+      }
+      for (const { row } of changesOf(mount, "token/id/")) readOr(row, (token) => this.#parents.set(token.text("id"), token.text("parent")));
+    }
+  }
+
+  explains({ type }: SnapshotMount, { kind, row }: RowChange): boolean {
+    if (kind === "added") return false;
+    // A cubbyhole goes with its token, which is judged itself.
+    if (type === "cubbyhole") return kind === "removed";
+    if (type === "auth/token") return readOr(row, (token) => this.#hasEnded(token.text("id"))) === true;
+    if (type === "auth/approle") return readOr(row, (secretId) => this.#hasExpired(secretId, "expiration_time") && secretId.seconds("secret_id_ttl") > 0) === true;
+    return type === "system" && readOr(row, (lease) => this.#hasExpired(lease) || this.#hasEnded(lease.text("client_token"))) === true;
+  }
+
+  #hasExpired(row: StoredJson, name = "expire_time"): boolean {
+    return (row.timeMs(name) ?? Number.POSITIVE_INFINITY) <= this.#nowMs;
+  }
+
+  /** True if the token or one of its ancestors has expired. */
+  #hasEnded(token: string): boolean {
+    const seen = new Set<string>();
+    for (let id = token; id !== "" && !seen.has(id); id = this.#parents.get(id) ?? "") {
+      if (this.#expiredTokens.has(id)) return true;
+      seen.add(id);
+    }
+    return false;
+  }
+}
+
+/** Returns undefined for a row of another form. */
+function readOr<T>(row: Row, read: (json: StoredJson) => T): T | undefined {
+  try {
+    return read(row.json());
+  } catch (error) {
+    if (error instanceof RowError) return undefined;
+    throw error;
+  }
+}

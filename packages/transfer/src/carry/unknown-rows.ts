@@ -1,0 +1,51 @@
+/** Counts the rows that no carrier knows, by kind. The format is no public interface, so any release may add some. */
+import type { Folder } from "../snapshot/folder.ts";
+import type { SnapshotMount } from "../snapshot/snapshot.ts";
+import type { Carrier } from "./carrier.ts";
+import type { Tally } from "./tally.ts";
+
+/** Further kinds of one mount are counted together. */
+const KINDS_MAX = 20;
+
+/** The rows below `sys/` that come through the API, that are the token store's, or that only count the source's use. */
+const SYSTEM_ROWS = ["policy/", "password_policy/", "quotas/", "config/", "token/", "counters/", "billing/"];
+
+/** The rows below `core/` that describe the old server itself, or that come through its API. */
+const CORE_ROWS = [
+  ...["mounts", "auth", "audit"].flatMap((table) => [table, `${table}/`, `local-${table}`, `local-${table}/`]),
+  ...["seal-config", "recovery-config", "recovery-key", "hsm/", "keyring", "master", "root-key", "shamir-kek", "upgrade/"],
+  ...["cluster/", "raft/", "leader/", "lock", "versions/", "namespaces/", "wrapping/", "index-header-hmac-key"],
+];
+
+/** Reports each unknown kind of row in the mount as a gap. */
+export function countUnknownRows(mount: SnapshotMount, carriers: readonly Carrier[], tally: Tally): void {
+  const known = [...ownRows(mount), ...carriers.flatMap(({ understands }) => understands[mount.type] ?? [])];
+  for (const kind of unknownKinds(mount.rows, known)) {
+    tally.gap(`rows ${kind}`, mount.path + kind, "Strongroom does not know this kind of row");
+  }
+  if (mount.type !== "system") return;
+  for (const kind of unknownKinds(mount.namespace.rows.folder("core/"), CORE_ROWS)) {
+    tally.left(`rows core/${kind}`, "Strongroom does not know this kind of row, which is of the old server and of no mount");
+  }
+}
+
+/** The rows that the move itself reads. */
+function ownRows({ type, entry }: SnapshotMount): readonly string[] {
+  if (type === "system") return SYSTEM_ROWS;
+  if (type !== "kv") return [];
+  if (entry.object("options").text("version") !== "2") return [""];
+  const rows = ["metadata/", "versions/", "salt", "config", "policy/", "archive/", "upgrading"];
+  return rows.map((path) => `${entry.text("backend_aware_uuid")}/${path}`);
+}
+
+/** Yields the kind of each unknown row: the first part of its path, or two parts of a setting. */
+function* unknownKinds(rows: Folder, known: readonly string[]): Generator<string, void> {
+  if (known.includes("")) return;
+  const kinds = new Set<string>();
+  for (const { path } of rows.all()) {
+    if (known.some((each) => (each.endsWith("/") ? path.startsWith(each) : path === each))) continue;
+    const [kind = ""] = /^(?:config\/|[\da-f-]{36}\/)?[^/]{0,64}\/?/.exec(path) ?? [];
+    if (kinds.size < KINDS_MAX) kinds.add(kind);
+    yield kinds.has(kind) ? kind : "of further kinds";
+  }
+}
