@@ -29,6 +29,7 @@ import { librariesBench } from "./libraries.ts";
 import { loginTimingBench } from "./login-timing.ts";
 import { maskBench } from "./mask.ts";
 import { memoryBench } from "./memory.ts";
+import { moveBench } from "./move.ts";
 import { namespacesBench } from "./namespaces.ts";
 import { oneCoreBench } from "./one-core.ts";
 import { UsageError } from "./options.ts";
@@ -71,6 +72,7 @@ const BENCHES: Readonly<Record<string, (args: readonly string[]) => Promise<void
   "login-timing": loginTimingBench,
   mask: maskBench,
   memory: memoryBench,
+  move: moveBench,
   namespaces: namespacesBench,
   "one-core": oneCoreBench,
   failover: failoverBench,

@@ -85,7 +85,12 @@ export class RaftPeer {
     if (!unsealsItself) for (const key of this.shares.slice(0, 2)) await this.send("PUT", "sys/unseal", { key }, "");
     const isActive = async (): Promise<boolean> => (await fetch(`${this.address}/v1/sys/health`)).status === 200;
     await until(isActive, { timeoutMs: SERVICE_START_MS });
-    await this.send("POST", "auth/token/create-orphan", { id: this.rootToken, policies: ["root"] }, String(made["root_token"]));
+    await this.send(
+      "POST",
+      "auth/token/create-orphan",
+      { id: this.rootToken, policies: ["root"] },
+      String(made["root_token"]),
+    );
   }
 
   async #fetch(method: string, path: string, body: Body | undefined, token: string): Promise<Response> {

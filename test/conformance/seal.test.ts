@@ -1,7 +1,9 @@
 /** The checks of `npm run conformance:seal` as tests. */
 
+import { Readable } from "node:stream";
 import { KEY_SERVICE_CONTRACT, withKeyService } from "@strongroom/seal/testing";
 import { faultContract, HttpProxy } from "@strongroom/secrets/testing";
+import { archiveOf, gcmSeal, openSnapshot, protobuf, readArchive, SnapshotWriter } from "@strongroom/transfer/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { RunningKeyService } from "./seal/running-service.ts";
 import { KEY_SERVICES } from "./seal/services.ts";
@@ -33,8 +35,36 @@ describe.each(Object.entries(KEY_SERVICES))("the key service %s", (name, start) 
     60_000,
   );
 
+  if (REMOTE[name] !== undefined) {
+    it("opens a snapshot of Vault that it has sealed", async () => {
+      const writer = new SnapshotWriter({ type: service.type });
+      const members = await writer.members((plaintext) => sealBlob(service, plaintext));
+      const source = JSON.stringify({ seal: { [service.type]: service.settings } });
+      const snapshot = await openSnapshot(await readArchive(Readable.from([archiveOf(members)])), {
+        askShare: async () => "",
+        sealConfig: { name: "vault.json", source },
+        environment: service.environment ?? {},
+      });
+      expect(snapshot.clusterId).toBe("the-cluster");
+    });
+  }
+
   if (REMOTE[name] !== undefined) sealFaults(REMOTE[name].covers, () => service);
 });
+
+/** Seals as Vault does: transit encrypts the value itself, and a cloud's service wraps a data key. */
+function sealBlob(service: RunningKeyService, plaintext: Buffer): Promise<Buffer> {
+  return withKeyService(service, {}, async (client, signal) => {
+    if (service.type === "transit") return protobuf([1, (await client.encrypt(plaintext, signal)).ciphertext]);
+    const [sealed, { keyId, ciphertext }] = [gcmSeal(UNSEAL_KEY, plaintext), await client.encrypt(UNSEAL_KEY, signal)];
+    const wrapped = service.type === "azurekeyvault" ? Buffer.from(ciphertext).toString("base64url") : ciphertext;
+    return protobuf(
+      [1, sealed.subarray(12)],
+      [2, sealed.subarray(0, 12)],
+      [5, protobuf([1, 1], [3, keyId], [5, wrapped])],
+    );
+  });
+}
 
 /** After a fault, the same client must work again: a sealed node has no other. */
 function sealFaults(covers: string, service: () => RunningKeyService): void {

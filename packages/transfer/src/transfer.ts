@@ -118,7 +118,12 @@ export async function transfer(source: Source, target: Target, plan: Plan, progr
         const changes = [...lossesOf(secret), ...own];
         if (changes.length > 0) warnings.set(path, changes.join(" "));
         const lost = "data" in secret ? undefined : secret.lost;
-        originals.set(path, { digest: digestOf(secret), stamp: stampOf(secret), lost: lost ?? [], deleted: deletedVersionsOf(secret) });
+        originals.set(path, {
+          digest: digestOf(secret),
+          stamp: stampOf(secret),
+          lost: lost ?? [],
+          deleted: deletedVersionsOf(secret),
+        });
       });
       writing.add();
     };
@@ -181,7 +186,10 @@ async function unchangedSecrets(target: Target, { mounts }: Plan, progress: Prog
 }
 
 function isCopyOf(copy: Secret, { digest, deleted }: Original): boolean {
-  return digestOf(copy) === digest && deleted.every((number) => "versions" in copy && copy.versions[number]?.destroyed === false);
+  return (
+    digestOf(copy) === digest &&
+    deleted.every((number) => "versions" in copy && copy.versions[number]?.destroyed === false)
+  );
 }
 
 function lossesOf(secret: Secret): readonly string[] {

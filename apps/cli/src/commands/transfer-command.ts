@@ -153,7 +153,12 @@ export function transferCommand(kind: Kind): Command {
         const opened = wantsComplete ? await openSource(context, flags, source) : undefined;
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
         try {
-          return await importServer(context, flags, { source: remote, target: own, complete: opened && { ...opened, root }, progress });
+          return await importServer(context, flags, {
+            source: remote,
+            target: own,
+            complete: opened && { ...opened, root },
+            progress,
+          });
         } finally {
           opened?.snapshot.close();
         }
@@ -189,12 +194,18 @@ export function transferCommand(kind: Kind): Command {
 async function importServer(
   context: Context,
   flags: Given & FlagValues<typeof IMPORT_FLAGS>,
-  { progress, ...ends }: { source: PacedApi; target: PacedApi; complete: CompleteOptions | undefined; progress: Progress },
+  {
+    progress,
+    ...ends
+  }: { source: PacedApi; target: PacedApi; complete: CompleteOptions | undefined; progress: Progress },
 ): Promise<number> {
   const format = formatFrom(context, flags.format);
   const isWhole = ends.complete !== undefined;
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
-  const plan = await planMove({ ...ends, ...options, deletes: flags.delete, accepted: flags.accept }, new Selection(flags.only));
+  const plan = await planMove(
+    { ...ends, ...options, deletes: flags.delete, accepted: flags.accept },
+    new Selection(flags.only),
+  );
   if (flags.plan) {
     const carriage = await planCarriage(plan, progress);
     return print(context, format, withMounts(movePlanReport(plan, table), carriage, { table, plans: true }));

@@ -1,14 +1,17 @@
 /** Relates the mounts of the snapshot to those of the running source, and to their copies here. */
+
+import { BUILT_IN } from "../mount-table.ts";
 import type { Copier, Ends } from "../move/copier.ts";
 import { type Inventory, mountPathOf } from "../move/inventory.ts";
 import type { Item } from "../move/kind.ts";
 import { NAMESPACES } from "../move/system-kinds.ts";
-import { BUILT_IN } from "../mount-table.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 
 /** Returns the source's mounts by their paths, as `SnapshotMount` has them. */
 export function mountItems({ items }: Inventory): ReadonlyMap<string, Item> {
-  return new Map([...items.values()].filter(({ kind }) => kind.stage === "mount").map((item) => [mountPathOf(item), item]));
+  return new Map(
+    [...items.values()].filter(({ kind }) => kind.stage === "mount").map((item) => [mountPathOf(item), item]),
+  );
 }
 
 /** Drops the mounts that the source no longer has, or has made anew. Their keys would join other objects. */
@@ -16,9 +19,12 @@ export function withSameMounts(snapshot: Snapshot, from: Inventory): Snapshot {
   const items = mountItems(from);
   const isOther = ({ path, accessor }: SnapshotMount): boolean => items.has(path) && items.get(path)?.id !== accessor;
   // Each namespace has one token store, which so tells two namespaces of one name apart.
-  const others = new Set(snapshot.mounts.filter((mount) => mount.type === "auth/token" && isOther(mount)).map(({ namespace }) => namespace));
+  const others = new Set(
+    snapshot.mounts.filter((mount) => mount.type === "auth/token" && isOther(mount)).map(({ namespace }) => namespace),
+  );
   const mounts = snapshot.mounts.filter(
-    (mount) => !others.has(mount.namespace) && (BUILT_IN.test(mount.type) || (items.has(mount.path) && !isOther(mount))),
+    (mount) =>
+      !others.has(mount.namespace) && (BUILT_IN.test(mount.type) || (items.has(mount.path) && !isOther(mount))),
   );
   return { ...snapshot, mounts };
 }

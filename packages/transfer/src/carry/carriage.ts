@@ -39,9 +39,14 @@ export interface Complete extends CompleteOptions {
 }
 
 /** Throws `SnapshotError` if an earlier import has used a newer snapshot. */
-export function completeOf(options: CompleteOptions, { source, from, record }: Pick<Ends, "from" | "record" | "source">): Complete {
+export function completeOf(
+  options: CompleteOptions,
+  { source, from, record }: Pick<Ends, "from" | "record" | "source">,
+): Complete {
   if (options.snapshot.index < record.snapshotIndex) {
-    throw new SnapshotError("The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.");
+    throw new SnapshotError(
+      "The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.",
+    );
   }
   const snapshot = withSameMounts(options.snapshot, from);
   return { ...options, snapshot, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
@@ -87,7 +92,9 @@ export class Carriage {
   async after(stage: Stage | "secrets", guard?: Guard): Promise<void> {
     const { ends, copier, snapshot, hasArrived, plans } = this.#context;
     for (const carrier of CARRIERS.filter(({ after }) => after === stage)) {
-      const mounts = snapshot.mounts.filter((mount) => Object.hasOwn(carrier.understands, mount.type) && hasArrived(mount));
+      const mounts = snapshot.mounts.filter(
+        (mount) => Object.hasOwn(carrier.understands, mount.type) && hasArrived(mount),
+      );
       if (mounts.length > 0) await carrier.carry(mounts, { ...this.#context, guard: guard ?? new Guard(ends, copier) });
     }
     if (!plans) await ends.record.save();
@@ -104,7 +111,8 @@ export class Carriage {
     }
     const paths = new Set(snapshot.mounts.map(({ path }) => path));
     for (const [path, { selected }] of mountItems(ends.from)) {
-      if (selected && !paths.has(path)) tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
+      if (selected && !paths.has(path))
+        tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
     }
     if (plans) return;
     for (const gap of gapsOf(this.tallies)) ends.gaps.report(gap);
@@ -115,7 +123,11 @@ export class Carriage {
   /** Allows the cut-over. It is the last write. */
   prove(): Promise<void> {
     const { root, snapshot } = this.#complete;
-    return recordProof(root, { snapshotIndex: snapshot.index, snapshotMs: this.#currentMs, mounts: proofLines(this.tallies) });
+    return recordProof(root, {
+      snapshotIndex: snapshot.index,
+      snapshotMs: this.#currentMs,
+      mounts: proofLines(this.tallies),
+    });
   }
 
   /** Counts the objects that came through the API, unless a carrier has counted them. */
@@ -134,7 +146,11 @@ export class Carriage {
   async #checkSource(): Promise<string | undefined> {
     const { ends, snapshot, hasArrived, progress } = this.#context;
     const startMs = nodeClock.wallMs();
-    const changes = await laterChanges(ends.source, { ...this.#complete, progress, mounts: snapshot.mounts.filter(hasArrived) });
+    const changes = await laterChanges(ends.source, {
+      ...this.#complete,
+      progress,
+      mounts: snapshot.mounts.filter(hasArrived),
+    });
     if (changes === undefined) {
       return `The source may have changed since the snapshot. To find that out, the token needs read on ${SNAPSHOT_PATH}.`;
     }

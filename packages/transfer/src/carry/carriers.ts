@@ -3,6 +3,5 @@ import type { Carrier } from "./carrier.ts";
 
 export const CARRIERS: readonly Carrier[] = [
   // Engines, logins and identity.
-
   // Tokens and what belongs to them.
 ];

@@ -27,7 +27,11 @@ export async function proveSecrets(
       const path = mount.path + name;
       const problem = source.unread.get(path) ?? source.unread.get(mount.path);
       if (problem !== undefined) {
-        tally.gap(WHAT, path, `it came through the API, without deleted versions, because a row was not understood: ${problem}`);
+        tally.gap(
+          WHAT,
+          path,
+          `it came through the API, without deleted versions, because a row was not understood: ${problem}`,
+        );
         continue;
       }
       const secret = outcome !== undefined && index % step === 0 ? source.stored(mount, name) : undefined;
@@ -44,7 +48,11 @@ async function compare(api: PacedApi, mount: KvMount, secret: Secret): Promise<"
   const versions = "data" in secret ? [["", secret] as const] : Object.entries(secret.versions);
   const [version, newest] = versions.findLast(([, { data }]) => data !== undefined) ?? [];
   if (newest === undefined) return "unknown";
-  const request = { method: "GET", path: kvPath(mount, "data", secret.name), query: version ? { version } : {} } as const;
+  const request = {
+    method: "GET",
+    path: kvPath(mount, "data", secret.name),
+    query: version ? { version } : {},
+  } as const;
   const { status, json } = await api.call(request, [403, 404]);
   if (status !== 200) return "unknown";
   // Vault stores numbers as they were written, and rounds them when it serves a version.

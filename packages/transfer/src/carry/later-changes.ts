@@ -44,12 +44,14 @@ export async function laterChanges(
   const { store } = await readArchive(bytes, { progress });
   try {
     const ends = new NaturalEnds(snapshot.mounts, (mount, folder) => mount.rows.folder(folder).changesIn(store));
-    const counts = mounts.map((mount) => {
-      const unwatched = UNWATCHED[mount.type];
-      const changes = mount.rows.changesIn(store).filter((change) => !unwatched?.test(change.row.path) && !ends.explains(mount, change));
-      return [mount.path, changes.reduce((count) => count + 1, 0)] as const;
-    });
-    return new Map(counts.filter(([, count]) => count > 0));
+    const counts = new Map<string, number>();
+    for (const mount of mounts) {
+      for (const change of mount.rows.changesIn(store)) {
+        if (UNWATCHED[mount.type]?.test(change.row.path) || ends.explains(mount, change)) continue;
+        counts.set(mount.path, 1 + (counts.get(mount.path) ?? 0));
+      }
+    }
+    return counts;
   } finally {
     store.close();
   }
@@ -61,12 +63,20 @@ class NaturalEnds {
   readonly #expiredTokens = new Set<string>();
   readonly #parents = new Map<string, string>();
 
-  constructor(mounts: readonly SnapshotMount[], changesOf: (mount: SnapshotMount, folder: string) => Iterable<RowChange>) {
+  constructor(
+    mounts: readonly SnapshotMount[],
+    changesOf: (mount: SnapshotMount, folder: string) => Iterable<RowChange>,
+  ) {
     for (const mount of mounts.filter(({ type }) => type === "system")) {
       for (const { row } of changesOf(mount, "expire/id/")) {
-        readOr(row, (lease) => lease.has("auth") && this.#hasExpired(lease) && this.#expiredTokens.add(lease.text("client_token")));
+        readOr(
+          row,
+          (lease) =>
+            lease.has("auth") && this.#hasExpired(lease) && this.#expiredTokens.add(lease.text("client_token")),
+        );
       }
-      for (const { row } of changesOf(mount, "token/id/")) readOr(row, (token) => this.#parents.set(token.text("id"), token.text("parent")));
+      for (const { row } of changesOf(mount, "token/id/"))
+        readOr(row, (token) => this.#parents.set(token.text("id"), token.text("parent")));
     }
   }
 
@@ -75,8 +85,17 @@ class NaturalEnds {
     // A cubbyhole goes with its token, which is judged itself.
     if (type === "cubbyhole") return kind === "removed";
     if (type === "auth/token") return readOr(row, (token) => this.#hasEnded(token.text("id"))) === true;
-    if (type === "auth/approle") return readOr(row, (secretId) => this.#hasExpired(secretId, "expiration_time") && secretId.seconds("secret_id_ttl") > 0) === true;
-    return type === "system" && readOr(row, (lease) => this.#hasExpired(lease) || this.#hasEnded(lease.text("client_token"))) === true;
+    if (type === "auth/approle")
+      return (
+        readOr(
+          row,
+          (secretId) => this.#hasExpired(secretId, "expiration_time") && secretId.seconds("secret_id_ttl") > 0,
+        ) === true
+      );
+    return (
+      type === "system" &&
+      readOr(row, (lease) => this.#hasExpired(lease) || this.#hasEnded(lease.text("client_token"))) === true
+    );
   }
 
   #hasExpired(row: StoredJson, name = "expire_time"): boolean {

@@ -19,7 +19,9 @@ export function withMounts(
   if (carriage === undefined) return report;
   const { tallies, outdated } = carriage;
   const rows = rowsOf(tallies);
-  const left = sorted(tallies).flatMap(([mount, { reasons }]) => [...reasons.values()].map((each) => ({ mount, ...each })));
+  const left = sorted(tallies).flatMap(([mount, { reasons }]) =>
+    [...reasons.values()].map((each) => ({ mount, ...each })),
+  );
   const notes = [...new Set([...tallies.values()].flatMap((tally) => [...tally.notes]))];
   const data = {
     ...report.body.data,
@@ -31,7 +33,9 @@ export function withMounts(
   const lines = (isGap: boolean): string[] =>
     left.filter((each) => each.isGap === isGap).map((each) => `${each.mount} ${sentenceOf(each)}`);
   const cells = rows.map(({ mount, what, proven, copied, left: count }) =>
-    [mount, what, ...(plans ? [proven + copied] : [proven, copied]), count].map((cell) => `${cell}`.replace(/\p{Cc}/gu, "\uFFFD")),
+    [mount, what, ...(plans ? [proven + copied] : [proven, copied]), count].map((cell) =>
+      `${cell}`.replace(/\p{Cc}/gu, "\uFFFD"),
+    ),
   );
   const text = (): string =>
     [
@@ -49,7 +53,9 @@ export function withMounts(
 /** Returns one line for each mount, which the destination keeps with the move. */
 export function proofLines(tallies: Tallies): string[] {
   return [...Map.groupBy(rowsOf(tallies), ({ mount }) => mount)].map(([mount, rows]) => {
-    const parts = rows.map(({ what, proven, copied, left }) => `${what} ${proven} proven, ${copied} copied, ${left} left`);
+    const parts = rows.map(
+      ({ what, proven, copied, left }) => `${what} ${proven} proven, ${copied} copied, ${left} left`,
+    );
     return `${mount}: ${parts.join("; ")}`;
   });
 }
@@ -60,15 +66,20 @@ export function gapsOf(tallies: Tallies): Gap[] {
     [...reasons.values()].flatMap((left): Gap[] => {
       const { what, names, count, reason, isGap } = left;
       if (!isGap) return [];
-      const isSingle = count <= SINGLE_GAPS_MAX && new Set(names).size === count && names.every((name) => name.startsWith(mount));
-      if (isSingle) return names.map((path) => ({ path, reason: `It is one of the ${what} that were left: ${reason}.` }));
+      const isSingle =
+        count <= SINGLE_GAPS_MAX && new Set(names).size === count && names.every((name) => name.startsWith(mount));
+      if (isSingle)
+        return names.map((path) => ({ path, reason: `It is one of the ${what} that were left: ${reason}.` }));
       const hasOneName = names.every((name) => name === names[0] && name.startsWith(mount));
       return [{ path: (hasOneName && names[0]) || mount + what.replaceAll(" ", "-"), reason: sentenceOf(left) }];
     }),
   );
   return [...Map.groupBy(found, ({ path }) => path)].map(([path, gaps]) => ({
     path,
-    reason: gaps.slice(0, NAMES_SHOWN).map(({ reason }) => reason).join(" "),
+    reason: gaps
+      .slice(0, NAMES_SHOWN)
+      .map(({ reason }) => reason)
+      .join(" "),
   }));
 }
 
@@ -79,7 +90,9 @@ function sentenceOf({ what, count, reason, names }: Left): string {
 }
 
 function rowsOf(tallies: Tallies) {
-  return sorted(tallies).flatMap(([mount, { counts }]) => [...counts].map(([what, each]) => ({ mount, what, ...each })));
+  return sorted(tallies).flatMap(([mount, { counts }]) =>
+    [...counts].map(([what, each]) => ({ mount, what, ...each })),
+  );
 }
 
 function sorted(tallies: Tallies): (readonly [string, Tally])[] {

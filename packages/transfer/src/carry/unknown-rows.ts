@@ -9,13 +9,15 @@ const KINDS_MAX = 20;
 
 /** The rows below `sys/` that come through the API, that are the token store's, or that only count the source's use. */
 const SYSTEM_ROWS = ["policy/", "password_policy/", "quotas/", "config/", "token/", "counters/", "billing/"];
+const UI_HEADERS = ["uiconfig", "uiconfig_plaintext"];
 
+const TABLES = ["mounts", "auth", "audit"].flatMap((name) => [name, `${name}/`, `local-${name}`, `local-${name}/`]);
+const SEAL_ROWS = ["seal-config", "recovery-config", "recovery-key", "hsm/", "shamir-kek", "unseal-keys-backup"];
+const KEY_ROWS = ["keyring", "canary-keyring", "master", "root-key", "upgrade/", "wrapping/", "index-header-hmac-key"];
+const CLUSTER_ROWS = ["cluster/", "raft/", "leader/", "lock", "initialize-lock", "versions/", "namespaces/"];
+const LOCKOUTS = "login/lockedUsers/";
 /** The rows below `core/` that describe the old server itself, or that come through its API. */
-const CORE_ROWS = [
-  ...["mounts", "auth", "audit"].flatMap((table) => [table, `${table}/`, `local-${table}`, `local-${table}/`]),
-  ...["seal-config", "recovery-config", "recovery-key", "hsm/", "keyring", "master", "root-key", "shamir-kek", "upgrade/"],
-  ...["cluster/", "raft/", "leader/", "lock", "versions/", "namespaces/", "wrapping/", "index-header-hmac-key"],
-];
+const CORE_ROWS = [...TABLES, ...SEAL_ROWS, ...KEY_ROWS, ...CLUSTER_ROWS, LOCKOUTS];
 
 /** Reports each unknown kind of row in the mount as a gap. */
 export function countUnknownRows(mount: SnapshotMount, carriers: readonly Carrier[], tally: Tally): void {
@@ -24,14 +26,19 @@ export function countUnknownRows(mount: SnapshotMount, carriers: readonly Carrie
     tally.gap(`rows ${kind}`, mount.path + kind, "Strongroom does not know this kind of row");
   }
   if (mount.type !== "system") return;
-  for (const kind of unknownKinds(mount.namespace.rows.folder("core/"), CORE_ROWS)) {
-    tally.left(`rows core/${kind}`, "Strongroom does not know this kind of row, which is of the old server and of no mount");
+  const core = mount.namespace.rows.folder("core/");
+  tally.left("lockouts", "failed logins are counted anew here", core.folder(LOCKOUTS).count());
+  for (const kind of unknownKinds(core, CORE_ROWS)) {
+    tally.left(
+      `rows core/${kind}`,
+      "Strongroom does not know this kind of row, which is of the old server and of no mount",
+    );
   }
 }
 
 /** The rows that the move itself reads. */
 function ownRows({ type, entry }: SnapshotMount): readonly string[] {
-  if (type === "system") return SYSTEM_ROWS;
+  if (type === "system") return [...SYSTEM_ROWS, ...UI_HEADERS];
   if (type !== "kv") return [];
   if (entry.object("options").text("version") !== "2") return [""];
   const rows = ["metadata/", "versions/", "salt", "config", "policy/", "archive/", "upgrading"];

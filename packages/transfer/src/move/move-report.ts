@@ -126,7 +126,12 @@ export function moveReport(
     (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
   );
   const open = withheld.size + removed.length + Object.keys(access.doubts).length + effects.open.length;
-  const complete = isComplete(plan, outcome) && open === 0 && !gained && !hidesLifetimes && (carriage === undefined || ends.gaps.reported.size === 0);
+  const complete =
+    isComplete(plan, outcome) &&
+    open === 0 &&
+    !gained &&
+    !hidesLifetimes &&
+    (carriage === undefined || ends.gaps.reported.size === 0);
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
   const credentials = credentialsOf(ends, copier);
   const paused = [...ends.from.items.values()]

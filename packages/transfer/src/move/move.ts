@@ -90,7 +90,16 @@ export async function planMove(
   await record.read();
   if (options.keepIds) record.keepIds();
   const complete = given && completeOf(given, { source, from, record });
-  const ends = { ...options, snapshot: complete?.snapshot, catalogue, from, to, record, gaps: new Gaps(), clusterId: name.slice(0, name.indexOf(" ")) };
+  const ends = {
+    ...options,
+    snapshot: complete?.snapshot,
+    catalogue,
+    from,
+    to,
+    record,
+    gaps: new Gaps(),
+    clusterId: name.slice(0, name.indexOf(" ")),
+  };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 
@@ -107,7 +116,10 @@ export async function planMove(
 }
 
 /** Counts what a complete move would bring from the snapshot, and writes nothing. Returns undefined for another import. */
-export async function planCarriage({ complete, ends, copier, secrets }: MovePlan, progress: Progress): Promise<Carriage | undefined> {
+export async function planCarriage(
+  { complete, ends, copier, secrets }: MovePlan,
+  progress: Progress,
+): Promise<Carriage | undefined> {
   const carriage = complete && new Carriage(complete, { ends, copier, plans: true, progress });
   for (const stage of [...STAGES, "secrets"] as const) await carriage?.after(stage);
   await carriage?.finish(secrets);

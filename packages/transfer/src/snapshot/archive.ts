@@ -38,7 +38,10 @@ interface Header {
 }
 
 /** Throws `SnapshotError`, or the error of the stream. */
-export async function readArchive(bytes: AsyncIterable<Uint8Array>, { store = new RowStore(), progress }: Options = {}): Promise<Archive> {
+export async function readArchive(
+  bytes: AsyncIterable<Uint8Array>,
+  { store = new RowStore(), progress }: Options = {},
+): Promise<Archive> {
   const file = new Input(buffersOf(bytes));
   try {
     const magic = await file.peek(2);
@@ -76,7 +79,8 @@ async function readMembers(tar: Input, store: RowStore, progress?: Progress): Pr
       bar?.add(count);
       return bytes;
     };
-    if (name === STATE) await readRows({ peek: (count) => tar.peek(count), take }, size, store).finally(() => bar?.end());
+    if (name === STATE)
+      await readRows({ peek: (count) => tar.peek(count), take }, size, store).finally(() => bar?.end());
     else if (size > MEMBER_BYTES_MAX) throw tooLargeError(`Its member ${name}`, MEMBER_BYTES_MAX);
     members.set(name, name === STATE ? Buffer.alloc(0) : await take(size));
     if (name === META || name === STATE) sums.push(`${hash.digest("hex")}  ${name}`);
@@ -124,7 +128,8 @@ async function readRows(input: Pick<Input, "peek" | "take">, size: number, store
     if (left < 0) throw alteredError("a row reaches beyond the end of its state");
     if (value > ROW_BYTES_MAX) throw tooLargeError("One of its rows", ROW_BYTES_MAX);
     const row = new Message((await input.take(end + Number(value))).subarray(end));
-    if (row.bytes(1).length > PATH_BYTES_MAX) throw alteredError("the path of a row is longer than Raft storage allows");
+    if (row.bytes(1).length > PATH_BYTES_MAX)
+      throw alteredError("the path of a row is longer than Raft storage allows");
     store.add(row.bytes(1), row.bytes(2));
   }
   store.flush();

@@ -69,7 +69,9 @@ export class Folder {
   }
 
   count(): number {
-    return this.#store.rows(this.prefix).reduce((count) => count + 1, 0);
+    let count = 0;
+    for (const _ of this.#store.rows(this.prefix)) count++;
+    return count;
   }
 
   /** Yields the rows that differ in the store of a later snapshot. A row that was written again counts as changed. */
@@ -80,7 +82,8 @@ export class Folder {
       if (now?.equals(value) !== true) yield { kind, row: this.#row(path.slice(this.prefix.length), value) };
     }
     for (const { path, value } of later.rows(this.prefix)) {
-      if (this.#store.get(path) === undefined) yield { kind: "added", row: this.#row(path.slice(this.prefix.length), value) };
+      if (this.#store.get(path) === undefined)
+        yield { kind: "added", row: this.#row(path.slice(this.prefix.length), value) };
     }
   }
 

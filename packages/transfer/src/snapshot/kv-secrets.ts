@@ -70,10 +70,15 @@ class VersionedSecrets implements KvSecrets {
   #version(key: string, state: Message): Version {
     const version = { created_time: state.time(1), deletion_time: state.time(2), destroyed: state.flag(3) };
     if (version.destroyed) return version;
-    const hash = createHash("sha256").update(this.#salt ?? "").update(key).digest("hex");
+    const hash = createHash("sha256")
+      .update(this.#salt ?? "")
+      .update(key)
+      .digest("hex");
     const row = this.#rows.get(`versions/${hash.slice(0, 3)}/${hash.slice(3)}`);
     if (row === undefined) throw new RowError("the data of a version is missing");
     const data = StoredJson.parse(row.message().text(1)).body;
-    return Date.parse(version.deletion_time) <= nodeClock.wallMs() ? { ...version, deletedData: data } : { ...version, data };
+    return Date.parse(version.deletion_time) <= nodeClock.wallMs()
+      ? { ...version, deletedData: data }
+      : { ...version, data };
   }
 }

@@ -75,7 +75,10 @@ export class Message {
     if (seconds < NO_TIME || seconds > LAST_TIME || nanoseconds < 0 || nanoseconds >= 1e9) {
       throw new RowError(`its field ${number} is no time`);
     }
-    const fraction = (nanoseconds / 1e9).toFixed(9).slice(1).replace(/\.?0{0,9}$/, "");
+    const fraction = (nanoseconds / 1e9)
+      .toFixed(9)
+      .slice(1)
+      .replace(/\.?0{0,9}$/, "");
     return `${new Date(seconds * 1000).toISOString().slice(0, 19)}${fraction}Z`;
   }
 

@@ -8,7 +8,9 @@ export function mountsOf(namespace: SnapshotNamespace): readonly SnapshotMount[]
   return (["mounts", "auth"] as const).flatMap((table) => {
     const entries = [table, `local-${table}`].flatMap((name) => entriesOf(namespace.rows, `core/${name}`));
     // A tainted mount is being removed or moved.
-    return entries.filter((entry) => !entry.flag("tainted")).map((entry) => mountOf(namespace, table === "auth", entry));
+    return entries
+      .filter((entry) => !entry.flag("tainted"))
+      .map((entry) => mountOf(namespace, table === "auth", entry));
   });
 }
 

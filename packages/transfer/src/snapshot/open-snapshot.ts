@@ -28,7 +28,9 @@ export async function openSnapshot(archive: Archive, sources: SealSources, base 
       const isBelow = child.startsWith(path) && child.length > path.length;
       if (entry.flag("tainted") || !isBelow || !(child.startsWith(base) || base.startsWith(child))) continue;
       const hasSeal = store.get(prefix + KEYRING) !== undefined;
-      const own = hasSeal ? await unsealNamespace({ store, prefix, namespace: child }, sources) : keyring;
+      const own = hasSeal
+        ? await unsealNamespace({ store, prefix, namespace: child, parent: keyring }, sources)
+        : keyring;
       keyrings.push(own);
       await visit({ path: child, id: entry.text("id"), rows: new Folder(store, own, prefix) }, own);
     }
@@ -44,6 +46,9 @@ export async function openSnapshot(archive: Archive, sources: SealSources, base 
   } catch (cause) {
     close();
     if (!(cause instanceof RowError)) throw cause;
-    throw new SnapshotError(`The snapshot is damaged, or of a release that Strongroom does not know. One of its central rows cannot be read: ${cause.message}.`, { cause });
+    throw new SnapshotError(
+      `The snapshot is damaged, or of a release that Strongroom does not know. One of its central rows cannot be read: ${cause.message}.`,
+      { cause },
+    );
   }
 }

@@ -103,7 +103,8 @@ export class RowStore {
     const reader = new ByteReader(Buffer.isBuffer(content) ? content : this.#read(content));
     const entries: Entry[] = [];
     // The views of a Buffer are Buffers.
-    while (reader.remaining > 0) entries.push([(reader.bytes() as Buffer).toString("latin1"), reader.bytes() as Buffer]);
+    while (reader.remaining > 0)
+      entries.push([(reader.bytes() as Buffer).toString("latin1"), reader.bytes() as Buffer]);
     if (this.#cache.size === CACHED_BLOCKS) this.#cache.delete(this.#cache.keys().next().value ?? 0);
     this.#cache.set(index, entries);
     return entries;

@@ -19,7 +19,8 @@ const TIMEOUT_MS = 60_000;
 const TYPES = ["awskms", "azurekeyvault", "gcpckms", "static", "transit"];
 const MIGRATE = "migrate the source to unseal shares, and save a new snapshot";
 /** In this command, these variables describe the destination. Its token must not reach the source's transit server. */
-const OF_DESTINATION = /^(?:VAULT|BAO)_(?:ADDR|TOKEN|NAMESPACE|CACERT|CLIENT_CERT|CLIENT_KEY|TLS_SERVER_NAME|SKIP_VERIFY)$/;
+const OF_DESTINATION =
+  /^(?:VAULT|BAO)_(?:ADDR|TOKEN|NAMESPACE|CACERT|CLIENT_CERT|CLIENT_KEY|TLS_SERVER_NAME|SKIP_VERIFY)$/;
 
 /** `type` is that of the snapshot's seal. Throws `SnapshotError`. */
 export async function serviceSeal(type: string, { sealConfig, environment = {} }: SealSources): Promise<Seal> {
@@ -40,7 +41,9 @@ export async function serviceSeal(type: string, { sealConfig, environment = {} }
       return await work();
     } catch (cause) {
       if (!(cause instanceof KeyServiceError)) throw cause;
-      throw new SnapshotError(`The seal "${type}" of ${sealConfig.name} did not open the snapshot: ${cause.message}.`, { cause });
+      throw new SnapshotError(`The seal "${type}" of ${sealConfig.name} did not open the snapshot: ${cause.message}.`, {
+        cause,
+      });
     }
   };
   const service = await explained(() =>
@@ -67,7 +70,9 @@ function blockOf(type: string, file: NonNullable<SealSources["sealConfig"]>): Re
       const blocks = new ObjectReader(present(tree, "one file has one tree"), "the configuration", []).blocks("seal");
       const block = blocks.find(({ label }) => label === type);
       if (block === undefined) throw new ConfigError(`the snapshot needs a block seal "${type}", which is missing`);
-      return Object.fromEntries(block.body.entries.flatMap(({ key, value }) => ("value" in value ? [[key, `${value.value}`]] : [])));
+      return Object.fromEntries(
+        block.body.entries.flatMap(({ key, value }) => ("value" in value ? [[key, `${value.value}`]] : [])),
+      );
     });
   } catch (cause) {
     throw cause instanceof ConfigError ? new SnapshotError(`${cause.message}.`, { cause }) : cause;

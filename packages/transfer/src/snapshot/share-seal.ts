@@ -24,7 +24,9 @@ export async function shareSeal(settings: StoredJson, { askShare }: SealSources,
       // Shares of one split differ in their last byte.
       const first = 1 + shares.findIndex((other) => other.at(-1) === share.at(-1));
       if (first < number) {
-        throw new SnapshotError(`Share ${number} repeats share ${first}, or is from another set. Give ${threshold} different ones.`);
+        throw new SnapshotError(
+          `Share ${number} repeats share ${first}, or is from another set. Give ${threshold} different ones.`,
+        );
       }
     }
     const key = await combineShares(shares, config);

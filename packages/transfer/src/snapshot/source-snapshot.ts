@@ -14,20 +14,29 @@ export const SNAPSHOT_PATH = "sys/storage/raft/snapshot";
 /** Has the source save a snapshot, and returns its bytes. Throws `RemoteError`. */
 export type Download = () => Promise<AsyncIterable<Uint8Array>>;
 
-export interface SnapshotOptions extends SealSources {
+interface SnapshotSaver {
   readonly download: Download;
   readonly progress: Progress;
+}
+
+export interface SnapshotOptions extends SealSources, SnapshotSaver {
   /** A snapshot that was saved before, in place of a new one. */
   readonly file?: string | undefined;
 }
 
 /** The caller closes the result. Throws `SnapshotError`, or `RemoteError` if the source is unavailable. */
-export async function sourceSnapshot(source: PacedApi, { download, file, progress, ...sources }: SnapshotOptions): Promise<Snapshot> {
+export async function sourceSnapshot(
+  source: PacedApi,
+  { download, file, progress, ...sources }: SnapshotOptions,
+): Promise<Snapshot> {
   const status = (await source.call({ method: "GET", path: "sys/seal-status", inRoot: true })).json;
   if (status?.["strongroom_version"] !== undefined) {
-    throw new SnapshotError("The source is a Strongroom, and -complete reads the snapshots of Vault and OpenBao. Restore a snapshot of that cluster instead.");
+    throw new SnapshotError(
+      "The source is a Strongroom, and -complete reads the snapshots of Vault and OpenBao. Restore a snapshot of that cluster instead.",
+    );
   }
-  if (status?.["sealed"] === true) throw new SnapshotError("The source is sealed. Unseal it: its settings come through its API.");
+  if (status?.["sealed"] === true)
+    throw new SnapshotError("The source is sealed. Unseal it: its settings come through its API.");
   const storage = status?.["storage_type"];
   if (typeof storage === "string" && storage !== "raft") {
     throw new SnapshotError(
@@ -35,20 +44,36 @@ export async function sourceSnapshot(source: PacedApi, { download, file, progres
     );
   }
   const archive = file === undefined ? await downloaded(download, progress) : await readFile(file, progress);
-  const otherCluster = (what: string, own: unknown, found: string): SnapshotError =>
-    new SnapshotError(
-      `The snapshot is of another cluster: its ${what} is ${JSON.stringify(found)}, and that of ${source.address} is ${JSON.stringify(own)}.`,
-    );
-  // The name is in clear. Without this check, the right shares of the source would be called wrong.
-  const [name, ownName] = [archive.store.get("core/cluster/local/name")?.toString(), status?.["cluster_name"]];
-  if (file !== undefined && name !== undefined && ownName !== undefined && name !== ownName) {
-    archive.store.close();
-    throw otherCluster("name", ownName, name.slice(0, 100));
-  }
-  const snapshot = await openSnapshot(archive, sources, source.inNamespace ? `${source.namespace}/` : "");
+  const marks = marksOf(archive);
+  const otherCluster = `The snapshot is of another cluster than ${source.address}.`;
+  const base = source.inNamespace ? `${source.namespace}/` : "";
+  const snapshot = await openSnapshot(archive, sources, base).catch(async (cause: unknown) => {
+    // The source's own shares do not open another cluster's snapshot, and must not be called wrong.
+    const isOther =
+      file !== undefined && cause instanceof SnapshotError && (await lacksMarks(marks, { download, progress }));
+    throw isOther ? new SnapshotError(otherCluster, { cause }) : cause;
+  });
   if (snapshot.clusterId === status?.["cluster_id"]) return snapshot;
   snapshot.close();
-  throw otherCluster("ID", status?.["cluster_id"], snapshot.clusterId);
+  throw new SnapshotError(otherCluster);
+}
+
+/** Returns the ciphertexts of rows that a cluster writes once. They identify its snapshots without a key. */
+function marksOf({ store }: Archive): readonly string[] {
+  return ["core/cluster/local/info", "sys/token/salt"].flatMap((path) => store.get(path)?.toString("hex") ?? []);
+}
+
+/** True if a new snapshot of the source has none of the marks. False also if the source saves none. */
+async function lacksMarks(marks: readonly string[], { download, progress }: SnapshotSaver): Promise<boolean> {
+  try {
+    const archive = await readArchive(await download(), { progress });
+    const own = marksOf(archive);
+    archive.store.close();
+    return !own.some((mark) => marks.includes(mark));
+  } catch (error) {
+    if (error instanceof RemoteError) return false;
+    throw error;
+  }
 }
 
 async function downloaded(download: Download, progress: Progress): Promise<Archive> {
@@ -57,7 +82,9 @@ async function downloaded(download: Download, progress: Progress): Promise<Archi
   } catch (cause) {
     if (!(cause instanceof RemoteError) || cause.status !== 403) throw cause;
     const advice = `Give the token read on ${SNAPSHOT_PATH} in the root namespace, or pass -snapshot=FILE.`;
-    throw new RemoteError(`The source does not let the token save a snapshot. ${advice} Nothing was changed.`, 403, { cause });
+    throw new RemoteError(`The source does not let the token save a snapshot. ${advice} Nothing was changed.`, 403, {
+      cause,
+    });
   }
 }
 

@@ -1,16 +1,18 @@
 /** Leads from the shares or the key service to the keyring of a snapshot, or of a namespace with a seal of its own. */
 import { type Archive, sortedSums } from "./archive.ts";
 import { alteredError, RowError, SnapshotError } from "./errors.ts";
+import { Folder } from "./folder.ts";
 import { Keyring } from "./keyring.ts";
 import { Message } from "./message.ts";
 import type { Seal, SealSources } from "./seal.ts";
 import { StoredJson } from "./stored-json.ts";
 
 export const KEYRING = "core/keyring";
+const SEAL_CONFIG = "core/seal-config";
 
 /** Also checks the sealed sums, which alone show that no row was removed or exchanged. Throws `SnapshotError`. */
 export async function unseal({ store, sums, sealedSums }: Archive, sources: SealSources): Promise<Keyring> {
-  const seal = await sealOf({ store, prefix: "", namespace: "" }, sources);
+  const seal = await sealOf({ config: store.get(SEAL_CONFIG), namespace: "" }, sources);
   try {
     const keyring = await keyringOf({ store, prefix: "" }, seal);
     const stated = await seal.open(new Message(sealedSums));
@@ -23,9 +25,14 @@ export async function unseal({ store, sums, sealedSums }: Archive, sources: Seal
   }
 }
 
-/** Opens a namespace whose rows begin with `prefix`. Throws `SnapshotError`. */
-export async function unsealNamespace(place: Place, sources: SealSources): Promise<Keyring> {
-  const seal = await sealOf(place, sources);
+/** Opens a namespace that has a seal of its own. The keyring of its parent encrypts the seal's settings. Throws `SnapshotError`. */
+export async function unsealNamespace(
+  place: Place & { namespace: string; parent: Keyring },
+  sources: SealSources,
+): Promise<Keyring> {
+  const { store, prefix, namespace, parent } = place;
+  const config = new Folder(store, parent, prefix).get(SEAL_CONFIG)?.bytes();
+  const seal = await sealOf({ config, namespace }, sources);
   try {
     const keyring = await keyringOf(place, seal);
     if (keyring === undefined) throw new SnapshotError(seal.wrongKey);
@@ -36,15 +43,17 @@ export async function unsealNamespace(place: Place, sources: SealSources): Promi
 }
 
 interface Place extends Pick<Archive, "store"> {
+  /** The beginning of the paths of the namespace's rows. */
   readonly prefix: string;
-  readonly namespace: string;
 }
 
 /** Each kind of seal is loaded when a snapshot has it. */
-async function sealOf({ store, prefix, namespace }: Place, sources: SealSources): Promise<Seal> {
-  const row = store.get(`${prefix}core/seal-config`);
-  if (row === undefined) throw alteredError("it lacks the settings of its seal");
-  const settings = StoredJson.parse(row.toString());
+async function sealOf(
+  { config, namespace }: { config: Buffer | undefined; namespace: string },
+  sources: SealSources,
+): Promise<Seal> {
+  if (config === undefined) throw alteredError("it lacks the settings of its seal");
+  const settings = StoredJson.parse(config.toString());
   const type = settings.text("type") || "shamir";
   if (type !== "shamir") return (await import("./service-seal.ts")).serviceSeal(type, sources);
   if (sources.sealConfig !== undefined && namespace === "") {
@@ -54,7 +63,7 @@ async function sealOf({ store, prefix, namespace }: Place, sources: SealSources)
 }
 
 /** Returns undefined if the seal has another key. */
-async function keyringOf({ store, prefix }: Omit<Place, "namespace">, seal: Seal): Promise<Keyring | undefined> {
+async function keyringOf({ store, prefix }: Place, seal: Seal): Promise<Keyring | undefined> {
   const [keyring, stored] = [KEYRING, "core/hsm/barrier-unseal-keys"].map((path) => store.get(prefix + path));
   if (keyring === undefined) throw alteredError("it lacks its keyring");
   if (stored === undefined) return seal.key && Keyring.open(seal.key, prefix + KEYRING, keyring);

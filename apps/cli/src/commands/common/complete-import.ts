@@ -1,5 +1,11 @@
 /** The flags of `import -complete`, and the opening of the source's snapshot. */
-import { type CompleteOptions, type PacedApi, type Progress, SNAPSHOT_PATH, sourceSnapshot } from "@strongroom/transfer";
+import {
+  type CompleteOptions,
+  type PacedApi,
+  type Progress,
+  SNAPSHOT_PATH,
+  sourceSnapshot,
+} from "@strongroom/transfer";
 import { LocalError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
@@ -12,7 +18,11 @@ export const COMPLETE_FLAGS = {
     kind: "switch",
     help: "Also bring keys, passwords, tokens and leases, from a snapshot that the source saves now. Asks for the source's unseal shares, or reads them from standard input, one on a line. Implies -replace and -keep-ids. Unless -rate is given, only the source has a limit.",
   },
-  snapshot: { kind: "string", value: "FILE", help: "Like -complete, with this snapshot of the source in place of a new one." },
+  snapshot: {
+    kind: "string",
+    value: "FILE",
+    help: "Like -complete, with this snapshot of the source in place of a new one.",
+  },
   "seal-config": {
     kind: "string",
     value: "FILE",
