@@ -7,7 +7,7 @@ import { moveSources } from "@strongroom/bench/peers";
 import { RaftPeer } from "@strongroom/bench/raft-peer";
 import { run } from "@strongroom/cli/testing";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
-import { eventually } from "@strongroom/runtime/testing";
+import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { DevServer } from "../dev-process.ts";
 import { importComplete } from "./complete-move.ts";
@@ -182,6 +182,24 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     expect(snapshot_outdated).toContain("1 in auth/token/");
     expect(snapshot_outdated).toContain(`in ${kv}/`);
     expect(await imported(source)).toMatchObject({ code: 0, snapshot_outdated: null });
+  });
+
+  it("is incomplete if a token was renewed after the snapshot, although its old end has passed", async () => {
+    const { auth } = await source.send("POST", "auth/token/create", { ttl: "4s", policies: ["default"] });
+    const [endMs, file] = [Date.now() + 4000, saved(await source.snapshot())];
+    await source.ask("POST", "auth/token/renew", {
+      token: (auth as { client_token: string }).client_token,
+      increment: "1h",
+    });
+    await until(() => Date.now() > endMs);
+    expect((await imported(source, `-snapshot=${file}`)).snapshot_outdated).toContain("1 in sys/");
+  });
+
+  it("is incomplete if -only leaves mounts as an older snapshot had them", async () => {
+    expect(await imported(source, `-only=${kv}`)).toMatchObject({
+      code: 2,
+      snapshot_outdated: expect.stringContaining("-only excludes"),
+    });
   });
 
   it("names each kind of row that it does not understand, with a count", async () => {

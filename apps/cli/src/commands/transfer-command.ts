@@ -150,13 +150,13 @@ export function transferCommand(kind: Kind): Command {
       const remote = other && transferApi(other, rate);
       if (imports && other !== undefined && remote !== undefined) {
         const source = { api: remote, connection: other, progress };
-        const opened = wantsComplete ? await openSource(context, flags, source) : undefined;
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
+        const opened = wantsComplete ? await openSource(context, flags, { ...source, root }) : undefined;
         try {
           return await importServer(context, flags, {
             source: remote,
             target: own,
-            complete: opened && { ...opened, root },
+            complete: opened,
             progress,
           });
         } finally {

@@ -6,6 +6,7 @@ import { mountPathOf } from "../move/inventory.ts";
 import type { Stage } from "../move/kind.ts";
 import { openMove, recordProof } from "../move/move-state.ts";
 import type { PacedApi } from "../paced-api.ts";
+import type { Selection } from "../selection.ts";
 import { SnapshotError } from "../snapshot/errors.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import { type Download, SNAPSHOT_PATH } from "../snapshot/source-snapshot.ts";
@@ -36,12 +37,15 @@ export interface CompleteOptions {
 /** The options, with only those mounts in the snapshot that are the same at the source. */
 export interface Complete extends CompleteOptions {
   readonly secrets: SnapshotSource;
+  /** False with `-only`. */
+  readonly isEverything: boolean;
 }
 
 /** Throws `SnapshotError` if an earlier import has used a newer snapshot. */
 export function completeOf(
   options: CompleteOptions,
   { source, from, record }: Pick<Ends, "from" | "record" | "source">,
+  { isEverything }: Selection,
 ): Complete {
   if (options.snapshot.index < record.snapshotIndex) {
     throw new SnapshotError(
@@ -49,7 +53,7 @@ export function completeOf(
     );
   }
   const snapshot = withSameMounts(options.snapshot, from);
-  return { ...options, snapshot, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
+  return { ...options, snapshot, isEverything, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
 }
 
 export class Carriage {
@@ -116,7 +120,7 @@ export class Carriage {
     }
     if (plans) return;
     for (const gap of gapsOf(this.tallies)) ends.gaps.report(gap);
-    this.outdated = await this.#checkSource();
+    this.outdated = (await this.#checkSelection()) ?? (await this.#checkSource());
     if (this.outdated !== undefined) ends.gaps.report({ path: "snapshot", reason: this.outdated });
   }
 
@@ -143,6 +147,17 @@ export class Carriage {
     }
   }
 
+  /** With `-only`, the mounts that earlier imports have brought stay as their older snapshots had them. */
+  async #checkSelection(): Promise<string | undefined> {
+    const { ends, snapshot, hasArrived } = this.#context;
+    const paths = new Set(snapshot.mounts.filter(hasArrived).map(({ path }) => path));
+    const behind = this.#complete.isEverything ? [] : ends.record.carriedMounts.filter((path) => !paths.has(path));
+    ends.record.carriedMounts = [...paths, ...behind];
+    await ends.record.save();
+    if (behind.length === 0) return undefined;
+    return `-only excludes ${behind.length} mounts that an earlier import has brought, such as ${behind[0]}. The last import must include them.`;
+  }
+
   async #checkSource(): Promise<string | undefined> {
     const { ends, snapshot, hasArrived, progress } = this.#context;
     const startMs = nodeClock.wallMs();
@@ -152,7 +167,7 @@ export class Carriage {
       mounts: snapshot.mounts.filter(hasArrived),
     });
     if (changes === undefined) {
-      return `The source may have changed since the snapshot. To find that out, the token needs read on ${SNAPSHOT_PATH}.`;
+      return `The source may have changed since the snapshot, and saving another one to compare with has failed. The token needs read on ${SNAPSHOT_PATH}, and TMPDIR needs room.`;
     }
     if (changes.size === 0) {
       this.#currentMs = startMs;

@@ -2,34 +2,32 @@
  * Finds out whether clients have changed the source since its snapshot. What it has written or revoked since then is missing
  * here, so only an import during which nothing changed can be the last one.
  */
-import { RemoteError } from "@strongroom/client/commands";
 import { nodeClock } from "@strongroom/runtime/node";
 import type { PacedApi } from "../paced-api.ts";
-import { readArchive } from "../snapshot/archive.ts";
 import { RowError } from "../snapshot/errors.ts";
 import type { Row, RowChange } from "../snapshot/folder.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
-import type { Download } from "../snapshot/source-snapshot.ts";
+import { newArchive, type SnapshotSaver } from "../snapshot/source-snapshot.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
-import type { Progress } from "../transfer.ts";
 
 /** The rows that a server writes by itself, and its indexes, by the type of mount. */
 const UNWATCHED: Readonly<Record<string, RegExp>> = {
   system: /^(?:counters|billing|token|expire\/token)\//,
   "auth/token": /^(?:accessor|parent)\//,
   "auth/approle": /^accessor\//,
-  pki: /^(?:crl|delta-|config\/auto-tidy-last-run)/,
+  pki: /^config\/auto-tidy-last-run/,
 };
 
-interface Compared {
+/** The rows below `core/` that list the mounts and the namespaces. */
+const TABLES = /^(?:(?:local-)?(?:mounts|auth)|namespaces)(?:\/|$)/;
+
+interface Compared extends SnapshotSaver {
   readonly snapshot: Snapshot;
   /** The mounts whose changes count. */
   readonly mounts: readonly SnapshotMount[];
-  readonly download: Download;
-  readonly progress: Progress;
 }
 
-/** Returns the number of changed rows by mount, or undefined if the token may not save a snapshot to compare with. */
+/** Returns the number of changed rows by mount, or undefined if the source saves no snapshot to compare with. */
 export async function laterChanges(
   source: PacedApi,
   { snapshot, mounts, download, progress }: Compared,
@@ -37,19 +35,18 @@ export async function laterChanges(
   const leader = (await source.call({ method: "GET", path: "sys/leader", inRoot: true })).json;
   // A standby may lag behind.
   if (leader?.["is_self"] === true && leader["raft_committed_index"] === snapshot.index) return new Map();
-  const bytes = await download().catch((error: unknown) => {
-    if (!(error instanceof RemoteError) || error.status !== 403) throw error;
-  });
-  if (bytes === undefined) return undefined;
-  const { store } = await readArchive(bytes, { progress });
+  const store = (await newArchive({ download, progress }))?.store;
+  if (store === undefined) return undefined;
   try {
     const ends = new NaturalEnds(snapshot.mounts, (mount, folder) => mount.rows.folder(folder).changesIn(store));
     const counts = new Map<string, number>();
     for (const mount of mounts) {
+      const count = (): void => void counts.set(mount.path, 1 + (counts.get(mount.path) ?? 0));
       for (const change of mount.rows.changesIn(store)) {
-        if (UNWATCHED[mount.type]?.test(change.row.path) || ends.explains(mount, change)) continue;
-        counts.set(mount.path, 1 + (counts.get(mount.path) ?? 0));
+        if (!UNWATCHED[mount.type]?.test(change.row.path) && !ends.explains(mount, change)) count();
       }
+      if (mount.type !== "system") continue;
+      for (const { row } of mount.namespace.rows.folder("core/").changesIn(store)) if (TABLES.test(row.path)) count();
     }
     return counts;
   } finally {

@@ -89,7 +89,7 @@ export async function planMove(
   const record = new ImportRecord(target, name);
   await record.read();
   if (options.keepIds) record.keepIds();
-  const complete = given && completeOf(given, { source, from, record });
+  const complete = given && completeOf(given, { source, from, record }, selection);
   const ends = {
     ...options,
     snapshot: complete?.snapshot,

@@ -10,6 +10,7 @@ const RECORD = "sys/import-record";
 /** The names of the entries that stand for no object. */
 const KEEPS_IDS = "?keep-ids";
 const SNAPSHOT = "?snapshot";
+const CARRIED = "?carried ";
 
 export interface Imported {
   /** The digest of the object at the destination, when it last equalled what the import wanted. */
@@ -74,6 +75,17 @@ export class ImportRecord {
 
   set snapshotIndex(index: number) {
     this.set(SNAPSHOT, { digest: String(index) });
+  }
+
+  /** The paths of the mounts that imports have brought from a snapshot. */
+  get carriedMounts(): readonly string[] {
+    return this.entries().flatMap(([name]) => (name.startsWith(CARRIED) ? name.slice(CARRIED.length) : []));
+  }
+
+  set carriedMounts(paths: readonly string[]) {
+    const kept = new Set(paths);
+    for (const path of [...this.carriedMounts, ...paths])
+      this.set(CARRIED + path, kept.has(path) ? { digest: "" } : undefined);
   }
 
   digest(path: string, content: unknown): string {

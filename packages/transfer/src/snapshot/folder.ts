@@ -37,7 +37,7 @@ export class Row {
 
 export interface RowChange {
   readonly kind: "added" | "changed" | "removed";
-  /** The earlier row, unless it was added. */
+  /** The later row, unless it was removed. */
   readonly row: Row;
 }
 
@@ -79,7 +79,7 @@ export class Folder {
     for (const { path, value } of this.#store.rows(this.prefix)) {
       const now = later.get(path);
       const kind = now === undefined ? "removed" : "changed";
-      if (now?.equals(value) !== true) yield { kind, row: this.#row(path.slice(this.prefix.length), value) };
+      if (now?.equals(value) !== true) yield { kind, row: this.#row(path.slice(this.prefix.length), now ?? value) };
     }
     for (const { path, value } of later.rows(this.prefix)) {
       if (this.#store.get(path) === undefined)

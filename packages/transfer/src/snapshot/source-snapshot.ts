@@ -14,7 +14,7 @@ export const SNAPSHOT_PATH = "sys/storage/raft/snapshot";
 /** Has the source save a snapshot, and returns its bytes. Throws `RemoteError`. */
 export type Download = () => Promise<AsyncIterable<Uint8Array>>;
 
-interface SnapshotSaver {
+export interface SnapshotSaver {
   readonly download: Download;
   readonly progress: Progress;
 }
@@ -58,22 +58,27 @@ export async function sourceSnapshot(
   throw new SnapshotError(otherCluster);
 }
 
+/** Saves a snapshot to compare with. Returns undefined if that fails. The caller closes its store. */
+export async function newArchive({ download, progress }: SnapshotSaver): Promise<Archive | undefined> {
+  try {
+    return await readArchive(await download(), { progress });
+  } catch (error) {
+    if (error instanceof RemoteError || error instanceof SnapshotError) return undefined;
+    throw error;
+  }
+}
+
 /** Returns the ciphertexts of rows that a cluster writes once. They identify its snapshots without a key. */
 function marksOf({ store }: Archive): readonly string[] {
   return ["core/cluster/local/info", "sys/token/salt"].flatMap((path) => store.get(path)?.toString("hex") ?? []);
 }
 
 /** True if a new snapshot of the source has none of the marks. False also if the source saves none. */
-async function lacksMarks(marks: readonly string[], { download, progress }: SnapshotSaver): Promise<boolean> {
-  try {
-    const archive = await readArchive(await download(), { progress });
-    const own = marksOf(archive);
-    archive.store.close();
-    return !own.some((mark) => marks.includes(mark));
-  } catch (error) {
-    if (error instanceof RemoteError) return false;
-    throw error;
-  }
+async function lacksMarks(marks: readonly string[], saver: SnapshotSaver): Promise<boolean> {
+  const archive = await newArchive(saver);
+  const own = archive && marksOf(archive);
+  archive?.store.close();
+  return own?.some((mark) => marks.includes(mark)) === false;
 }
 
 async function downloaded(download: Download, progress: Progress): Promise<Archive> {

@@ -42,6 +42,8 @@ export function isCompleteImport(flags: FlagValues<typeof COMPLETE_FLAGS>): bool
 interface Source {
   readonly api: PacedApi;
   readonly connection: Connection;
+  /** Calls the root namespace of the destination. */
+  readonly root: PacedApi;
   readonly progress: Progress;
 }
 
@@ -49,8 +51,10 @@ interface Source {
 export async function openSource(
   { terminal, environment }: Context,
   flags: FlagValues<typeof COMPLETE_FLAGS>,
-  { api, connection, progress }: Source,
-): Promise<Omit<CompleteOptions, "root">> {
+  { api, connection, root, progress }: Source,
+): Promise<CompleteOptions> {
+  // A destination that is away or refuses the token shows before the custodians type their shares.
+  await root.call({ method: "GET", path: "sys/move" }, [404]);
   const server = new ServerApi(connection);
   const download = () => server.download({ method: "GET", path: SNAPSHOT_PATH, inRoot: true });
   const name = flags["seal-config"];
@@ -65,5 +69,11 @@ export async function openSource(
         `Unseal share ${number} of ${threshold} of ${namespace === "" ? "the source" : `its namespace ${namespace}`} (will be hidden): `,
       ),
   });
-  return { snapshot, download, rootTokens: flags["root-tokens"], caCertificate: connection.caCertificates.join("\n") };
+  return {
+    snapshot,
+    download,
+    root,
+    rootTokens: flags["root-tokens"],
+    caCertificate: connection.caCertificates.join("\n"),
+  };
 }
