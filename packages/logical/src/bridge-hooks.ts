@@ -16,6 +16,8 @@ export interface ImportedObject {
   readonly source: string;
   /** Says what only the old server has. Empty if there is nothing. */
   readonly dependence: string;
+  /** Its clients fail here even while the bridge is open. */
+  readonly failsHere?: boolean;
   /** The alias that the logins of a person have. */
   readonly aliasName?: string;
 }

@@ -250,7 +250,8 @@ export class Copier {
     if (found === undefined) return earlier === undefined ? undefined : "it was deleted here";
     const fields = differences(found.body, wanted).join(", ");
     if (earlier === undefined) {
-      if (this.isUntouched(found) || isBegun(item, found, wanted)) return undefined;
+      if (this.isUntouched(found) || isBegun(item, found, wanted) || item.kind.isBridged?.(found.body))
+        return undefined;
       // Deleting a mount or a key would destroy data.
       const remedy = item.kind.write ? "" : `. To take the source's: ${command("delete", found.path)}`;
       return `it was made here, and differs in ${fields}${remedy}`;

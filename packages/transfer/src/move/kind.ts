@@ -45,6 +45,8 @@ export interface Kind {
   readonly deletionPath?: (item: Place) => string;
   /** True for the settings that a server has before an operator changes them. */
   readonly isDefault?: (body: Body, name: string) => boolean;
+  /** True for an object that the bridge has made in place of the source's. `write` completes it, and loses nothing of it. */
+  readonly isBridged?: (body: Body) => boolean;
   /** The fields that a server never hands out. */
   readonly secrets?: (body: Body) => readonly string[];
   /** Further secrets, which the source shows and a copy omits. */

@@ -2,7 +2,7 @@
 import { createPrivateKey } from "node:crypto";
 import { RemoteError } from "@strongroom/client/commands";
 import { parseExactly } from "@strongroom/runtime";
-import { type Body, get, type Kind, pick, put, type Write } from "./kind.ts";
+import { type Body, get, type Kind, pick, put, type Write, without } from "./kind.ts";
 
 /** The types of keys that can be rebuilt from an export, with their numbers in a backup. */
 const TYPE_CODES: Readonly<Record<string, number>> = {
@@ -25,7 +25,7 @@ const VERSIONS = ["latest_version", "min_decryption_version", "min_encryption_ve
 export const TRANSIT_KEYS: Kind = {
   what: "keys",
   path: "keys/",
-  computed: ["kdf", "convergent_encryption", "imported_key"],
+  computed: ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version"],
   body: (data) => ({
     ...pick(data, [
       "type",
@@ -37,7 +37,9 @@ export const TRANSIT_KEYS: Kind = {
       ...VERSIONS,
     ]),
     versions: creationTimes(data["keys"]),
+    ...withoutOwnVersion(data),
   }),
+  isBridged: (body) => body["remote_versions"] !== undefined,
   unexportable: true,
   obstacle: (body, { mount }) =>
     body["exportable"] === true && (body["allow_plaintext_backup"] === true || isRebuildable(body))
@@ -47,7 +49,16 @@ export const TRANSIT_KEYS: Kind = {
     const { source, target, item, body, found } = write;
     const [old, next] = [found?.body["versions"] ?? {}, body["versions"]] as [Body, Body];
     const shared = Object.keys(old).filter((number) => number in next);
-    if (found !== undefined && (shared.length === 0 || shared.some((number) => old[number] !== next[number]))) {
+    const { remote_versions: remote, first_own_version: filled } = found?.body ?? {};
+    const own = remote === undefined ? filled : Number(remote) + 1;
+    if (own !== undefined && own !== Number(body["latest_version"]) + 1) {
+      throw new RemoteError(`version ${String(own)} was made here, and does not follow the source's latest`, 409);
+    }
+    if (
+      found !== undefined &&
+      remote === undefined &&
+      (shared.length === 0 || shared.some((number) => old[number] !== next[number]))
+    ) {
       throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
     }
     const backup =
@@ -57,6 +68,14 @@ export const TRANSIT_KEYS: Kind = {
     await put(target, `${item.mount}restore/${item.name}`, { backup, force: found !== undefined });
   },
 };
+
+/** The version that the bridge has made is no difference between the servers. */
+function withoutOwnVersion(data: Body): Body {
+  const own = data["first_own_version"];
+  const marks = pick(data, ["remote_versions", "first_own_version"]);
+  if (own !== data["latest_version"]) return marks;
+  return { ...marks, latest_version: Number(own) - 1, versions: without(creationTimes(data["keys"]), [String(own)]) };
+}
 
 /** The time at which each version was made, in seconds. It tells two keys of one name apart. */
 function creationTimes(keys: unknown): Body {

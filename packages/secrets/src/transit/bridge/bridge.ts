@@ -3,8 +3,8 @@ import { flatMapPaced, LogicalError, type LogicalStorage } from "@strongroom/log
 import { type BridgeHooks, type BridgeSync, type OldServerReply, unexpected } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
 import { createKeyAfter, readSettings } from "../keys/key-rows.ts";
-import type { KeySettings } from "../keys/key-settings.ts";
-import { type KeyType, keyTypeOf, supportsEncryption } from "../keys/key-types.ts";
+import { isUnaccepted, type KeySettings } from "../keys/key-settings.ts";
+import { type KeyType, keyTypeOf, supportsEncryption, supportsSigning } from "../keys/key-types.ts";
 import { NEW_KEY } from "../keys/new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "../keys/new-material.ts";
 import { RESERVATIONS, type Reservation } from "../keys/reservation-row.ts";
@@ -19,11 +19,12 @@ export const TRANSIT_BRIDGE: BridgeHooks = {
       { path: `${mount}decrypt/${name}`, capability: "update" } as const,
     ]),
   imported: async (storage) =>
-    flatMapPaced(storage.pacer, await RESERVATIONS.all(storage), ([name, reservation]) => ({
-      path: `keys/${name}`,
-      source: reservation.from,
-      dependence: dependenceOf(reservation, readSettings(storage, name)),
-    })),
+    flatMapPaced(storage.pacer, await RESERVATIONS.all(storage), ([name, reservation]) => {
+      const key = readSettings(storage, name);
+      const failsHere =
+        key?.remoteVersions === undefined || (isUnaccepted(key) && (key.convergent || supportsSigning(key.type)));
+      return { path: `keys/${name}`, source: reservation.from, dependence: dependenceOf(reservation, key), failsHere };
+    }),
   async sync(sync) {
     const problems: string[] = [];
     for (const { name, reservation, key } of await sync.read(pending)) {
@@ -64,7 +65,18 @@ function dependenceOf({ taken, obstacle }: Reservation, key: KeySettings | undef
   if (key.remoteVersions === undefined) return "another key of this name was made here, so old ciphertexts do not open";
   if (!decryptsRemotely(key)) return "";
   const next = key.remoteVersions + 1;
-  return obstacle ?? `versions below ${next} are at the old server: rewrap, then set min_decryption_version=${next}`;
+  const rewrap = `rewrap, then set min_decryption_version=${next}`;
+  if (obstacle !== undefined || !isUnaccepted(key))
+    return obstacle ?? `versions below ${next} are at the old server: ${rewrap}`;
+  const results = key.convergent
+    ? "ciphertexts and HMACs"
+    : supportsSigning(key.type)
+      ? "signatures and HMACs"
+      : "HMACs";
+  return (
+    `versions below ${next} are at the old server. Its ${results} would differ here, and are refused. If clients need ` +
+    `the same, make the key exportable there and import again. Otherwise set min_encryption_version=${next}, ${rewrap}`
+  );
 }
 
 function obstacleOf(reply: OldServerReply, key: KeySettings | undefined): string | undefined {
@@ -103,7 +115,8 @@ async function adopt(sync: BridgeSync, name: string, data: OldServerReply["data"
     convergent: data["convergent_encryption"] === true,
     minDecryptionVersion: Math.min(Math.max(1, Number(data["min_decryption_version"]) || 1), remoteVersions),
     remoteVersions,
-  };
+    unasked: true,
+  } as const;
   await sync.write((storage) => {
     const reservation = RESERVATIONS.read(storage, name);
     if (reservation?.from !== sync.source || reservation.taken || readSettings(storage, name) !== undefined) return;

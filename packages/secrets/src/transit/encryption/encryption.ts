@@ -5,7 +5,7 @@ import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import type { Item } from "../batch.ts";
 import { readVersion } from "../keys/key-rows.ts";
-import { firstVersion, isLost, type KeySettings } from "../keys/key-settings.ts";
+import { firstVersion, isLost, isUnaccepted, type KeySettings } from "../keys/key-settings.ts";
 import { type AeadKeyType, supportsEncryption } from "../keys/key-types.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
@@ -44,7 +44,9 @@ export class Encryption {
   ): { readonly ciphertext: string; readonly key_version: number } {
     const { settings } = this.#key;
     const { type, convergent } = settings;
-    const version = versionToUse(settings, requested, "encryption");
+    const version = convergent
+      ? comparableVersion(this.#key, requested, "encryption")
+      : versionToUse(settings, requested, "encryption");
     // A nonce that comes twice would reveal the key stream. Convergent keys compute theirs, and ignore the client's.
     if ((circumstances.nonce ?? "") !== "" && !convergent) {
       throw new LogicalError("invalid_request", "provided nonce not allowed for this key");
@@ -131,6 +133,17 @@ export function versionToUse(settings: KeySettings, requested: number, purpose: 
     throw refuse(`less than the minimum ${purpose} key version`);
   }
   return requested;
+}
+
+/** Works like `versionToUse`, for a result that clients compare with earlier ones, or check with a public key that they have. */
+export function comparableVersion({ name, settings }: NamedKey, requested: number, purpose: string): number {
+  if (!isUnaccepted(settings)) return versionToUse(settings, requested, purpose);
+  const { latestVersion: own, remoteVersions } = settings;
+  if (remoteVersions === undefined) return versionToUse(settings, requested || own - 1, purpose);
+  throw refused(
+    `${purpose} with ${name} would not match the old server, which alone has version ${remoteVersions}: ` +
+      `import that key, or accept version ${own} by writing min_encryption_version=${own} to keys/${name}/config`,
+  );
 }
 
 function associatedDataOf({ associated_data: text }: Circumstances): Buffer | undefined {

@@ -44,6 +44,7 @@ export function keyReply(
     min_encryption_version: settings.minEncryptionVersion,
     name,
     ...(settings.remoteVersions !== undefined && { remote_versions: settings.remoteVersions }),
+    ...(settings.ownFrom !== undefined && { first_own_version: settings.ownFrom }),
     ...(restore && { restore_info: copyReply(restore) }),
     soft_deleted: settings.softDeleted,
     supports_decryption: supportsEncryption(type),

@@ -33,6 +33,10 @@ export interface KeySettings {
   readonly importedRotation: boolean;
   /** The versions up to this one are at the old server, and only decrypt, through the bridge. */
   readonly remoteVersions?: number;
+  /** The first version that was made here, in a key whose `remoteVersions` a restore has filled in. */
+  readonly ownFrom?: number;
+  /** The bridge has made the first version here, without an operator's request. */
+  readonly unasked?: true;
   readonly backup?: CopyInfo;
   readonly restore?: CopyInfo;
 }
@@ -69,4 +73,19 @@ export function firstVersion({ minAvailableVersion, remoteVersions = 0 }: KeySet
 /** True for a version that may decrypt, and that only the old server has. */
 export function isRemote({ remoteVersions = 0, minDecryptionVersion }: KeySettings, version: number): boolean {
   return version >= minDecryptionVersion && version <= remoteVersions;
+}
+
+/** Returns the first version that the old server lacks, if the bridge has made the key. */
+export function firstOwnVersion({ remoteVersions, ownFrom }: KeySettings): number | undefined {
+  return remoteVersions === undefined ? ownFrom : remoteVersions + 1;
+}
+
+/**
+ * True while results that clients compare or check elsewhere must be those of the old server's latest version. An operator
+ * ends that by rotating the key, or by raising a minimum version.
+ */
+export function isUnaccepted(settings: KeySettings): boolean {
+  const { unasked, latestVersion, minEncryptionVersion, minDecryptionVersion } = settings;
+  const isRequired = Math.max(minEncryptionVersion, minDecryptionVersion) >= latestVersion;
+  return unasked === true && firstOwnVersion(settings) === latestVersion && !isRequired;
 }

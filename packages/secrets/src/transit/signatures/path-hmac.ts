@@ -12,7 +12,7 @@ import {
 } from "@strongroom/logical";
 import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
-import { versionToUse } from "../encryption/encryption.ts";
+import { comparableVersion } from "../encryption/encryption.ts";
 import { HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { HASH_NAMES } from "../hashes.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
@@ -82,7 +82,7 @@ function hmac(
   return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
     if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");
     const input = fromBase64(item.input, "unable to decode input as base64: ");
-    const version = versionToUse(settings, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
+    const version = comparableVersion(key, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
     return { hmac: hmacText(key, version, hash, input) };
   });
 }

@@ -3,7 +3,7 @@ import { constants, type KeyObject, sign, verify } from "node:crypto";
 import { type Fields, LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
-import { MISSING_CONTEXT, type NamedKey, versionToUse } from "../encryption/encryption.ts";
+import { comparableVersion, MISSING_CONTEXT, type NamedKey } from "../encryption/encryption.ts";
 import { HASH_NAMES, type HashFunction, hashFunction } from "../hashes.ts";
 import { readVersion } from "../keys/key-rows.ts";
 import { isSeeded, supportsSigning } from "../keys/key-types.ts";
@@ -96,7 +96,7 @@ export class Signing {
     entropy: Entropy,
   ): { readonly version: number; readonly signature: string; readonly publicKey?: string } {
     const { settings, name, storage } = this.#key;
-    const version = versionToUse(settings, requested, "signing");
+    const version = comparableVersion(this.#key, requested, "signing");
     const stored = readVersion(storage, name, version);
     if (!stored.hasSecret) {
       throw refused("requested version for signing does not contain a private part");

@@ -25,7 +25,7 @@ import { ecdsaFromScalar } from "../keys/new-material.ts";
 import { checkCombination } from "../keys/path-keys.ts";
 import { SEED_BYTES, seededMaterial } from "../keys/seeded-key.ts";
 import type { KeyMaterial } from "../keys/version-key.ts";
-import { CONVERGENT_VERSION, KDF_HKDF } from "./encode-backup.ts";
+import { CONVERGENT_VERSION, KDF_HKDF, VAULT_HMAC } from "./encode-backup.ts";
 import { importedPublic } from "./imported-material.ts";
 
 export interface RestoredKey {
@@ -44,9 +44,6 @@ const NO_BYTES = new Uint8Array(0);
 const MAX_DIGITS = 2000;
 /** A key with the most versions has each of them twice. */
 const LIMITS = { ...DEFAULT_JSON_LIMITS, maxStrings: 200_000 };
-
-/** Vault's number of HMAC keys, which OpenBao gives to XChaCha20. */
-const VAULT_HMAC = 11;
 
 /** Decodes the backup of a key. Throws `LogicalError` for an invalid one. */
 export function decodeBackup(text: string): RestoredKey {

@@ -3,12 +3,13 @@
  * digits, however long.
  */
 import type { KeyObject } from "node:crypto";
-import { encodeJson, formatTimestamp, type JsonValue, RawJson } from "@strongroom/logical";
+import { encodeJson, formatTimestamp, invalid, type JsonValue, RawJson, refused } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { bytesToNumber } from "../big-number.ts";
 import { publicKeyText } from "../keys/key-reply.ts";
 import type { PublicVersion } from "../keys/key-rows.ts";
 import type { CopyInfo, KeySettings } from "../keys/key-settings.ts";
+import type { KeyType } from "../keys/key-types.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 
 export interface BackedUpVersion {
@@ -21,6 +22,9 @@ type Members = { readonly [key: string]: JsonValue };
 /** Vault's numbers of HKDF-SHA256, and of the way that convergent nonces are made. */
 export const KDF_HKDF = 1;
 export const CONVERGENT_VERSION = 3;
+
+/** Vault's number of HMAC keys, which OpenBao gives to XChaCha20. The lower numbers but 10 mean the same in both. */
+export const VAULT_HMAC = 11;
 
 const NO_VERSION: Members = {
   key: null,
@@ -38,8 +42,22 @@ const NO_VERSION: Members = {
   external_key_ref: "",
 };
 
+/** Returns the number by which a server knows a type. Throws `LogicalError` if it lacks the type. */
+export function typeCodeFor(target: string, type: KeyType): number {
+  if (target === "openbao") return type.code;
+  if (target !== "vault") throw invalid("target must be openbao or vault");
+  if (type.family === "hmac") return VAULT_HMAC;
+  if (type.code >= VAULT_HMAC) throw refused(`Vault cannot restore a key of the type ${type.name}`);
+  return type.code;
+}
+
 /** `versions` are all that there are, ascending. */
-export function encodeBackup(name: string, settings: KeySettings, versions: readonly BackedUpVersion[]): string {
+export function encodeBackup(
+  name: string,
+  settings: KeySettings,
+  versions: readonly BackedUpVersion[],
+  typeCode: number,
+): string {
   const { type, derived, convergent, minAvailableVersion } = settings;
   const entries = versions.map((version) => [version.shown.version, entryOf(settings, version)] as const);
   const active = entries.filter(([version]) => version >= settings.minDecryptionVersion);
@@ -60,7 +78,7 @@ export function encodeBackup(name: string, settings: KeySettings, versions: read
     deletion_allowed: settings.deletionAllowed,
     // -1: each version has its own.
     convergent_version: convergent ? -1 : 0,
-    type: type.code,
+    type: typeCode,
     backup_info: infoOf(settings.backup),
     restore_info: infoOf(settings.restore),
     allow_plaintext_backup: settings.allowPlaintextBackup,

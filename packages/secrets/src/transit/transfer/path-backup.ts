@@ -9,6 +9,7 @@ import {
   type RequestContext,
   refused,
 } from "@strongroom/logical";
+import { withOwnVersions } from "../bridge/fill-in.ts";
 import { checkName, NAME, nameOf } from "../fields.ts";
 import {
   deleteKey,
@@ -24,7 +25,7 @@ import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
 import { RESERVATIONS } from "../keys/reservation-row.ts";
 import { VersionKey } from "../keys/version-key.ts";
 import { decodeBackup } from "./decode-backup.ts";
-import { encodeBackup } from "./encode-backup.ts";
+import { encodeBackup, typeCodeFor } from "./encode-backup.ts";
 
 const RESTORE_FIELDS = {
   backup: { type: "string", secret: true, size: "body", description: "The backup, as it was returned.", default: "" },
@@ -40,7 +41,16 @@ export const pathBackup: PathDefinition = definePath({
   pattern: "backup/:name",
   effect: { class: "session", also: "export/:type/:name", as: "read" },
   returnsSecrets: ["backup"],
-  fields: { name: NAME },
+  fields: {
+    name: NAME,
+    target: {
+      type: "string",
+      choices: ["openbao", "vault"],
+      description:
+        "The server that is to restore it: vault, or openbao, which also suits Strongroom. They number HMAC keys differently.",
+      default: "openbao",
+    },
+  },
   operations: {
     read: {
       summary: "Return the key with all its versions, in clear.",
@@ -54,13 +64,17 @@ export const pathBackup: PathDefinition = definePath({
         if (!before.allowPlaintextBackup) {
           throw new LogicalError("legacy_refusal", "plaintext backup is disallowed on the policy", { fromState: true });
         }
+        const typeCode = typeCodeFor(fields.get("target"), before.type);
         const settings = { ...before, backup: { timeMs: Math.floor(nowMs), version: before.latestVersion } };
         writeSettings(storage, name, settings);
         const versions = readPublicVersions(storage, name).map((shown) => ({
           shown,
           key: readVersion(storage, name, shown.version),
         }));
-        return { kind: "data", data: { backup: encodeBackup(name, withoutRemoteVersions(settings), versions) } };
+        return {
+          kind: "data",
+          data: { backup: encodeBackup(name, withoutRemoteVersions(settings), versions, typeCode) },
+        };
       },
     },
   },
@@ -107,21 +121,21 @@ function withoutRemoteVersions(settings: KeySettings): KeySettings {
 }
 
 function restore(
-  { storage, nowMs }: RequestContext,
+  context: RequestContext,
   fields: Fields<typeof RESTORE_FIELDS>,
   givenName: string | undefined,
 ): LogicalResponse {
   const backup = fields.get("backup");
   if (backup === "") throw new LogicalError("invalid_request", "'backup' must be supplied");
-  const { settings, versions, ...saved } = decodeBackup(backup);
+  const { storage, nowMs } = context;
+  const saved = decodeBackup(backup);
   const name = givenName ?? checkName(saved.name);
   const existing = readSettings(storage, name);
-  if (existing !== undefined) {
-    if (!fields.get("force")) {
-      throw new LogicalError("legacy_refusal", `key "${name}" already exists`, { fromState: true });
-    }
-    deleteKey(storage, name, existing);
+  if (existing !== undefined && !fields.get("force")) {
+    throw new LogicalError("legacy_refusal", `key "${name}" already exists`, { fromState: true });
   }
+  const { settings, versions } = existing === undefined ? saved : withOwnVersions(context, name, existing, saved);
+  if (existing !== undefined) deleteKey(storage, name, existing);
   if (RESERVATIONS.read(storage, name) !== undefined) RESERVATIONS.delete(storage, name);
   writeSettings(storage, name, {
     ...settings,
