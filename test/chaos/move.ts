@@ -1,6 +1,6 @@
 /**
  * `npm run chaos:move -- [--applications N]`: moves running applications from OpenBao to a cluster of three nodes, one after
- * another and by the steps of docs/guides/operate/move-from-vault.md. Exit code 1 if a request of an application fails.
+ * another and by the steps of docs/guides/operate/bridge.md. Exit code 1 if a request of an application fails.
  */
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";

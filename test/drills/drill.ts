@@ -30,6 +30,8 @@ interface RunOptions {
   /** The node at which the command runs, by default the one with the condition. */
   readonly node?: number;
   readonly input?: string;
+  /** The exit code with which the command must end (default 0). */
+  readonly exitCode?: number;
   /** The values of the placeholders that the operator must fill in. */
   readonly values?: Labels;
 }
@@ -71,13 +73,14 @@ export class OnCall {
       says(words) {
         if (!text.includes(words)) throw new Error(`the remedy of ${kind} does not say "${words}": ${text}`);
       },
-      run: (words, { node: at = node, input, values = {} } = {}) => {
+      run: (words, { node: at = node, input, values = {}, exitCode } = {}) => {
         const index = commands.findIndex((command) => command.startsWith(`strongroom ${words}`));
         const command = present(commands[index], `the remedy of ${kind} has the command "${words}": ${text}`);
         this.commands.set(keyOf(index), true);
         return this.#site.shell(
           at,
-          command.replaceAll(/\b[A-Z_]+\b/g, (name) => values[name] ?? name),
+          command.replaceAll(/\b[A-Z_]+\b/g, (name) => values[name] ?? name) +
+            (exitCode === undefined ? "" : ` && exit 1 || test $? = ${exitCode}`),
           input,
         );
       },

@@ -3,12 +3,14 @@ import { DISK_DRILLS } from "./disk-drills.ts";
 import type { Drill } from "./drill.ts";
 import { ENGINE_DRILLS } from "./engine-drills.ts";
 import { MEMBER_DRILLS } from "./member-drills.ts";
+import { MOVE_DRILLS } from "./move-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
 
 export const DRILLS: readonly Drill[] = [
   ...MEMBER_DRILLS,
   ...DISK_DRILLS,
   ...ENGINE_DRILLS,
+  ...MOVE_DRILLS,
   ...SET_UP_DRILLS,
   ...BACKUP_DRILLS,
 ];

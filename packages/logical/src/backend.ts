@@ -228,6 +228,8 @@ export interface Backend {
   readonly credentials?: CredentialHooks;
   /** Set by a backend whose credentials an import leaves at the old server. */
   readonly bridge?: BridgeHooks;
+  /** True if an imported object has the key that its import lacked. For keys that arrive at another path than their object's. */
+  isMended?(storage: RowReader, path: string): boolean;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

@@ -152,6 +152,7 @@ export type {
   Mounted,
   MountInfo,
   MountWith,
+  MoveState,
   OtherPaths,
   RequestContext,
   UserLockout,

@@ -15,6 +15,7 @@ import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
 import { batchWritePath } from "./batch-write.ts";
+import { gapPaths } from "./bridge/gaps.ts";
 import { movePaths } from "./bridge/move.ts";
 import { bridgeOpenPaths } from "./bridge/open.ts";
 import { bridgeStatusPaths } from "./bridge/status.ts";
@@ -230,6 +231,7 @@ const NAMESPACE_PATHS = [
   hashByAlgorithmPath,
   hashPath,
   importRecordPaths,
+  gapPaths,
   internalUiMountPath,
   internalUiMountsPath,
   internalUiNamespacesPath,

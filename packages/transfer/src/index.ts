@@ -10,6 +10,7 @@ export { move, planCarriage, planMove } from "./move/move.ts";
 export { deletionsText, movePlanReport, moveReport } from "./move/move-report.ts";
 export { openMove, recordProof } from "./move/move-state.ts";
 export type { OtherEffect } from "./move/other-effects.ts";
+export { UNFINISHED } from "./move/store-gaps.ts";
 export { PacedApi } from "./paced-api.ts";
 export { listed, outcomeReport, planReport, reasonLines } from "./report.ts";
 export { Selection } from "./selection.ts";

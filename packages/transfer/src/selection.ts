@@ -17,6 +17,11 @@ export class Selection {
     return this.#given.size === 0;
   }
 
+  /** The places that were named. */
+  get places(): readonly string[] {
+    return [...this.#given];
+  }
+
   /** True if the place is selected. A source calls this for each place that it has. */
   includes(place: string): boolean {
     this.#offered.add(place);
@@ -28,9 +33,14 @@ export class Selection {
     return this.isEverything || [...this.#given].some(test);
   }
 
+  /** The selected places that the source does not have. */
+  get unmatched(): readonly string[] {
+    return this.places.filter((place) => !this.#offered.has(place));
+  }
+
   /** Throws `LocalError` that names each selected place that the source does not have. */
   requireMatches(): void {
-    const missing = [...this.#given].filter((place) => !this.#offered.has(place));
+    const missing = this.unmatched;
     if (missing.length === 0) return;
     throw new LocalError(
       `Nothing at the source matches ${missing.map((place) => `-only=${place}`).join(", ")}. Give the whole path of a mount that the token can see, such as secret/ or auth/approle/, or "policies". For a namespace, use -remote-namespace and -namespace.`,

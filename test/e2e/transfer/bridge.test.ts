@@ -93,7 +93,8 @@ beforeAll(async () => {
   await there("auth/apps/role/app", { role_id: "app-id" });
   await newSecretId("lasting", { ttl: "1h", metadata: '{"host":"a"}', cidr_list: "127.0.0.1/32" });
   await there("sys/mounts/transit", { type: "transit" });
-  for (const [name, settings] of Object.entries({ ...KEYS, signing: { type: "ed25519" } }))
+  const compared = { email: { derived: true, convergent_encryption: true }, index: {}, signer: { type: "rsa-2048" } };
+  for (const [name, settings] of Object.entries({ ...KEYS, ...compared, signing: { type: "ed25519" } }))
     await there(`transit/keys/${name}`, settings);
   for (const key of Object.keys(KEYS)) {
     ciphertexts.set(
@@ -131,9 +132,10 @@ describe("before the bridge is open", () => {
 
   it("lists the clients that a cut-over would lock out", async () => {
     expect(await user("ada")).toBe("invalid username or password");
-    const { err } = await command("cut-over -plan -only=auth/people/");
+    const { code, err } = await command("cut-over -plan -only=auth/people/");
+    expect(code).toBe(3);
     expect(err).toMatch(
-      /no bridge is open:\n {2}auth\/people\/users\/ada.*Not enrolled.*otp at auth\/people\/: entity_id=/s,
+      /bridge dismiss`:\n {2}auth\/people\/users\/ada.*Not enrolled.*otp at auth\/people\/: entity_id=/s,
     );
     expect(err).not.toMatch(/transit|team/);
   });
@@ -242,6 +244,40 @@ describe("through the bridge", () => {
       { error: expect.any(String) },
     ]);
     ciphertexts.set(`new ${key}`, rewrapped["ciphertext"]);
+  });
+
+  it("refuses the results that would differ, until an import fills in the key", async () => {
+    const input = { input: PLAINTEXT };
+    const operations = [
+      ["encrypt/email", { plaintext: PLAINTEXT, context: PLAINTEXT }],
+      ["hmac/index", input],
+      ["sign/signer", { ...input, signature_algorithm: "pkcs1v15" }],
+    ] as const;
+    for (const [path, body] of operations)
+      await expect(here(`transit/${path}`, body)).rejects.toThrow("would not match the old server");
+    const { code, err } = await command("cut-over -plan -only=transit/");
+    expect(code).toBe(3);
+    expect(err).toMatch(
+      /through the bridge:.*keys\/index: .*HMACs would differ.*dismiss`:.*keys\/email: .*keys\/signer: /s,
+    );
+    const { ciphertext } = await here("transit/encrypt/index", { plaintext: PLAINTEXT });
+
+    for (const key of ["email", "index", "signer"])
+      await there(`transit/keys/${key}/config`, { exportable: true, allow_plaintext_backup: true });
+    expect(await importAll()).toMatchObject({ code: 0 });
+    for (const [path, body] of operations)
+      expect(await here(`transit/${path}`, body)).toEqual(await there(`transit/${path}`, body));
+    // Neither a further change nor a rotation at the old server replaces the version that was made here.
+    await there("transit/keys/index/config", { deletion_allowed: true });
+    expect(await importAll()).toMatchObject({ code: 0 });
+    await there("transit/keys/index/rotate");
+    expect(await importAll()).toMatchObject({ code: 2, out: expect.stringContaining("version 2 was made here") });
+    expect(await here("transit/decrypt/index", { ciphertext })).toEqual({ plaintext: PLAINTEXT });
+    await old.server.ask("DELETE", "transit/keys/index");
+
+    await expect(here("transit/hmac/cards", input)).rejects.toThrow("min_encryption_version=3");
+    await here("transit/keys/cards/config", { min_encryption_version: 3 });
+    expect((await here("transit/hmac/cards", input))["hmac"]).toMatch(/^vault:v3:/);
   });
 
   it("ends at the next import what the old server has destroyed or changed", async () => {

@@ -109,7 +109,7 @@ describe("import", () => {
     const target = await DevServer.start(home);
     onTestFinished(target.close);
     const addresses = { "https://strongroom:8200": target.address, "https://old-vault:8200": bao.address };
-    await runScript(exampleOf("operate/move-from-vault.md", { ...addresses, "…": "root" }), {});
+    await runScript(exampleOf("operate/import.md", { ...addresses, "…": "root" }), {});
     await expectCopy(target);
   });
 

@@ -217,6 +217,8 @@ describe("an import of a whole server", () => {
     expect(await read("db/static-creds/batch")).toMatchObject({ password, paused: true });
     expect(await postgres.query("SELECT 1", { user: "batch", password })).toEqual([1]);
 
+    expect(await command("cut-over")).toMatchObject({ code: 3 });
+    expect(await command("bridge dismiss identity/")).toMatchObject({ code: 0 });
     expect(await command("cut-over -plan")).toMatchObject({ code: 0, out: "\nPaused:\n  db/static-roles/batch\n" });
     expect(await command("cut-over")).toMatchObject({ code: 0 });
     await vi.waitUntil(async () => (await read("db/static-creds/batch"))?.["password"] !== password, {
@@ -265,6 +267,7 @@ describe("an import of a whole server", () => {
 
     await here("first/aws/config/root", { rotation_schedule: "0 0 1 1 *" });
     expect(await again()).toMatchObject({ code: 0, paused: ["aws/config/root", ...paused] });
+    await here("second/ldap/config", { bindpass: PASSWORD });
     expect(await command("cut-over -only=second/ldap -rotate")).toMatchObject({ code: 0 });
     const resumed = { rotation_period: 3600, last_vault_rotation: null, next_vault_rotation: expect.any(String) };
     expect(await read("second/ldap/config")).toMatchObject(resumed);

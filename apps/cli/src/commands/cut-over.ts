@@ -1,33 +1,55 @@
-/** `cut-over`: ends the pause of imported static roles and root schedules, and lists the clients that would fail here. */
+/** `cut-over`: makes this cluster the one that revokes and rotates, unless a gap or the old server stands in the way. */
 
-import { Failures, inventoryOf, listed, put, reasonLines, Selection, UNAVAILABLE } from "@strongroom/transfer";
+import { type Verdict, verdictOf } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import {
+  Failures,
+  inventoryOf,
+  listed,
+  type PacedApi,
+  put,
+  reasonLines,
+  Selection,
+  UNAVAILABLE,
+} from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
-import { EXIT, RemoteError } from "../errors.ts";
+import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
-import { hazardsText, storedReport } from "./bridge/report.ts";
+import { EXIT_INCOMPLETE } from "./audit/records.ts";
+import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
+import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
 import { transferApi } from "./common/transfer-api.ts";
-
-const NOT_EXAMINED = "\nCredentials were not examined: that needs read and sudo on sys/bridge.\n";
 
 const isPausable = (kind: { readonly pauses?: true; readonly schedulesRoot?: true }): boolean =>
   kind.pauses === true || kind.schedulesRoot === true;
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",
-  description: `Ends the pause of imported static roles, and of the schedules for rotate-root, in this namespace and below it. Each begins a new period, and then rotates here. The command also warns of the clients that would fail here: those whose credentials did not move and have no bridge, and people who have not enrolled in TOTP.
+  description: `Makes this cluster the one that revokes and rotates, in this namespace and below it. Imported static roles and schedules for rotate-root begin a new period. After \`import -complete\`, this cluster also takes the leases.
 
-Before this command, delete those static roles at the old server, and set disable_automated_rotation there: two servers that rotate one password lock each other's clients out. If the old server may have rotated since the last \`import -replace\`, add -rotate. Vault deletes the access key of an AWS role with the role. So add -rotate for those, and delete them there once the clients have read their new keys.
+The command changes nothing while there is a gap that no bridge serves: mend it, or run \`bridge dismiss\`. A complete move is cut over as a whole, and only while each node of the old server is sealed or stopped.
 
-  strongroom cut-over -plan -only=team/
+After a plain import the old server keeps running. So first delete the static roles there, and set disable_automated_rotation: two servers that rotate one password lock each other's clients out. If the old server may have rotated since the last \`import -replace\`, add -rotate. Vault deletes the access key of an AWS role with the role. So add -rotate for those, and delete them there once the clients have read their new keys.
+
+The token needs sudo on sys/bridge, and for a complete move on sys/move and sys/move/cut-over.
+
+Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does or could not be seen, 1 and 2 for errors.
+
+  strongroom cut-over -plan
   strongroom cut-over -only=database/`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
-    plan: { kind: "switch", help: "List the roles, schedules and clients, and change nothing." },
+    plan: { kind: "switch", help: "List the roles, schedules and gaps, and change nothing." },
     only: { kind: "list", value: "PATH", help: "Only this mount or namespace. May be given more than once." },
     rotate: { kind: "switch", help: "Also rotate each static role now." },
+    "assume-stopped": {
+      kind: "switch",
+      help: "Take the nodes of the old server that do not answer as stopped. One that answers unsealed still refuses.",
+    },
+    "accept-old-snapshot": { kind: "switch", help: "Cut over although the snapshot is more than an hour old." },
   },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
@@ -41,8 +63,19 @@ Before this command, delete those static roles at the old server, and set disabl
       if (error instanceof RemoteError && (error.status === 403 || error.status === 404)) return undefined;
       throw error;
     });
+    const move = bridge?.move_open === true ? await openMove(api, selection) : undefined;
+    const order =
+      move &&
+      (await checkOrder(move, {
+        nowMs: nodeClock.wallMs(),
+        assumeStopped: flags["assume-stopped"],
+        acceptOldSnapshot: flags["accept-old-snapshot"],
+      }));
+    const verdict = readiness(bridge, order?.verdict);
+    const acts = !flags.plan && verdict.answer === "yes";
+    if (acts && move !== undefined) await api.call({ method: "PUT", path: "sys/move/cut-over", inRoot: true });
     const failures = new Failures(unread, UNAVAILABLE);
-    for (const { kind, path, mount, name } of flags.plan ? [] : paused) {
+    for (const { kind, path, mount, name } of acts ? paused : []) {
       await failures.attempt(path, async () => {
         await put(api, path, { paused: false });
         // The old server still needs a root credential to revoke its leases.
@@ -51,16 +84,57 @@ Before this command, delete those static roles at the old server, and set disabl
     }
     const roles = paused.map(({ path }) => path).filter((path) => !failures.reasons.has(path));
     const data = {
-      [flags.plan ? "paused" : "resumed"]: roles,
+      [acts ? "resumed" : "paused"]: roles,
       failed: Object.fromEntries(failures.reasons),
       bridge: bridge ?? null,
+      ready: verdict,
+      ...(order && { old_server: order.seen }),
     };
     const table = (): string =>
       (paused.length === 0 ? "No static role or schedule is paused.\n" : "") +
-      listed(flags.plan ? "Paused" : "Rotating here from now on", roles, roles.length) +
-      listed("Failed", reasonLines(failures.reasons));
+      listed(acts ? "Rotating here from now on" : "Paused", roles, roles.length) +
+      listed("The old server", order?.seen ?? []) +
+      listed("Failed", reasonLines(failures.reasons)) +
+      (acts && move !== undefined ? "\nThis cluster renews and revokes the leases now. Switch the address.\n" : "");
     await print(context, format, { body: { data }, table });
-    if (format === "table") context.terminal.error(bridge === undefined ? NOT_EXAMINED : hazardsText(bridge));
+    if (format === "table")
+      context.terminal.error(obstaclesText(bridge, order?.verdict, { verdict, plans: flags.plan }));
+    if (verdict.answer !== "yes") return EXIT_INCOMPLETE;
     return failures.reasons.size === 0 ? EXIT.ok : EXIT.remote;
   },
 });
+
+/** Returns the open move, if the cut-over concerns it. Throws `LocalError` if it concerns only a part. */
+async function openMove(api: PacedApi, selection: Selection): Promise<MoveStatus | undefined> {
+  const move = (await api.call({ method: "GET", path: "sys/move", inRoot: true })).json?.data as unknown as MoveStatus;
+  const own = api.inNamespace ? `${api.namespace}/` : "";
+  const places = selection.isEverything ? [own] : selection.places.map((place) => own + place);
+  if (places.some((place) => move.namespace.startsWith(place))) return move;
+  if (!places.some((place) => place.startsWith(move.namespace))) return undefined;
+  const where = move.namespace === "" ? "the root namespace" : `the namespace ${move.namespace}`;
+  throw new LocalError(`A complete move is cut over as a whole: run the command in ${where}, without -only.`);
+}
+
+function readiness(bridge: BridgeReport | undefined, order: Verdict | undefined): Verdict {
+  const { against = [], doubts = [NOT_EXAMINED] } = bridge === undefined ? {} : hazardsOf(bridge);
+  return verdictOf({
+    against: [...against, ...(order?.answer === "no" ? order.reasons : [])],
+    doubts: [...doubts, ...(order?.answer === "unknown" ? order.reasons : [])],
+  });
+}
+
+const NOT_EXAMINED = "The gaps were not examined: that needs read and sudo on sys/bridge";
+
+function obstaclesText(
+  bridge: BridgeReport | undefined,
+  order: Verdict | undefined,
+  { verdict, plans }: { readonly verdict: Verdict; readonly plans: boolean },
+): string {
+  const steps = order === undefined || order.answer === "yes" ? [] : order.reasons;
+  const ending = plans ? "\nThe cut-over would be refused.\n" : "\nNothing was cut over.\n";
+  return (
+    (bridge === undefined ? `\n${NOT_EXAMINED}.\n` : dependenceText(bridge)) +
+    listed("Before the cut-over", steps, steps.length) +
+    (verdict.answer === "yes" ? "" : ending)
+  );
+}

@@ -22,6 +22,7 @@ import { unfilterable } from "./filtered-list.ts";
 import { atGate, finishApproved, requireUnchanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
+import { mendGap } from "./mend-gap.ts";
 import { credentialHeaders } from "./mount-headers.ts";
 import { originOf } from "./origin.ts";
 import { type Answer, MUST_WRITE, type Outcome } from "./outcome.ts";
@@ -120,7 +121,10 @@ async function handle(attempt: Attempt, admitted: Admitted): Promise<Outcome> {
   }
   const handled = response instanceof Promise ? await meter.pacer.timed(() => response) : response;
   const outcome = grant(attempt, admitted, handled);
-  if (attempt.mode === "write") record?.(tx, handled);
+  if (attempt.mode === "write") {
+    record?.(tx, handled);
+    mendGap(attempt, admitted, handled);
+  }
   if (outcome.kind !== "answer") return outcome;
   if (context instanceof SystemContext && context.forwarded) return { kind: "forward", request: context.forwarded };
   // A refusal would spend a use of a limited token.

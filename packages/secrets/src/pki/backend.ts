@@ -11,6 +11,7 @@ import { issuePaths } from "./issuance/path-issue.ts";
 import { signPaths } from "./issuance/path-sign.ts";
 import { signVerbatimPaths } from "./issuance/path-sign-verbatim.ts";
 import { authoritiesOf } from "./issuers/authorities.ts";
+import { findIssuer } from "./issuers/issuer-row.ts";
 import { caPaths } from "./issuers/path-ca.ts";
 import { defaultPaths } from "./issuers/path-defaults.ts";
 import { importPaths } from "./issuers/path-import.ts";
@@ -74,6 +75,7 @@ function createBackend(): Backend {
     title: "Certificates (PKI)",
     help: "This backend is a certificate authority: it issues and revokes X.509 certificates, and serves CRLs and OCSP.",
     paths: [...SHARED_PATHS, ...crlPaths(crls).map(withRefusals)],
+    isMended: (storage, path) => Boolean(findIssuer(storage, /^issuer\/([^/]+)$/.exec(path)?.[1] ?? "/")?.keyId),
     missing: [
       {
         paths: ["unified-crl", "unified-ocsp", "issuer/+/unified-crl"],

@@ -7,7 +7,10 @@ import { type EngineTransactions, type MountInfo, refused } from "@strongroom/lo
 import { BRIDGE, type BridgeHooks, syncBridge } from "@strongroom/logical/bridge";
 import { StrongroomError } from "@strongroom/runtime";
 
-export type Services = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces" | "passwordPolicies">;
+export type Services = Pick<
+  CoreServices,
+  "dependencies" | "identities" | "mounts" | "namespaceKeys" | "namespaces" | "passwordPolicies"
+>;
 export type Context = Pick<SystemContext, "namespace" | "pacer" | "request">;
 
 export interface BridgedMount {

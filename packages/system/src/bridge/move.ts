@@ -5,6 +5,7 @@ import { formatTimestamp, invalid, JsonRow, type JsonValue, publicAddress, refus
 import { toHex } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import { withSlash } from "./bridged-mounts.ts";
+import { MOVE_OPEN } from "./move-conditions.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
 
@@ -29,6 +30,13 @@ function statePath({ namespaceKeys }: Services): SystemPath {
     ...ENDPOINT,
     pattern: "move",
     effect: "access",
+    conditions: {
+      kinds: [MOVE_OPEN],
+      search({ tx, add }) {
+        const move = findMove(namespaceKeys, tx);
+        if (move?.state === "open") add(MOVE_OPEN, { name: move.addresses[0] ?? "", sinceMs: move.openedMs });
+      },
+    },
     fields: {
       source: { type: "string", description: "The old server's cluster ID, a slash, and its namespace.", default: "" },
       addresses: {

@@ -1,12 +1,11 @@
 /** `sys/bridge` and `sys/bridge/sync`: what still depends on the old server, in a namespace and below it. */
+import { findMove } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { formatTimestamp, type JsonValue, type LogicalResponse } from "@strongroom/logical";
-import { BRIDGE, type Bridge, type ImportedObject, isOpen } from "@strongroom/logical/bridge";
-import { type Context, type Services, searchMounts, syncMounts, workOf } from "./bridged-mounts.ts";
-import { type Person, unenrolled } from "./unenrolled.ts";
-
-const OTHER_SOURCE = "it was imported from another server or mount than the bridge leads to";
+import { isOpen } from "@strongroom/logical/bridge";
+import { type Context, type Services, searchMounts, syncMounts } from "./bridged-mounts.ts";
+import { dependenceIn, eachNamespace, type ImportedMount } from "./dependence.ts";
 
 export function bridgeStatusPaths(services: Services): readonly SystemPath[] {
   const endpoint = { access: "sudo", run: "effect", reply: "envelope", fields: {} } as const;
@@ -21,7 +20,8 @@ export function bridgeStatusPaths(services: Services): readonly SystemPath[] {
         },
       },
       synopsis: "The bridge to the old server.",
-      description: "Lists the mounts that have a bridge or imported objects, and the people without a TOTP enrolment.",
+      description:
+        "Lists the open gaps, the mounts that have a bridge or imported objects, and the people without a TOTP enrolment.",
     }),
     defineSystemPath({
       ...endpoint,
@@ -42,54 +42,43 @@ export function bridgeStatusPaths(services: Services): readonly SystemPath[] {
   ];
 }
 
-async function status(services: Services, context: Context): Promise<LogicalResponse> {
+function status(services: Services, { namespace, request, pacer }: Context): Promise<LogicalResponse> {
   const { store } = services.dependencies;
-  const found = await searchMounts(services, context);
-  const mounts: JsonValue[] = [];
-  const people = new Map<string, Person[]>();
-  for (const mount of found.mounts) {
-    const { bridge, objects } = await workOf(services, context, mount).read(async (storage) => ({
-      bridge: BRIDGE.read(storage),
-      objects: await mount.hooks.imported(storage),
-    }));
-    if (bridge === undefined && objects.length === 0) continue;
-    mounts.push({ path: mount.path, type: mount.info.type, ...describe(bridge, objects, store.logTimeMs()) });
-    const users = objects.flatMap(({ aliasName: name }) => (name === undefined ? [] : [{ mount: mount.info, name }]));
-    people.set(mount.namespace.id, [...(people.get(mount.namespace.id) ?? []), ...users]);
-  }
-  const totp: JsonValue[] = [];
-  for (const namespace of found.namespaces) {
-    const prefix = namespace.path.slice(context.namespace.path.length);
-    const commands = requestCommands(store, namespace, { ...context.request, pacer: context.pacer });
-    for (const each of await commands.read((tx) => unenrolled(services, tx, people.get(namespace.id) ?? []))) {
-      totp.push({
-        mount: prefix + each.mount.path,
-        name: each.name,
-        entity_id: each.entityId,
-        method_id: each.methodId,
-      });
-    }
-  }
-  return { kind: "data", data: { mounts, totp_missing: totp, sealed: found.sealed } };
+  return requestCommands(store, namespace, { ...request, pacer }).read(async (tx) => {
+    const nowMs = store.logTimeMs();
+    const [mounts, gaps]: [Named[], Named[]] = [[], []];
+    const totp: JsonValue[] = [];
+    const sealed = await eachNamespace(services, tx, async (prefix) => {
+      const found = await dependenceIn(services, tx, nowMs);
+      for (const mount of found.mounts) mounts.push({ path: prefix + mount.info.path, ...describe(mount, nowMs) });
+      for (const { path, reason, bridged } of found.gaps) gaps.push({ path: prefix + path, reason, bridged });
+      for (const { mount, name, entityId, methodId } of found.unenrolled)
+        totp.push({ mount: prefix + mount.path, name, entity_id: entityId, method_id: methodId });
+    });
+    const move = findMove(services.namespaceKeys, tx);
+    const isMoving =
+      move?.state === "open" &&
+      (move.namespace.startsWith(namespace.path) || namespace.path.startsWith(move.namespace));
+    const data = { gaps: gaps.sort(byPath), mounts: mounts.sort(byPath), totp_missing: totp, sealed };
+    return { kind: "data", data: { ...data, move_open: isMoving } };
+  });
 }
 
-function describe(
-  bridge: Bridge | undefined,
-  objects: readonly ImportedObject[],
-  nowMs: number,
-): Record<string, JsonValue> {
-  const waiting = objects
-    .filter(({ dependence }) => dependence !== "")
-    .map(
-      ({ path, source, dependence }) => [path, bridge && source !== bridge.source ? OTHER_SOURCE : dependence] as const,
-    );
+type Named = { readonly path: string } & Readonly<Record<string, JsonValue>>;
+
+function byPath(a: Named, b: Named): number {
+  return a.path < b.path ? -1 : 1;
+}
+
+function describe({ info, bridge, objects, gaps }: ImportedMount, nowMs: number): Record<string, JsonValue> {
   return {
+    type: info.type,
     state: bridge === undefined ? "closed" : isOpen(bridge, nowMs) ? "open" : "expired",
     address: bridge?.address ?? "",
     until: bridge === undefined ? null : formatTimestamp(bridge.untilMs),
     last_sync: bridge?.syncedMs ? formatTimestamp(Math.floor(bridge.syncedMs)) : null,
     problems: bridge?.problems ?? [],
-    moved: objects.length - waiting.length,
-    waiting: new Map(waiting),
+    moved: objects.length - gaps.length,
+    waiting: new Map(gaps.map(({ path, reason }) => [path.slice(info.path.length), reason])),
   };
 }

@@ -9,7 +9,7 @@ export interface Person {
   readonly name: string;
 }
 
-interface Unenrolled extends Person {
+export interface Unenrolled extends Person {
   /** Empty for a user that has never logged in. */
   readonly entityId: string;
   readonly methodId: string;

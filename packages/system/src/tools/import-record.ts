@@ -81,6 +81,11 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
   ];
 }
 
+/** True if an import into the transaction's namespace has left its record. */
+export function hasImportRecord({ namespaceKeys }: Pick<CoreServices, "namespaceKeys">, tx: Transaction): boolean {
+  return namespaceKeys.view(tx, scopesOf(namespaceOf(tx)).system).exists(NAMES_PATH);
+}
+
 function namesIn(view: BarrierView): readonly string[] {
   const bytes = view.get(NAMES_PATH);
   return bytes === undefined ? [] : NAMES.decode(bytes).names;

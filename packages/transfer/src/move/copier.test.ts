@@ -3,6 +3,7 @@ import type { Api } from "@strongroom/client/commands";
 import { describe, expect, it } from "vitest";
 import { PacedApi } from "../paced-api.ts";
 import { Copier } from "./copier.ts";
+import { Gaps } from "./gaps.ts";
 import type { Inventory } from "./inventory.ts";
 import type { Body, Kind } from "./kind.ts";
 import { kindsIn } from "./mount-kinds.ts";
@@ -34,7 +35,15 @@ async function writesOf(method: string, body: Body, more: Partial<Kind> = {}): P
   const server = { address: "memory", namespace: undefined, tokenAdvice: "", rate: 1000 };
   const target = new PacedApi({ call, send: call }, server);
   const record = new ImportRecord(target, "source");
-  const ends = { source: target, target, from: nothing(), to: nothing(), record, clusterId: "source" };
+  const ends = {
+    source: target,
+    target,
+    from: nothing(),
+    to: nothing(),
+    record,
+    gaps: new Gaps(),
+    clusterId: "source",
+  };
   const backend = backendOf(CATALOGUE, { category: "auth", type: method }) ?? expect.unreachable();
   const kind = kindsIn(backend).find(({ path }) => path === "role/") ?? expect.unreachable();
   const place = { namespace: "", mount: "auth/m/", name: "web", path: "auth/m/role/web" };

@@ -9,11 +9,15 @@ export interface Gap {
 
 /** The gaps that the steps of one import find, besides the objects that the copier leaves out. */
 export class Gaps {
-  readonly reported: Map<string, Gap> = new Map();
+  /** Why the destination does not keep the gaps. */
+  problem: string | undefined;
+  /** The reasons of the gaps that the import has found, and that no operator has mended or dismissed. */
+  readonly open: Map<string, string> = new Map();
+  readonly reported: Gap[] = [];
   readonly #mended = new Set<string>();
 
   report(gap: Gap): void {
-    this.reported.set(gap.path, gap);
+    this.reported.push(gap);
   }
 
   /** Records that an object has its key or its secret here. `path` is the one at the source. */

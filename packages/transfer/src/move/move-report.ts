@@ -5,20 +5,23 @@ import { listed, outcomeReport, type PlanReport, planReport, type Report, reason
 import { isComplete, type Plan } from "../transfer.ts";
 import type { Difference } from "./compare-access.ts";
 import type { Copier, Ends, State } from "./copier.ts";
+import { credentialsOf } from "./credentials.ts";
 import type { Deletion } from "./deletions.ts";
+import { lostOf } from "./find-gaps.ts";
 import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
-import { type Item, secretsOf, without } from "./kind.ts";
-import { backendOfMount, unreadableIn } from "./mount-kinds.ts";
+import type { Item } from "./kind.ts";
 import type { MoveOutcome, MovePlan } from "./move.ts";
 import type { Affected } from "./other-effects.ts";
-import { command, isSet, writeCommand } from "./settings.ts";
+import { command, isSet } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 
 const ALL = Number.POSITIVE_INFINITY;
 const STILL_HERE = "Deleted at the source, and still here. -delete removes those that are as imported";
 
 const OTHER_EFFECTS = "Equal, but a client may have more access here. Change each, or name it with -accept";
+const GAPS = "Gaps, which hold up the cut-over until they are mended or dismissed";
+const KEEP_SOURCE = `\nKeep the old server until \`${command("bridge", "status")}\` lists no gap.\n`;
 
 export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const { ends, copier, secrets, certificates } = plan;
@@ -34,7 +37,7 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const report = planReport(withSettings({ ...secrets, unread }, ends, copier), table, counts);
   const changed = having(ends, copier, "changed").map(({ path }) => path);
   const kept = reasons(ends, copier, "different");
-  const credentials = credentialsOf(ends, copier);
+  const credentials = commandsOf(ends, copier);
   const doomed = doomedBy(plan);
   const staying = plan.deletions.filter(({ kept: reason }) => !plan.deletes || reason !== undefined);
   const uncompared = notCompared(ends, copier);
@@ -118,6 +121,9 @@ export function moveReport(
       ...(ends.record.problem === undefined
         ? []
         : [["the record for -replace was not kept", ends.record.problem] as const]),
+      ...(ends.gaps.problem === undefined
+        ? []
+        : [["the gaps were not stored, so cut-over will not know them", ends.gaps.problem] as const]),
     ]),
   };
   const gained = access.gains.length + usable.size > 0;
@@ -131,13 +137,14 @@ export function moveReport(
     open === 0 &&
     !gained &&
     !hidesLifetimes &&
-    (carriage === undefined || ends.gaps.reported.size === 0);
+    (carriage === undefined || ends.gaps.open.size === 0);
   const base = outcomeReport(plan, outcome, { complete, reasons: kept });
-  const credentials = credentialsOf(ends, copier);
+  const credentials = commandsOf(ends, copier);
   const paused = [...ends.from.items.values()]
     .filter((item) => item.selected && copier.found(item)?.body["paused"] === true)
     .map(({ path }) => path);
-  const paths = (test: (item: Item) => boolean): string[] => equal.filter(test).map(({ path }) => path);
+  const paths = (test: (item: Item) => boolean): string[] =>
+    equal.filter((item) => test(item) && !ends.gaps.isMended(item.path)).map(({ path }) => path);
   const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
     `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
   const verdict = verdictOf({
@@ -157,6 +164,7 @@ export function moveReport(
     certificates: certificates.copied,
     credentials: Object.fromEntries(credentials),
     paused,
+    gaps: Object.fromEntries(ends.gaps.open),
     access: { ...access, unrestricted: Object.fromEntries(usable), verdict },
   };
   const subjects = access.by_source + access.by_evaluator;
@@ -179,6 +187,8 @@ export function moveReport(
       listed("Access lost", access.losses.map(line)),
       listed("ERROR: access gained", access.gains.map(line)),
       listed("ERROR: logins and issuers that work here without a restriction of the source", reasonLines(usable)),
+      carriage === undefined ? "" : listed(GAPS, [...ends.gaps.open.keys()]),
+      ends.gaps.open.size + credentials.size + plan.leftOut.length === 0 ? "" : KEEP_SOURCE,
     ].join("");
   return { report: { body: { data }, table }, complete, gained };
 }
@@ -220,7 +230,7 @@ function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
   const whatOf = ({ kind, mount }: Item): string =>
     mount === "sys/" || mount === "identity/" ? kind.what : `${kind.what} of ${mount}`;
   const groups = Map.groupBy(
-    having(ends, copier, "left out"),
+    having(ends, copier, "left out").filter(({ path }) => !ends.gaps.isMended(path)),
     (item) => `${whatOf(item)}\n${copier.results.get(item.path)?.reason}`,
   );
   const leftOut: LeftOut[] = [...groups].map(([key, items]) => {
@@ -243,12 +253,6 @@ function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
   return { ...secrets, leftOut, refused, unread: new Map([...ends.from.unread, ...secrets.unread]) };
 }
 
-/** The settings of an object that its copy lacks. */
-function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly string[] {
-  const hasOtherId = keepIds && item.kind.withId !== undefined && (copier.found(item) ?? item).id !== item.id;
-  return [...(copier.results.get(item.path)?.lost ?? []), ...(item.lost ?? []), ...(hasOtherId ? ["id"] : [])];
-}
-
 /** The settings of a mount whose effect at the source is unknown. */
 function unknownOf({ kind, body }: Item): readonly string[] {
   return kind.stage !== "mount" ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
@@ -267,32 +271,13 @@ function notCompared(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
     const reason = `It inherits ${names.join(", ")} from the source's configuration, and ${hidden.join(" and ")} did not show that`;
     return names.length === 0 ? [] : [[item.path, reason] as const];
   });
-  return new Map([...mounts, ...ends.from.unknown, ...ends.to.unknown, ...ends.to.unread]);
+  const above = "The import sees no group and no MFA enforcement there, which may restrict the clients of this one";
+  const parents = ends.source.inNamespace ? [[`the namespaces above ${ends.source.namespace}/`, above] as const] : [];
+  return new Map([...mounts, ...parents, ...ends.from.unknown, ...ends.to.unknown, ...ends.to.unread]);
 }
 
-/** The command for each credential that the source does not hand out, by the path here. */
-function credentialsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
-  const credentials = new Map<string, string>();
-  for (const item of having(ends, copier, "new", "changed", "equal", "different", "failed")) {
-    const { kind, body } = item;
-    const here = copier.found(item) ?? item;
-    const secrets = secretsOf(item);
-    // An object that was refused may only lack its secrets, so its command has all settings.
-    const isRefused = copier.results.get(item.path)?.state === "failed";
-    if (isRefused && secrets.length === 0) continue;
-    const settings = Object.entries(
-      without(here.body, [...(kind.computed ?? []), "id", "type", "namespace_id", "namespace_path"]),
-    );
-    const others =
-      kind.replacesAll || isRefused
-        ? Object.fromEntries(settings.filter(([, value]) => isSet(value) || value === false))
-        : {};
-    const text =
-      kind.credential?.(body, here) ?? (secrets.length > 0 ? writeCommand(here.path, others, secrets) : undefined);
-    if (text !== undefined) credentials.set(here.path, text);
-    const backend = kind.stage === "mount" ? backendOfMount(ends.catalogue, item) : undefined;
-    for (const [path, fields] of backend ? unreadableIn(backend) : [])
-      credentials.set(mountPathOf(item) + path, writeCommand(mountPathOf(item) + path, {}, fields));
-  }
-  return credentials;
+/** The command for each credential that an operator must enter, by the path here. */
+function commandsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
+  const missing = credentialsOf(ends, copier).filter(({ isMended }) => !isMended);
+  return new Map(missing.map(({ path, command: text }) => [path, text]));
 }

@@ -26,6 +26,7 @@ import { ISSUERS } from "./mount-kinds.ts";
 import { type Affected, otherEffects } from "./other-effects.ts";
 import { ImportRecord } from "./record.ts";
 import { RecordedTarget } from "./recorded-target.ts";
+import { markUnfinished, storeGaps } from "./store-gaps.ts";
 import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
 
 export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" | "keepIds"> {
@@ -134,6 +135,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const copier = new Copier(ends, { plans: false });
   const carriage = plan.complete && new Carriage(plan.complete, { ends, copier, plans: false, progress });
   await carriage?.open();
+  await markUnfinished(plan);
   const bar = progress(
     "Copying settings",
     ends.from.items.size - itemsOf(ends, "last").length + deletions.filter(({ kept }) => kept === undefined).length,
@@ -215,6 +217,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const access = await compareAccess(ends, copier);
   await carriage?.finish(plan.secrets, secrets);
   const outcome = { copier, secrets, bridge, certificates, deleter, disabled, exposed, access, carriage };
+  await storeGaps(plan, outcome);
   await carriage?.prove();
   return outcome;
 }

@@ -40,6 +40,7 @@ export class ImportRecord {
   readonly #prefix: string;
   readonly #shards = new Map<string, Map<string, Imported>>();
   readonly #changed = new Set<string>();
+  readonly #added = new Set<string>();
 
   /** `source` names the source and its namespace. Each source has a record of its own. */
   constructor(api: PacedApi, source: string) {
@@ -100,10 +101,16 @@ export class ImportRecord {
     return this.#shards.get(shardOf(path))?.get(path);
   }
 
+  /** True if this run has made the entry. */
+  isNew(path: string): boolean {
+    return this.#added.has(path);
+  }
+
   set(path: string, imported: Imported | undefined): void {
     if (JSON.stringify(this.get(path)) === JSON.stringify(imported)) return;
     const name = shardOf(path);
     const shard = this.#shards.get(name) ?? new Map<string, Imported>();
+    if (imported?.base !== undefined && !shard.has(path)) this.#added.add(path);
     if (imported === undefined) shard.delete(path);
     else shard.set(path, imported);
     this.#shards.set(name, shard);

@@ -6,7 +6,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { EXIT_INCOMPLETE } from "../audit/records.ts";
-import { currentReport, waitingLines } from "./report.ts";
+import { currentReport, problemLines, waitingLines } from "./report.ts";
 import { callInRoot } from "./root-api.ts";
 
 export const bridgeClose: Command = defineCommand({
@@ -29,8 +29,7 @@ The token is not revoked, since other mounts may use it. Revoke it at the old se
       const open = (await currentReport(new ServerApi(connection), mounts)).mounts.filter(
         ({ state }) => state === "open",
       );
-      const problems = open.flatMap(({ path, problems: texts }) => texts.map((text) => `${path}: ${text}`));
-      const left = listed("Depends on the old server", waitingLines(open)) + listed("Problems", problems);
+      const left = listed("Depends on the old server", waitingLines(open)) + listed("Problems", problemLines(open));
       if (left !== "")
         throw new LocalError(`The bridge stays open. To close it anyway, add -force.\n${left.trimEnd()}`);
     }

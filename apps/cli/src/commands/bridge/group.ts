@@ -5,6 +5,10 @@ export const BRIDGE_COMMANDS: Commands = {
     summary: "Stop asking the old server",
     load: async () => (await import("./close.ts")).bridgeClose,
   },
+  "bridge dismiss": {
+    summary: "Accept that something stays at the old server",
+    load: async () => (await import("./dismiss.ts")).bridgeDismiss,
+  },
   "bridge open": {
     summary: "Accept the credentials of the old server",
     load: async () => (await import("./open.ts")).bridgeOpen,

@@ -1,6 +1,6 @@
 /** The response of `sys/bridge`, for the commands that show or depend on it. */
 import type { Api } from "@strongroom/client/commands";
-import { listed } from "@strongroom/transfer";
+import { listed, UNFINISHED } from "@strongroom/transfer";
 import { apiPath } from "../../http/api-path.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
@@ -15,7 +15,16 @@ interface MountReport {
   readonly waiting: Readonly<Record<string, string>>;
 }
 
+interface Gap {
+  readonly path: string;
+  readonly reason: string;
+  /** An open bridge serves its clients. */
+  readonly bridged: boolean;
+}
+
 export type BridgeReport = {
+  readonly gaps: readonly Gap[];
+  readonly move_open: boolean;
   readonly mounts: readonly MountReport[];
   readonly totp_missing: readonly Readonly<Record<"entity_id" | "method_id" | "mount" | "name", string>>[];
   readonly sealed: readonly string[];
@@ -37,37 +46,67 @@ export async function currentReport(api: Api, places: readonly string[]): Promis
 
 export async function storedReport(api: Api, places: readonly string[]): Promise<BridgeReport> {
   const { json } = await api.call({ method: "GET", path: "sys/bridge" });
-  const { mounts, totp_missing: totp, sealed } = (json?.data ?? {}) as BridgeReport;
+  const data = (json?.data ?? {}) as Omit<BridgeReport, "gaps"> & Partial<BridgeReport>;
+  const { mounts, totp_missing: totp, sealed, gaps = gapsOfRelease4(mounts) } = data;
   const prefixes = places.map((place) => `${apiPath(place)}/`.replace(/^\/$/, ""));
   const isSelected = (path: string): boolean => places.length === 0 || prefixes.some((each) => path.startsWith(each));
+  const overlaps = (path: string): boolean => isSelected(path) || prefixes.some((each) => each.startsWith(path));
+  const people = totp.filter(({ mount }) => isSelected(mount));
+  const concerns = ({ path }: Gap): boolean =>
+    path.endsWith(UNFINISHED)
+      ? overlaps(path.slice(0, -UNFINISHED.length))
+      : isSelected(`${path}/`) || people.some(({ method_id: id }) => path.endsWith(`/${id}`));
   return {
+    gaps: gaps.filter(concerns),
+    move_open: data.move_open,
     mounts: mounts.filter(({ path }) => isSelected(path)),
-    totp_missing: totp.filter(({ mount }) => isSelected(mount)),
-    sealed: sealed.filter((path) => isSelected(path) || prefixes.some((each) => each.startsWith(path))),
+    totp_missing: people,
+    sealed: sealed.filter(overlaps),
   };
+}
+
+/** A server of release 0.4.0 stores no gaps. */
+function gapsOfRelease4(mounts: readonly MountReport[]): readonly Gap[] {
+  return mounts.flatMap(({ path, state, waiting }) =>
+    Object.entries(waiting).map(([name, reason]) => ({ path: path + name, reason, bridged: state === "open" })),
+  );
 }
 
 export function waitingLines(mounts: readonly MountReport[]): readonly string[] {
   return mounts.flatMap(({ path, waiting }) => Object.entries(waiting).map(([name, why]) => `${path}${name}: ${why}`));
 }
 
-/** Lists what makes clients fail here: credentials without a bridge, problems of a bridge, and missing enrolments. */
-export function hazardsText({ mounts, totp_missing: totp, sealed }: BridgeReport): string {
+/** Returns what makes clients fail here, and the namespaces that may hide more of it. */
+export function hazardsOf({ gaps, mounts, sealed }: BridgeReport): Record<"against" | "doubts", readonly string[]> {
+  return {
+    against: [...gaps.filter(({ bridged }) => !bridged).map(lineOf), ...problemLines(mounts)],
+    doubts: sealed.map((path) => `${path} is sealed`),
+  };
+}
+
+/** Lists the gaps, the problems of bridges, and the missing enrolments. */
+export function dependenceText({ gaps, mounts, totp_missing: totp, sealed }: BridgeReport): string {
   const people = totp.map(({ mount, name, entity_id: entity, method_id: method }) =>
     entity === ""
       ? `${name} at ${mount}: has no entity yet`
       : `${name} at ${mount}: entity_id=${entity} method_id=${method}`,
   );
+  const { bridged = [], missing = [] } = Object.groupBy(gaps, (gap) => (gap.bridged ? "bridged" : "missing"));
   return [
-    listed(
-      "Problems",
-      mounts.flatMap(({ path, problems }) => problems.map((text) => `${path}: ${text}`)),
-      ALL,
-    ),
-    listed("Refused here, because no bridge is open", waitingLines(mounts.filter(({ state }) => state !== "open"))),
+    listed("Depends on the old server, through the bridge", bridged.map(lineOf)),
+    listed("Only at the old server. Mend each, or name it to `strongroom bridge dismiss`", missing.map(lineOf), 100),
+    listed("Problems", problemLines(mounts), ALL),
     listed("Not enrolled in TOTP here (identity/mfa/method/totp/admin-generate)", people),
     listed("Sealed, and not examined", sealed),
   ].join("");
+}
+
+function lineOf({ path, reason }: Gap): string {
+  return `${path}: ${reason}`;
+}
+
+export function problemLines(mounts: readonly MountReport[]): readonly string[] {
+  return mounts.flatMap(({ path, problems }) => problems.map((text) => `${path}: ${text}`));
 }
 
 export function reportText(report: BridgeReport): string {
@@ -85,7 +124,6 @@ export function reportText(report: BridgeReport): string {
     rows.length === 0
       ? "No mount has a bridge, or imported users, roles or keys.\n"
       : table(["Mount", "Bridge", "Until", "Compared", "Moved", "Waiting"], rows),
-    listed("Depends on the old server", waitingLines(mounts.filter(({ state }) => state === "open"))),
-    hazardsText(report),
+    dependenceText(report),
   ].join("");
 }

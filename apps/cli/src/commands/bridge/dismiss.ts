@@ -1,0 +1,25 @@
+import { listed } from "@strongroom/transfer";
+import { type Command, defineCommand } from "../../command.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print } from "../../output/output.ts";
+
+export const bridgeDismiss: Command = defineCommand({
+  usage: "[options] PATH…",
+  description: `Accepts that something stays at the old server, and is lost with it. The gap then no longer holds up \`cut-over\`, \`bridge status\` and \`bridge close\`. A later import opens it again only if its reason has changed.
+
+Each PATH is a gap as \`bridge status\` names it. With a slash at the end it stands for the gaps that this folder has now. The token needs sudo on sys/import-record/gaps/dismiss.
+
+  strongroom bridge dismiss auth/userpass/users/former
+  strongroom bridge dismiss totp/keys/`,
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
+  positional: { min: 1, max: Number.POSITIVE_INFINITY },
+  async run(context, { flags, positional: paths }) {
+    const format = formatFrom(context, flags.format);
+    const request = { method: "PUT", path: "sys/import-record/gaps/dismiss", body: JSON.stringify({ paths }) } as const;
+    const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
+    const dismissed = (body.data?.["dismissed"] ?? []) as readonly string[];
+    return print(context, format, { body, table: () => listed("Dismissed", dismissed, dismissed.length).trimStart() });
+  },
+});

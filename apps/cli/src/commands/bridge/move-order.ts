@@ -1,0 +1,81 @@
+/** The steps of a complete move that must precede its cut-over: a recent snapshot that was proven, and a source that is down. */
+import { HttpClient } from "@strongroom/network/http";
+import { asError, fromUtf8, trimEnd, type Verdict, verdictOf } from "@strongroom/runtime";
+
+/** The response of `sys/move`. */
+export interface MoveStatus {
+  readonly source: string;
+  readonly addresses: readonly string[];
+  readonly ca_cert: string;
+  readonly namespace: string;
+  readonly proof: { readonly snapshot_time: string } | null;
+}
+
+interface Options {
+  readonly nowMs: number;
+  /** The operator vouches for the nodes whose state is unknown. */
+  readonly assumeStopped: boolean;
+  readonly acceptOldSnapshot: boolean;
+}
+
+interface NodeState {
+  readonly state: "sealed" | "stopped" | "unsealed" | "unknown";
+  readonly text: string;
+}
+
+/** A rehearsal's snapshot lacks what clients have written since. */
+const SNAPSHOT_AGE_MAX_MS = 3_600_000;
+const TIMEOUT_MS = 5000;
+
+/** Says whether this cluster may take the leases, and what was seen at each node of the source. */
+export async function checkOrder(
+  move: MoveStatus,
+  { nowMs, assumeStopped, acceptOldSnapshot }: Options,
+): Promise<{ readonly verdict: Verdict; readonly seen: readonly string[] }> {
+  const nodes = await Promise.all(move.addresses.map((address) => stateOf(address, move)));
+  const having = (...states: readonly NodeState["state"][]): string[] =>
+    nodes.filter(({ state }) => states.includes(state)).map(({ text }) => text);
+  const against = having("unsealed").map(
+    (text) => `${text}, and would end each leased credential at its old expiry. Seal or stop it`,
+  );
+  const doubts = (assumeStopped ? [] : having("unknown")).map(
+    (text) => `${text}. If that node is sealed or stopped, add -assume-stopped`,
+  );
+  const time = move.proof?.snapshot_time;
+  if (time === undefined) against.unshift("The last import has not reached its end: repeat `import -complete`");
+  else if (nowMs - Date.parse(time) > SNAPSHOT_AGE_MAX_MS && !acceptOldSnapshot) {
+    doubts.unshift(
+      `The snapshot of ${time} is more than an hour old. Repeat \`import -complete\`, or add -accept-old-snapshot if no client has reached the old server since`,
+    );
+  }
+  const verdict = verdictOf({ against: against.length > 0 ? [...against, ...doubts] : [], doubts });
+  return { verdict, seen: having("sealed", "stopped", "unknown") };
+}
+
+/** Only a refused connection shows that a node is stopped. One that is silent may be running behind a firewall. */
+async function stateOf(address: string, { source, ca_cert: ca }: MoveStatus): Promise<NodeState> {
+  const name = trimEnd(address, "/");
+  const http = new HttpClient({ keepsConnections: false });
+  try {
+    const { status, body } = await http.send({
+      method: "GET",
+      url: `${name}/v1/sys/seal-status`,
+      ...(ca !== "" && { tls: { ca } }),
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    });
+    const { sealed, cluster_id: id } = (status === 200 ? JSON.parse(fromUtf8(body)) : {}) as Record<string, unknown>;
+    if (sealed === true) return { state: "sealed", text: `${name} is sealed` };
+    if (sealed !== false) return { state: "unknown", text: `${name} answers with status ${status}, and shows no seal` };
+    return typeof id === "string" && !source.startsWith(`${id}/`)
+      ? { state: "unknown", text: `${name} leads to another cluster now` }
+      : { state: "unsealed", text: `${name} answers unsealed` };
+  } catch (error) {
+    return isRefused(error)
+      ? { state: "stopped", text: `${name} refuses connections` }
+      : { state: "unknown", text: `${name} shows no seal: ${asError(error).message}` };
+  }
+}
+
+function isRefused(error: unknown): boolean {
+  return error instanceof Error && (("code" in error && error.code === "ECONNREFUSED") || isRefused(error.cause));
+}

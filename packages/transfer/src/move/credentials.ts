@@ -1,0 +1,48 @@
+/** The credentials that the source does not hand out, each with the command that enters it here. */
+import type { Copier, Ends } from "./copier.ts";
+import { mountPathOf } from "./inventory.ts";
+import { type Item, secretsOf, without } from "./kind.ts";
+import { backendOfMount, unreadableIn } from "./mount-kinds.ts";
+import { isSet, writeCommand } from "./settings.ts";
+
+export interface Credential {
+  /** The path at the destination. */
+  readonly path: string;
+  /** The object at the source. For settings that no read shows, it is their mount. */
+  readonly item: Item;
+  readonly command: string;
+  /** The import has brought it from the snapshot. */
+  readonly isMended: boolean;
+}
+
+const STATES = ["new", "changed", "equal", "different", "failed"];
+
+export function credentialsOf({ from, catalogue, gaps }: Ends, copier: Copier): readonly Credential[] {
+  const credentials: Credential[] = [];
+  for (const item of from.items.values()) {
+    const state = copier.results.get(item.path)?.state ?? "";
+    if (!item.selected || !STATES.includes(state)) continue;
+    const { kind, body } = item;
+    const here = copier.found(item) ?? item;
+    const secrets = secretsOf(item);
+    // An object that was refused may only lack its secrets, so its command has all settings.
+    const isRefused = state === "failed";
+    if (isRefused && secrets.length === 0) continue;
+    const settings = Object.entries(
+      without(here.body, [...(kind.computed ?? []), "id", "type", "namespace_id", "namespace_path"]),
+    );
+    const others =
+      kind.replacesAll || isRefused
+        ? Object.fromEntries(settings.filter(([, value]) => isSet(value) || value === false))
+        : {};
+    const command =
+      kind.credential?.(body, here) ?? (secrets.length > 0 ? writeCommand(here.path, others, secrets) : undefined);
+    if (command !== undefined) credentials.push({ path: here.path, item, command, isMended: gaps.isMended(item.path) });
+    const backend = kind.stage === "mount" ? backendOfMount(catalogue, item) : undefined;
+    for (const [route, fields] of backend ? unreadableIn(backend) : []) {
+      const path = mountPathOf(item) + route;
+      credentials.push({ path, item, command: writeCommand(path, {}, fields), isMended: gaps.isMended(path) });
+    }
+  }
+  return credentials;
+}

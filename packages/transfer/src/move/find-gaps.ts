@@ -1,0 +1,134 @@
+/** Turns what an import has left out, withheld or failed to copy into gaps. Paths are those of the destination. */
+import type { Copier, Ends } from "./copier.ts";
+import { credentialsOf } from "./credentials.ts";
+import type { Gap } from "./gaps.ts";
+import { mountPathOf } from "./inventory.ts";
+import { type Body, type Item, secretsOf } from "./kind.ts";
+import { ISSUERS } from "./mount-kinds.ts";
+import type { MoveOutcome, MovePlan } from "./move.ts";
+import { isSet } from "./settings.ts";
+import { TRANSIT_KEYS } from "./transit-keys.ts";
+
+export interface FoundGap extends Gap {
+  /** A write to the path mends the gap if it has one of these fields. With an empty list, any write does. */
+  readonly mendedBy?: readonly string[];
+  /** The import cannot see whether an operator has entered it. True if the object is new, so that none can have. */
+  readonly isUnentered?: boolean;
+}
+
+const NAMES_SHOWN = 3;
+
+/** Returns the gaps, and the paths of the credentials that have come from the snapshot. */
+export async function findGaps(
+  plan: MovePlan,
+  outcome: MoveOutcome,
+): Promise<{ readonly open: readonly FoundGap[]; readonly mended: readonly string[] }> {
+  const { ends } = plan;
+  const { copier } = outcome;
+  const open: FoundGap[] = [];
+  const mended: string[] = [];
+  for (const { path, item, command, isMended } of credentialsOf(ends, copier)) {
+    const isOfMount = item.kind.stage === "mount";
+    const name = isOfMount ? path : nameOf(item, copier);
+    if (isMended) mended.push(name);
+    if (isMended || isTrackedThere(item) || (isOfMount && (await lacks(ends, path)))) continue;
+    const fields = [...(isOfMount ? [] : secretsOf(item)), ...fieldsIn(command)];
+    const isUnentered = ends.record.isNew(item.path) && plan.copier.results.get(item.path)?.state !== "equal";
+    const reason = command.includes(": ") ? command : `Its credential did not move: ${command}`;
+    open.push({ path: name, reason, isUnentered, ...(fields.length > 0 && { mendedBy: fields }) });
+  }
+  const issuersKeys = await keysOfIssuers(ends);
+  for (const item of ends.from.items.values()) {
+    const isReserved = item.kind === TRANSIT_KEYS && !outcome.bridge.has(`${item.path}/reservation`);
+    const isCovered = isReserved || issuersKeys.has(item.path) || ends.gaps.isMended(item.path);
+    if (item.selected) open.push(...gapsOf(item, outcome, { ends, isCovered }));
+  }
+  const unread = [...ends.from.unread, ...plan.secrets.unread];
+  open.push(...unread.map(([path, why]) => ({ path, reason: `The source did not show it: ${why}` })));
+  return { open: [...open, ...gapsInContents(plan, outcome)], mended };
+}
+
+/** Returns the settings of an object that its copy lacks. */
+export function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly string[] {
+  const hasOtherId = keepIds && item.kind.withId !== undefined && (copier.found(item) ?? item).id !== item.id;
+  return [...(copier.results.get(item.path)?.lost ?? []), ...(item.lost ?? []), ...(hasOtherId ? ["id"] : [])];
+}
+
+/** `isCovered`: if the object is left out, another gap stands for it, or it has come from the snapshot. */
+function gapsOf(
+  item: Item,
+  { copier, disabled }: MoveOutcome,
+  { ends, isCovered }: { readonly ends: Ends; readonly isCovered: boolean },
+): readonly FoundGap[] {
+  const path = nameOf(item, copier);
+  const { state, reason = "" } = copier.results.get(item.path) ?? {};
+  if (state === "left out") {
+    // An operator creates such an object by hand. For any other, the next import decides.
+    const byHand = reason === item.kind.obstacle?.(item.body, item) && { mendedBy: [], isUnentered: false };
+    return isCovered ? [] : [{ path, reason: `Left out (${item.kind.what}). ${reason}`, ...byHand }];
+  }
+  if (state === "withheld") return [{ path, reason: `Withheld. ${reason}. Remove the cause, and import again` }];
+  if (state === "failed") return [{ path, reason: `The import failed: ${reason}` }];
+  const lost = state === "different" ? [] : lostOf(item, ends, copier);
+  // The object's own path may have a gap that a credential mends.
+  return [
+    ...(disabled.has(item.path) ? [{ path: `${path}/disabled`, reason: disabled.get(item.path) ?? "" }] : []),
+    ...(lost.length > 0 ? [{ path: `${path}/settings`, reason: `The copy lacks ${lost.join(", ")}` }] : []),
+  ];
+}
+
+/** A mount may have a million secrets or certificates, so one gap stands for all that failed. */
+function gapsInContents(plan: MovePlan, { secrets, certificates }: MoveOutcome): readonly Gap[] {
+  const mounts = [...plan.ends.from.kvMounts.map(({ path }) => path), ...plan.certificates.map(({ mount }) => mount)];
+  const failed = [...secrets.failed.keys(), ...certificates.failed.keys()];
+  const lossy = secrets.lost.flatMap(({ names }) => names);
+  return mounts.flatMap((mount) => {
+    const inMount = (paths: readonly string[]): readonly string[] => paths.filter((path) => path.startsWith(mount));
+    const orphans = certificates.leftOut.filter(({ what }) => what.endsWith(` ${mount}`)).flatMap(({ names }) => names);
+    const kinds = [
+      ["failed-copies", "Not copied. Remove the cause, and import again", inMount(failed)],
+      ["lost-settings", "The copies lack settings that Strongroom does not have", inMount(lossy)],
+      ["foreign-certificates", "Left out, because no issuer of the mount has signed them", orphans],
+    ] as const;
+    return kinds.flatMap(([name, reason, names]) =>
+      names.length === 0 ? [] : { path: mount + name, reason: `${reason}: ${someOf(names)}` },
+    );
+  });
+}
+
+function someOf(names: readonly string[]): string {
+  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : "";
+  return names.toSorted().slice(0, NAMES_SHOWN).join(", ") + more;
+}
+
+function nameOf(item: Item, copier: Copier): string {
+  if (item.kind.stage === "mount") return mountPathOf(item).slice(0, -1);
+  const here = copier.found(item) ?? item;
+  return item.kind.deletionPath?.(here) ?? here.path;
+}
+
+/** The destination itself knows which users, roles and people lack their passwords, secret IDs and enrolments. */
+function isTrackedThere({ kind }: Item): boolean {
+  return kind.bridged === true || kind.path === "mfa/method/totp/";
+}
+
+function fieldsIn(command: string): readonly string[] {
+  return command.split(" ").flatMap((word) => (word.endsWith("=@FILE") ? word.slice(0, word.indexOf("=")) : []));
+}
+
+/** True if the source says that it has no such settings, as an SSH mount without a CA does. */
+async function lacks({ source }: Ends, path: string): Promise<boolean> {
+  const { status, refusal } = await source.send({ method: "GET", path });
+  return status === 400 && /haven't been configured|no default issuer/.test(String(refusal?.errors));
+}
+
+/** Returns the paths of the private keys that belong to an issuer. The issuer's gap stands for its key. */
+async function keysOfIssuers({ source, from }: Ends): Promise<ReadonlySet<string>> {
+  const paths = new Set<string>();
+  for (const { kind, body, mount, name } of from.items.values()) {
+    if (kind !== ISSUERS || body["has_key"] !== true) continue;
+    const data: Body = (await source.send({ method: "GET", path: `${mount}issuer/${name}` })).json?.data ?? {};
+    if (isSet(data["key_id"])) paths.add(`${mount}keys/${String(data["key_id"])}`);
+  }
+  return paths;
+}
