@@ -72,6 +72,7 @@ export {
 } from "./membership/join-token.ts";
 export type { MembershipParts } from "./membership/manager.ts";
 export { isCaughtUp, MembershipError, MembershipManager } from "./membership/manager.ts";
+export { beginSwap, completeSwap, hasUnfinishedSwap, SWAP_WORK } from "./offline/directory-swap.ts";
 export { inspectSnapshot, peekSnapshot } from "./offline/inspect.ts";
 export type { RestoreOptions } from "./offline/restore.ts";
 export { restoreSnapshot } from "./offline/restore.ts";
@@ -159,7 +160,7 @@ export type { Instant } from "./state/log-clock.ts";
 export { membershipMutation } from "./state/membership-change.ts";
 export type { MemoryGenerationsOptions } from "./state/memory-generations.ts";
 export { MemoryGenerations } from "./state/memory-generations.ts";
-export { whileNodeStands } from "./state/node-lock.ts";
+export { DirectoryInUseError, whileNodeStands } from "./state/node-lock.ts";
 export type { NodeRecord } from "./state/node-record.ts";
 export { decodeNodeRecord, demotedNodeKey, encodeNodeRecord, nodeKey, removedNodeKey } from "./state/node-record.ts";
 export type { SnapshotTrailer } from "./state/origin.ts";

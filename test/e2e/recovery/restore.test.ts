@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { LocalCluster, LocalNode } from "@strongroom/cli";
+import { run } from "@strongroom/cli/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { createCluster } from "../local-cluster.ts";
@@ -178,5 +179,29 @@ describe("a restore", () => {
     await cluster.startNode(0);
     await cluster.openNode(0);
     for (const name of ["saved", "new", "by-0", "by-1", "by-2", "last"]) expect(await read(0, name)).toBe(name);
+  });
+
+  it("in place waits for the server to stop, keeps the old node, and takes a survivor from a pipe", async () => {
+    const { dataDir } = node(0);
+    const recover = ["operator", "raft", "recover", "-in-place", "-skip-unusable", dataDir];
+    await put(0, "in-place");
+    const locked = await run(recover);
+    expect([locked.code, locked.err]).toEqual([1, expect.stringMatching(/is locked.*Stop that server[^\n]*\n$/)]);
+    await cluster.kill(0);
+    const before = readdirSync(dataDir).sort();
+    const file = join(directory, "piped.snap");
+    execCli("save", `-data-dir=${dataDir}`, file);
+    const input = readFileSync(file);
+    expect(await run(["operator", "raft", "snapshot", "inspect", "-"], { input })).toMatchObject({ code: 0 });
+    const copy = `-data-dir=${join(directory, "piped")}`;
+    const restored = await run(["operator", "raft", "snapshot", "restore", "-accept-unsigned", copy, "-"], { input });
+    expect(restored).toMatchObject({ code: 0, err: "" });
+
+    const { out } = await run([...recover, "-format=json", "-"], { input });
+    expect(JSON.parse(out)).toMatchObject({ survivors: [{ source: dataDir }, { source: "-" }], unusable: [] });
+    expect(readdirSync(JSON.parse(out).old_directory).sort()).toEqual(before);
+    await cluster.startNode(0);
+    await cluster.openNode(0);
+    expect(await read(0, "in-place")).toBe("in-place");
   });
 });

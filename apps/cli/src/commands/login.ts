@@ -7,7 +7,7 @@ import { storeToken } from "../http/token-file.ts";
 import type { Context } from "../input/context.ts";
 import { dataMembers } from "../input/data-arguments.ts";
 import { findVariable } from "../input/environment.ts";
-import { readInputText } from "../input/text-input.ts";
+import { readInputSecret } from "../input/text-input.ts";
 import { LOGIN_USAGES, loadLoginMethod } from "../login/methods.ts";
 import { completeLogin } from "../login/mfa-prompt.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../output/format.ts";
@@ -96,7 +96,7 @@ async function tokenFrom(context: Context, positional: readonly string[]): Promi
   const [given] = positional;
   if (positional.length > 1) throw new LocalError("Give one token, or none to be prompted for it.");
   if (given === undefined) return present(await terminal.promptHidden("Token (will be hidden): "));
-  if (given === "-") return present(await readInputText(context, "the token"));
+  if (given === "-") return present(await readInputSecret(context, "the token"));
   if (terminal.interactive && !/^token=(?:@|-$)/.test(given)) {
     terminal.error(
       "WARNING! A token given as an argument stays in the shell's history. Leave it out to be prompted for it.\n",

@@ -29,6 +29,38 @@ const sent = async (args: readonly string[], options = {}) => {
   return harness.seen.at(-1)?.body ?? err;
 };
 
+describe("a dash for a secret", () => {
+  const typed = { inputIsTerminal: true, typed: "Tulip-42", input: "Tulip-42\n" };
+
+  it("prompts at a terminal, hides the input and drops the Enter", async () => {
+    const { err } = await write(["password=-"], typed);
+    expect(harness.seen.at(-1)?.body).toBe('{"password":"Tulip-42"}');
+    expect(err).toBe("Enter the value of password (will be hidden): ");
+  });
+
+  it("writes nothing if nothing is typed, and keeps each byte of a pipe", async () => {
+    expect(await sent(["password=-"], { ...typed, typed: "" })).toContain("Nothing was entered");
+    expect(await sent(["password=-"], { input: "Tulip-42\n" })).toBe('{"password":"Tulip-42\\n"}');
+  });
+
+  it.each([
+    "login -",
+    "login token=-",
+    "login -method=userpass username=a password=-",
+    "unwrap -",
+    "token lookup -",
+    "token renew -",
+    "token revoke -",
+    "token capabilities - p",
+    "operator unseal -",
+    "operator generate-root -otp=a -decode=-",
+  ])("prompts in %s", async (line) => {
+    const { err } = await harness.run(line.split(" "), typed);
+    expect(err).toContain("(will be hidden): ");
+    expect(err).not.toContain("Ctrl-D");
+  });
+});
+
 describe("data arguments", () => {
   it("combine a repeated key into a list", async () => {
     expect(await sent(["policies=a", "x=1", "policies=b", "policies=c"])).toBe('{"policies":["a","b","c"],"x":"1"}');

@@ -9,7 +9,7 @@ import { asError, parseExactly, utf8 } from "@strongroom/runtime";
 import { looksLikeEnvFile, parseEnvFile } from "@strongroom/runtime/env-file";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
-import { readInputText, readText, textOf } from "./text-input.ts";
+import { readInputSecret, readInputText, readText, textOf } from "./text-input.ts";
 
 export type Members = ReadonlyMap<string, unknown>;
 
@@ -62,7 +62,7 @@ export function jsonOf(members: Members): string {
 export function warnOfHistory({ terminal }: Context, args: readonly string[]): void {
   if (!terminal.interactive || !args.some((argument) => /^[^=]+=(?!@|-$)/.test(argument))) return;
   terminal.error(
-    "WARNING! A value given as key=value stays in the shell's history. Use key=-, key=@file, or @file.json for secrets.\n",
+    "WARNING! A value given as key=value stays in the shell's history. For a secret, give key=- to be prompted, key=@file or @file.json.\n",
   );
 }
 
@@ -71,7 +71,7 @@ function isWhole(argument: string): boolean {
 }
 
 async function readValue(context: Context, key: string, given: string): Promise<string> {
-  if (given === "-") return readInputText(context, `the value of ${key}`, BINARY_ADVICE);
+  if (given === "-") return readInputSecret(context, `the value of ${key}`, BINARY_ADVICE);
   if (!given.startsWith("@")) return given === "\\-" || given.startsWith("\\@") ? given.slice(1) : given;
   const file = given.slice(1);
   let bytes: Uint8Array;

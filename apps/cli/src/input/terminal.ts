@@ -18,6 +18,8 @@ export interface Terminal {
   readonly outputIsFile?: boolean;
   /** True if standard input is a terminal. */
   readonly inputIsTerminal?: boolean;
+  /** Returns standard input as it arrives, whatever its size. */
+  inputBytes(): AsyncIterable<Uint8Array>;
   /** Reads all of standard input, up to 32 MiB. */
   readInput(): Promise<Buffer>;
   /** Prompts on standard error and reads one line without showing it. From a pipe it reads the next line. */
@@ -48,6 +50,7 @@ export function processTerminal(): Terminal {
     get ask() {
       return process.stdin.isTTY ? askVisibly : undefined;
     },
+    inputBytes: () => process.stdin,
     async readInput() {
       const chunks: Buffer[] = [];
       let length = 0;

@@ -17,14 +17,23 @@ export function readPem(path: string, what: string): string {
   return start < 0 ? textOf(bytes, `${what} from ${path}`) : bytes.toString("latin1", start);
 }
 
-/** Reads all of standard input. Throws `LocalError`. */
+/** Reads a document from standard input, up to its end. Throws `LocalError`. */
 export async function readInputText({ terminal }: Context, what: string, advice?: string): Promise<string> {
+  if (terminal.inputIsTerminal === true) terminal.error(`Enter ${what}, and end with Ctrl-D. The text is shown.\n`);
   return textOf(await terminal.readInput(), `${what} from standard input`, advice);
 }
 
-/** Reads a token or a key share from standard input, without white space around it. */
+/** Reads a secret: all bytes of a pipe, or at a terminal one hidden line without its Enter. Throws `LocalError`. */
+export async function readInputSecret(context: Context, what: string, advice?: string): Promise<string> {
+  if (context.terminal.inputIsTerminal !== true) return readInputText(context, what, advice);
+  const typed = await context.terminal.promptHidden(`Enter ${what} (will be hidden): `);
+  if (typed === "") throw new LocalError(`Nothing was entered for ${what}.`);
+  return typed;
+}
+
+/** Reads a token or a key share like `readInputSecret`, without white space around it. */
 export async function readInputWord(context: Context, what: string): Promise<string> {
-  return (await readInputText(context, what)).trim();
+  return (await readInputSecret(context, what)).trim();
 }
 
 /** Decodes text. `source` completes "Cannot read …" in the message. Throws `LocalError`. */

@@ -1,3 +1,4 @@
+import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import type { Terminal } from "../input/terminal.ts";
 import { listed } from "./setup.ts";
@@ -12,6 +13,7 @@ function screen(interactive: boolean): { readonly terminal: Terminal; readonly t
     outBytes: async () => undefined,
     error: () => undefined,
     interactive,
+    inputBytes: () => Readable.from([]),
     readInput: async () => Buffer.alloc(0),
     promptHidden: async () => "",
   };

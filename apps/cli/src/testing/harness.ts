@@ -1,6 +1,7 @@
 /** Runs command lines against a scripted HTTP server and a terminal in memory. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
+import { Readable } from "node:stream";
 import type { Terminal } from "../input/terminal.ts";
 import { main } from "../main.ts";
 
@@ -21,7 +22,9 @@ export interface Result {
 export interface RunOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** Standard input. */
-  readonly input?: string;
+  readonly input?: string | Uint8Array;
+  readonly inputIsTerminal?: boolean;
+  readonly outputIsFile?: boolean;
   /** Input at a hidden prompt. */
   readonly typed?: string | ((question: string) => string);
   /** Input at a visible prompt. Without it, standard input is no terminal. */
@@ -97,6 +100,9 @@ export async function run(args: readonly string[], options: RunOptions = {}): Pr
         return options.answer ?? "";
       },
     }),
+    inputIsTerminal: options.inputIsTerminal ?? false,
+    outputIsFile: options.outputIsFile ?? false,
+    inputBytes: () => Readable.from([Buffer.from(options.input ?? "")]),
     readInput: async () => Buffer.from(options.input ?? ""),
     promptHidden: async (question) => {
       printed.err += question;

@@ -2,14 +2,17 @@
  * `operator raft snapshot restore`: turns a snapshot file into the data directory of a new cluster's first node. The
  * node must not be running; it is started and unsealed afterwards like any other, and the other nodes join it.
  */
-import { existsSync, lchownSync, readdirSync, statSync } from "node:fs";
+import { copyFileSync, existsSync, lchownSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { decodeClusterRecord, encodeClusterRecord } from "@strongroom/barrier";
 import {
   beginRestore,
+  beginSwap,
+  completeSwap,
   drawNodeId,
   endRestore,
   Generations,
+  hasUnfinishedSwap,
   inspectSnapshot,
   NodeIdentity,
   NodeWalDisk,
@@ -18,9 +21,10 @@ import {
   type SnapshotHeader,
   SnapshotRefusedError,
   type SnapshotTrailer,
+  SWAP_WORK,
 } from "@strongroom/cluster";
 import { toNodeId } from "@strongroom/raft";
-import { toUuid } from "@strongroom/runtime";
+import { present, toUuid } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
 
 export interface RestoreArguments {
@@ -38,6 +42,8 @@ export interface RestoredDirectory {
   readonly clusterId: string;
   readonly nodeId: number;
   readonly held: boolean;
+  /** The folder with the node that was in the directory before. */
+  readonly oldDirectory?: string;
 }
 
 const CLUSTER_ID_BYTES = 16;
@@ -65,6 +71,29 @@ export async function restoreDataDirectory({
     // The server's user could not open the files of root.
     if (process.getuid?.() === 0) giveTo(owner, directory);
   }
+}
+
+/** Like `restoreDataDirectory`, for a directory that has a stopped node. That node is kept in a folder there. */
+export async function restoreInPlace(given: RestoreArguments): Promise<RestoredDirectory> {
+  const directory = resolve(given.dataDirectory);
+  const built = join(directory, SWAP_WORK, "node");
+  const restored = await restoreDataDirectory({ ...given, dataDirectory: built });
+  // The new cluster has the old one's HTTPS CA, so clients can trust the node while it is still sealed.
+  for (const name of readdirSync(directory).filter((each) => /^https[.-].*(?:crt|key)$/.test(each)))
+    copyFileSync(join(directory, name), join(built, name));
+  if (process.getuid?.() === 0) giveTo(ownerOf(directory), built);
+  await beginSwap(directory, built);
+  return { ...restored, oldDirectory: present(finishInPlace(directory), "a swap has begun") };
+}
+
+/** Completes `restoreInPlace` after an interruption. Returns the folder with the old node; undefined if none is unfinished. */
+export function finishInPlace(directory: string): string | undefined {
+  if (!hasUnfinishedSwap(directory)) return undefined;
+  const old = completeSwap(directory, nodeClock.wallMs());
+  rmSync(join(directory, SWAP_WORK), { recursive: true, force: true });
+  const { uid, gid } = ownerOf(directory);
+  if (process.getuid?.() === 0) lchownSync(old, uid, gid);
+  return old;
 }
 
 /** Returns the owner of a directory, or of the nearest one above it that exists. */

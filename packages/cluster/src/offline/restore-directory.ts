@@ -12,6 +12,7 @@ import { wasNeverInitialised } from "../replica/recovered.ts";
 import { whileNodeStands } from "../state/node-lock.ts";
 import { NodeWalDisk } from "../wal/node-wal-disk.ts";
 import { recoverWal } from "../wal/recovery.ts";
+import { hasUnfinishedSwap } from "./directory-swap.ts";
 
 /** The directory cannot be used for a restore; the message says why, and what to do. */
 class RestoreDirectoryError extends StrongroomError {
@@ -39,6 +40,7 @@ const STATE = /^(?:state-\d+-\d+(?:\.building)?|wal)$/;
  * Throws `DirectoryInUseError` while such a server runs.
  */
 export async function holdsData(directory: string): Promise<boolean> {
+  if (hasUnfinishedSwap(directory)) return true;
   if (!existsSync(directory) || existsSync(join(directory, MARKER))) return false;
   if (NodeIdentity.open(directory).membership !== undefined) return true;
   if (!existsSync(join(directory, "wal"))) return readdirSync(directory).some((name) => STATE.test(name));
@@ -93,6 +95,11 @@ export function hasSnapshotState(directory: string): boolean {
 
 /** Guards the start of a node. Throws `RestoreDirectoryError` if a restore into this directory was not completed. */
 export function refuseUnfinishedRestore(directory: string): void {
+  if (hasUnfinishedSwap(directory)) {
+    throw new RestoreDirectoryError(
+      `A recovery in ${directory} was not completed. Run \`strongroom operator raft recover -in-place ${directory}\`, which completes it.`,
+    );
+  }
   if (!existsSync(join(directory, MARKER))) return;
   throw new RestoreDirectoryError(
     `A restore into ${directory} was not completed. Run \`strongroom operator raft snapshot restore\` again, which starts over, or empty the directory.`,

@@ -52,6 +52,11 @@ export class Leadership {
     return this.#contact;
   }
 
+  /** True if the node was removed and no leader calls it any more, so that it has no reason to connect to anyone. */
+  get isRetired(): boolean {
+    return this.#contact === "removed" && this.#silentTicks >= this.#patienceTicks;
+  }
+
   /** The ticks since the last message of a leader that this node can reply to. */
   get silentTicks(): number {
     return this.#silentTicks;

@@ -27,6 +27,15 @@ describe("a removed node", () => {
     expect(registry.announcement(left)).toMatchObject({ peers: [{ id: SECOND }, { id: FOURTH }], removed: [THIRD] });
   });
 
+  it("stops dialling once it knows, and dials again if a leader disproves that", () => {
+    const registry = new PeerRegistry({ self: SELF, seeds, removed: [] });
+    const all = conf([SELF, SECOND, THIRD, FOURTH]);
+    expect(registry.announcement(all)).toMatchObject({ peers: seeds });
+    expect(registry.announcement(all, true)).toMatchObject({ peers: [] });
+    expect(registry.announcement(all, true)).toBeUndefined();
+    expect(registry.announcement(all, false)).toMatchObject({ peers: seeds });
+  });
+
   it("is treated the same after a restart during the change", () => {
     const registry = new PeerRegistry({ self: SELF, seeds, removed: [THIRD] });
     registry.refresh(conf([SELF, FOURTH], [SELF, THIRD]), () => undefined);

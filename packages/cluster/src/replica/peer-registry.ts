@@ -37,6 +37,7 @@ export class PeerRegistry {
   readonly #heardAtMs = new Map<NodeId, number>();
   readonly #statuses = new Map<NodeId, NodeStatusMessage>();
   #changed = true;
+  #wasRetired = false;
   /** The first check: silence counts from then on. */
   #sinceMs: number | undefined;
 
@@ -121,11 +122,12 @@ export class PeerRegistry {
     return Math.min(...others.map((id) => this.#statuses.get(id)?.appliedIndex ?? 0));
   }
 
-  /** The transport's new peer list, if it may have changed since the last call. */
-  announcement(conf: ConfState): Effect | undefined {
-    if (!this.#changed) return undefined;
+  /** The transport's new peer list, if it may have changed since the last call. A retired node has no peers. */
+  announcement(conf: ConfState, isRetired = false): Effect | undefined {
+    if (!this.#changed && isRetired === this.#wasRetired) return undefined;
     this.#changed = false;
-    const ids = new Set<NodeId>([...members(conf), ...this.#seeds.keys(), ...this.#learned]);
+    this.#wasRetired = isRetired;
+    const ids = new Set<NodeId>(isRetired ? [] : [...members(conf), ...this.#seeds.keys(), ...this.#learned]);
     const peers: Peer[] = [];
     for (const id of [...ids].sort((a, b) => a - b)) {
       const address = this.#addressOf(id);

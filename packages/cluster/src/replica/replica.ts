@@ -482,7 +482,7 @@ export class Replica {
 
   #maintain(): void {
     this.#storage.maintain(this.#disk.isLow);
-    const announcement = this.#peers.announcement(this.#storage.state.confState);
+    const announcement = this.#peers.announcement(this.#storage.state.confState, this.#leadership.isRetired);
     if (announcement !== undefined) this.#effects.push(announcement);
   }
 

@@ -6,7 +6,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
-import { readInputText, readText } from "../../input/text-input.ts";
+import { readInputSecret, readText } from "../../input/text-input.ts";
 import { wrap } from "../transit/import-command.ts";
 
 /** The parts of a Secret, or of a list of them, that are read. */
@@ -45,7 +45,7 @@ The keys are encrypted for the engine before they leave this machine. They only 
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional: [file = ""] }) {
     const { mount, name } = parseKeyName(flags["sealing-key"] ?? DEFAULT_KEY);
-    const found = keysIn(file === "-" ? await readInputText(context, "the keys") : readText(file, "the keys"));
+    const found = keysIn(file === "-" ? await readInputSecret(context, "the keys") : readText(file, "the keys"));
     const api = new ServerApi(connectionFrom(context, flags));
     const { json } = await api.call({ method: "GET", path: `${mount}/wrapping_key`, preflight: true });
     const wrappingKey = String(json?.data?.["public_key"]);

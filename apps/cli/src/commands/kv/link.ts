@@ -8,7 +8,7 @@ import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
-import { readInputText, readText } from "../../input/text-input.ts";
+import { readInputSecret, readText } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, type Format, formatFrom } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { printDone, printKeys, table } from "../../output/output.ts";
@@ -235,5 +235,5 @@ async function printStatus(context: Context, format: Format, body: ApiBody, fiel
 
 async function credentialIn(context: Context, file: string | undefined): Promise<string | undefined> {
   if (file === undefined) return undefined;
-  return file === "-" ? await readInputText(context, "the credentials") : readText(file, "the credentials");
+  return file === "-" ? await readInputSecret(context, "the credentials") : readText(file, "the credentials");
 }

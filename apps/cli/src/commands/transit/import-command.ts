@@ -9,7 +9,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import { dataMembers, jsonOf } from "../../input/data-arguments.ts";
-import { readInputText, readText } from "../../input/text-input.ts";
+import { readInputSecret, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printDone, printWarnings } from "../../output/output.ts";
 
@@ -78,7 +78,7 @@ async function readKey(context: Context, given: string): Promise<Buffer> {
 }
 
 async function readKeyText(context: Context, given: string): Promise<string> {
-  if (given === "-") return readInputText(context, "the key", BINARY_ADVICE);
+  if (given === "-") return readInputSecret(context, "the key", BINARY_ADVICE);
   if (given.startsWith("@")) return readText(given.slice(1), "the key", BINARY_ADVICE);
   if (context.terminal.interactive) {
     context.terminal.error(

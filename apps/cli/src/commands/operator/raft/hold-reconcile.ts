@@ -2,6 +2,7 @@ import { listed } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../../../command.ts";
 import { EXIT } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
+import { rereadable } from "../../../input/piped-file.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 import { ProgressBar } from "../../../output/progress-bar.ts";
@@ -24,7 +25,7 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
 
 export const operatorRaftHoldReconcile: Command = defineCommand({
   usage: "[options] [PATH...]",
-  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, or a directory of such files. Give those of all nodes. The cluster must have been restored with a hold, which may have been released since. The token needs sudo in the root namespace.
+  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. The cluster must have been restored with a hold, which may have been released since. The token needs sudo in the root namespace.
 
 It repeats offboardings and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
 
@@ -38,7 +39,9 @@ The command can be repeated: it applies each revocation once, and adds its tasks
     plan: { kind: "switch", help: "Show what would be done, and do nothing." },
   },
   positional: { min: 0, max: Number.POSITIVE_INFINITY },
-  async run(context, { flags, positional: files }) {
+  async run(context, { flags, positional }) {
+    const files: string[] = [];
+    for (const place of positional) files.push(await rereadable(context.terminal, place));
     const format = formatFrom(context, flags.format);
     const api = transferApi({ ...connectionFrom(context, flags), namespace: undefined }, 0);
     const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);

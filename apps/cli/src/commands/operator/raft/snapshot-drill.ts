@@ -11,7 +11,7 @@ import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts"
 
 export const operatorRaftSnapshotDrill: Command = defineCommand({
   usage: "[options] FILE [SHARE…]",
-  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, writes nothing, revokes and rotates nothing, and calls nothing but the key service and the store.
+  description: `Proves that a backup can be restored: opens it with its seal, verifies its signature, decrypts every row and reports what it holds. Namespaces with a seal of their own are listed as unopened. It starts no node, stores nothing, revokes and rotates nothing, and calls nothing but the key service and the store.
 
 It prompts for the key shares that were valid when FILE was saved, or reads them from standard input, one on each line. For a backup with a key service, -config names a server configuration with its seal block. The exit code is 0 only if no row fails.
 
@@ -34,7 +34,10 @@ ${SOURCE_HELP}
       open,
       configFiles: flags.config,
       overrides: configOverrides(context.environment),
-      readShares: (threshold) => readShares(context, shares, threshold),
+      readShares: (threshold) => {
+        if (file !== "-" || (shares.length > 0 && shares[0] !== "-")) return readShares(context, shares, threshold);
+        throw new LocalError("The key shares need standard input. Give the snapshot as another pipe, such as <(COMMAND).");
+      },
     }).catch((error: unknown) => {
       throw unreadable(name, error);
     });
@@ -69,7 +72,7 @@ async function readShares(context: Context, given: readonly string[], threshold:
   const shares: string[] = [];
   if (given.length > 0 && given[0] !== "-") {
     for (const share of given) shares.push(await readShare(context, share, ""));
-  } else if (given.length === 0 && context.terminal.inputIsTerminal === true) {
+  } else if (context.terminal.inputIsTerminal === true) {
     while (shares.length < threshold) {
       shares.push(await readShare(context, undefined, `Key share ${shares.length + 1} of ${threshold}`));
     }

@@ -15,7 +15,8 @@ ${SOURCE_HELP}
   flags: { ...BUCKET_FLAGS, ...FORMAT_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
-    const facts = snapshotFacts(await readSnapshot(await snapshotSource(context, positional[0] ?? "", flags)));
+    const source = await snapshotSource(context, positional[0] ?? "", flags, { opensOnce: true });
+    const facts = snapshotFacts(await readSnapshot(source));
     return print(context, formatFrom(context, flags.format), {
       body: facts,
       fields: facts,

@@ -3,13 +3,15 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { type ApiRequest, ServerApi } from "../../../http/server-api.ts";
+import type { Context } from "../../../input/context.ts";
+import { rereadable } from "../../../input/piped-file.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { printSecret } from "../../../output/secret-output.ts";
 import { fileSource, readSnapshot } from "./snapshot-file.ts";
 
 export const operatorRaftSnapshotLoad: Command = defineCommand({
   usage: "[options] [FILE]",
-  description: `Loads a backup beside the cluster's data, which it does not change. With the id that it prints, read, list and recover reach the secrets of the backup. The cluster verifies that it has signed the backup itself. One snapshot can be loaded at a time, for 72 hours.
+  description: `Loads a backup beside the cluster's data, which it does not change. With the id that it prints, read, list and recover reach the secrets of the backup. The cluster verifies that it has signed the backup itself. One snapshot can be loaded at a time, for 72 hours. FILE can also be a pipe, or - for standard input.
 
   strongroom operator raft snapshot load backup.snap
   strongroom operator raft snapshot load -auto-snapshot-name=hourly`,
@@ -23,7 +25,7 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
   positional: { min: 0, max: 1 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
-    const request = await loadRequest(positional[0], { schedule: flags["auto-snapshot-name"], url: flags.url });
+    const request = await loadRequest(context, positional[0], { schedule: flags["auto-snapshot-name"], url: flags.url });
     // The response comes when the whole snapshot is verified.
     const api = new ServerApi({ ...connectionFrom(context, flags), timeoutMs: 0 });
     return printSecret(context, format, (await api.call(request)).json ?? {}, flags.field);
@@ -31,6 +33,7 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
 });
 
 async function loadRequest(
+  { terminal }: Context,
   file: string | undefined,
   { schedule, url }: Readonly<Record<"schedule" | "url", string | undefined>>,
 ): Promise<ApiRequest> {
@@ -42,6 +45,7 @@ async function loadRequest(
     throw new LocalError("Give either a file, or a schedule with -auto-snapshot-name.");
   }
   // A damaged file is reported before it is sent.
-  await readSnapshot(fileSource(file));
-  return { method: "POST", path: "sys/storage/raft/snapshot-load", upload: () => createReadStream(file) };
+  const path = await rereadable(terminal, file);
+  await readSnapshot(fileSource(path));
+  return { method: "POST", path: "sys/storage/raft/snapshot-load", upload: () => createReadStream(path) };
 }

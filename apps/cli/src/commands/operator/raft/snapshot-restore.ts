@@ -1,3 +1,4 @@
+import { dirname } from "node:path";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
@@ -47,7 +48,7 @@ Then start the server with DIR, unseal it with the key shares or the key service
     const [file = ""] = positional;
     const { "data-dir": dataDirectory, "accept-unsigned": acceptUnsigned } = flags;
     if (dataDirectory === undefined) throw new LocalError(OFFLINE_ONLY);
-    const source = await snapshotSource(context, file, flags);
+    const source = await snapshotSource(context, file, flags, { copyFolders: [dataDirectory, dirname(dataDirectory)] });
     // Report an unreadable file first.
     const { sealRecord } = await readSnapshot(source);
     const seal = sealRecord && sealFacts(sealRecord);

@@ -4,6 +4,7 @@ import type { BackupStore } from "@strongroom/server/backups";
 import { LocalError } from "../../../errors.ts";
 import type { Context } from "../../../input/context.ts";
 import type { FlagValues } from "../../../input/flags.ts";
+import { bytesAt, isPiped, rereadable } from "../../../input/piped-file.ts";
 import { fileSource, type SnapshotSource, unreadable } from "./snapshot-file.ts";
 
 export const BUCKET_FLAGS = {
@@ -19,15 +20,28 @@ export const BUCKET_FLAGS = {
 } as const;
 
 export const SOURCE_HELP =
-  "FILE can also be s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, also one in a bucket, stands for its newest scheduled backup.";
+  "FILE can also be a pipe, - for standard input, or s3://BUCKET/FOLDER/NAME, with the credentials of the environment, a profile or the machine's role. A folder, also one in a bucket, stands for its newest scheduled backup.";
 
 export type BucketFlags = FlagValues<typeof BUCKET_FLAGS>;
 
 const SCHEME = "s3://";
 const NEVER: AbortSignal = new AbortController().signal;
 
-/** Throws a `StrongroomError` if a folder has no backup, or those of unrelated clusters. */
-export async function snapshotSource(context: Context, place: string, flags: BucketFlags): Promise<SnapshotSource> {
+/**
+ * Throws a `StrongroomError` if a folder has no backup, or those of unrelated clusters. A pipe is copied, preferably into one of
+ * `copyFolders`, unless the caller opens the source only once.
+ */
+export async function snapshotSource(
+  context: Context,
+  place: string,
+  flags: BucketFlags,
+  { opensOnce = false, copyFolders = [] }: { readonly opensOnce?: boolean; readonly copyFolders?: readonly string[] } = {},
+): Promise<SnapshotSource> {
+  if (isPiped(place)) {
+    const name = place === "-" ? "standard input" : place;
+    if (opensOnce) return { name, open: () => bytesAt(context.terminal, place) };
+    return { ...fileSource(await rereadable(context.terminal, place, copyFolders)), name };
+  }
   const isInBucket = place.startsWith(SCHEME);
   if (!isInBucket && !isFolder(place)) return fileSource(place);
   const nameAt = isInBucket && place.includes("/", SCHEME.length) ? place.lastIndexOf("/") + 1 : place.length;

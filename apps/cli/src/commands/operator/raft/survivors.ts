@@ -1,9 +1,11 @@
 /** Compares the nodes that are left of a cluster without a quorum. */
 import { createReadStream, statSync } from "node:fs";
 import { join } from "node:path";
-import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
+import { DirectoryInUseError, inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
 import { asError, toHex } from "@strongroom/runtime";
 import { LocalError } from "../../../errors.ts";
+import { rereadable } from "../../../input/piped-file.ts";
+import type { Terminal } from "../../../input/terminal.ts";
 import { saveSnapshot, snapshotTarget } from "./snapshot-file.ts";
 
 type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
@@ -21,14 +23,19 @@ export interface Survey {
   readonly unusable: readonly { readonly source: string; readonly problem: string }[];
 }
 
-/** Reads data directories and snapshot files. Throws `LocalError` if they belong to different clusters. */
-export async function surveySurvivors(sources: readonly string[], workDirectory: string): Promise<Survey> {
+/** Reads data directories, snapshot files and pipes. Throws `LocalError` if they belong to different clusters, or one is locked. */
+export async function surveySurvivors(terminal: Terminal, sources: readonly string[], workDirectory: string): Promise<Survey> {
   const survivors: Survivor[] = [];
   const unusable: Survey["unusable"][number][] = [];
   for (const [n, source] of sources.entries()) {
     try {
-      survivors.push(await readSurvivor(source, join(workDirectory, String(n))));
+      const path = await rereadable(terminal, source, [workDirectory]);
+      survivors.push({ ...(await readSurvivor(path, join(workDirectory, String(n)))), source });
     } catch (error) {
+      if (asError(error).cause instanceof DirectoryInUseError) {
+        const text = `${source} is locked, because a server runs on it. Stop that server, and run this command again.`;
+        throw new LocalError(text, { cause: error });
+      }
       unusable.push({ source, problem: asError(error).message });
     }
   }
