@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { folderOnOtherDisk } from "../drills/plans.ts";
 import { launchChromium } from "@strongroom/bench/chromium";
 import { LocalCluster } from "@strongroom/cli";
 
@@ -17,7 +18,7 @@ const browser = await launchChromium();
 try {
   await cluster.up();
   const post = (path: string, body: object) => cluster.request(0, { method: "POST", path, body: JSON.stringify(body) });
-  const backups = { interval: "1h", retain: 24, storage_type: "local", path_prefix: join(directory, "backups") };
+  const backups = { interval: "1h", retain: 24, storage_type: "local", path_prefix: folderOnOtherDisk() };
   await post("secret/data/shop/payments", { data: { api_key: "example" } });
   await post("secret/rotation/shop/payments", { period: "216h" });
   await post("sys/storage/raft/snapshot-auto/config/hourly", backups);

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Drill } from "./drill.ts";
-import { ONE_NODE } from "./plans.ts";
+import { folderOnOtherDisk, ONE_NODE } from "./plans.ts";
 
 const failing: Drill = {
   name: "the folder of the backups is gone for a quarter of an hour",
@@ -30,6 +30,20 @@ const failing: Drill = {
     rmSync(folder);
     mkdirSync(folder);
     await Promise.all(remedies.map((remedy) => remedy.cleared()));
+  },
+};
+
+const sameDisk: Drill = {
+  name: "the backups lie beside the data",
+  kinds: ["backup_shares_disk"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const path = "sys/storage/raft/snapshot-auto/config/near";
+    await site.write(path, { interval: "1h", storage_type: "local", path_prefix: join(site.directory, "backups") });
+    const remedy = await onCall.paged("backup_shares_disk");
+    await remedy.run("write", { values: { FOLDER: folderOnOtherDisk() } });
+    await remedy.cleared();
+    await site.cluster.request(0, { method: "DELETE", path });
   },
 };
 
@@ -86,4 +100,4 @@ const restore: Drill = {
   },
 };
 
-export const BACKUP_DRILLS: readonly Drill[] = [failing, restore];
+export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore];

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { ServerApi } from "@strongroom/cli";
 import { type ConditionReport, present } from "@strongroom/runtime";
 import { OnCall } from "./drill.ts";
-import { THREE_NODES } from "./plans.ts";
+import { folderOnOtherDisk, THREE_NODES } from "./plans.ts";
 import { Site, type SitePlan } from "./site.ts";
 
 const PLAN: SitePlan = { ...THREE_NODES, storage: {} };
@@ -47,10 +47,10 @@ export async function stayHealthy(minutes: number, print: (line: string) => void
 
 /** Starts work of the kinds that conditions report on. */
 async function setUp(site: Site): Promise<void> {
-  const [trail = "", backups = ""] = ["trail", "backups"].map((name) => join(site.directory, name));
-  for (const folder of [trail, backups]) mkdirSync(folder);
+  const trail = join(site.directory, "trail");
+  mkdirSync(trail);
   await site.write("sys/audit/trail", { type: "file", options: { file_path: join(trail, "audit.log") } });
-  const schedule = { interval: "1m", storage_type: "local", path_prefix: backups };
+  const schedule = { interval: "1m", storage_type: "local", path_prefix: folderOnOtherDisk() };
   await site.write("sys/storage/raft/snapshot-auto/config/often", schedule);
   for (let key = 0; key < KEYS; key++) await site.write(`secret/data/${key}`, { data: { password: "first" } });
   await site.write("secret/rotation/0", { period: "20s", key: "password" });

@@ -96,6 +96,10 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/scan.ts")).scanPath,
   },
   server: { summary: "Run a server", load: async () => (await import("./commands/server.ts")).server },
+  setup: {
+    summary: "Set up a cluster, or join one",
+    load: async () => (await import("./commands/setup.ts")).setup,
+  },
   ssh: {
     summary: "Log in to a host through the ssh engine",
     load: async () => (await import("./commands/ssh/ssh.ts")).ssh,
@@ -352,6 +356,10 @@ export const COMMANDS: Commands = {
   "secrets tune": {
     summary: "Change a secrets engine's settings",
     load: async () => (await import("./commands/secrets/tune.ts")).secretsTune,
+  },
+  "setup join-line": {
+    summary: "Print a line that lets one node join",
+    load: async () => (await import("./commands/setup-join-line.ts")).setupJoinLine,
   },
   "token capabilities": {
     summary: "Show a token's capabilities on a path",

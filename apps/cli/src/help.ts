@@ -40,10 +40,10 @@ function environmentHelp(): string {
 
 /** Help for one command. Its own options come first, then those of the connection, which all commands share. */
 export function commandHelp(name: string, command: Command): string {
-  const connection = new Set(Object.keys(CONNECTION_FLAGS));
+  const connection: Readonly<Record<string, FlagDeclaration>> = CONNECTION_FLAGS;
   const flags = Object.entries(command.flags).filter(([, { unsupported }]) => unsupported === undefined);
-  const own = flags.filter(([flag]) => !connection.has(flag));
-  const common = flags.filter(([flag]) => connection.has(flag));
+  const own = flags.filter(([flag, { help }]) => connection[flag]?.help !== help);
+  const common = flags.filter(([flag, { help }]) => connection[flag]?.help === help);
   return [
     `Usage: strongroom ${name} ${command.usage}\n\n${wrapped(command.description.trim())}\n`,
     ...(own.length === 0 ? [] : [`Options:\n${own.map(flagHelp).join("\n")}\n`]),

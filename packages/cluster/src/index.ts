@@ -65,9 +65,11 @@ export {
   decodeJoinTokenRow,
   encodeJoinToken,
   encodeJoinTokenRow,
+  isNodeName,
   JOIN_TOKEN_TTL_MS,
   JoinTokenError,
   joinTokenKey,
+  NODE_NAME_RULE,
   newJoinToken,
 } from "./membership/join-token.ts";
 export type { MembershipParts } from "./membership/manager.ts";
@@ -79,6 +81,7 @@ export { restoreSnapshot } from "./offline/restore.ts";
 export {
   abandonRestore,
   beginRestore,
+  discardNode,
   endRestore,
   holdsData,
   refuseUnfinishedRestore,

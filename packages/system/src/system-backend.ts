@@ -105,7 +105,7 @@ import { rekeyVerifyPaths } from "./rekey/rekey-verify.ts";
 import { rolloutPaths } from "./rollouts/rollouts.ts";
 import { turnPaths } from "./rollouts/turns.ts";
 import { initPath } from "./seal/init.ts";
-import { initUnusedPath } from "./seal/init-unused.ts";
+import { setupStatusPath } from "./seal/setup-status.ts";
 import { memberUnsealPath } from "./seal/member-unseal.ts";
 import { keyStatusPath, rotateConfigPaths, rotatePaths } from "./seal/rotate.ts";
 import { sealPath } from "./seal/seal.ts";
@@ -174,7 +174,7 @@ const SYSTEM_PATHS = [
   hostInfoPath,
   inFlightRequestsPath,
   initPath,
-  initUnusedPath,
+  setupStatusPath,
   overviewPath,
   keyStatusPath,
   leaderPath,

@@ -204,7 +204,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     const { out } = await run(["operator", "diagnose"], { environment });
     expect(out).toMatch(/\[warning\] +The last scheduled backup has failed. \(tight: .*local_max_space/);
     expect(out).toMatch(/\[ok\] +The newest verified backup of daily/);
-    expect(out).toMatch(/\[warning\] +The backups of daily are on the file system of a node's data/);
+    expect(out).toMatch(/\[warning\] +Backups lie on the same disk as a node's data.*daily/);
     await remove("tight");
     await expect.poll(() => metric(follower, 'strongroom_backup_age_seconds{schedule="tight"}'), WAIT).toBeNaN();
   });

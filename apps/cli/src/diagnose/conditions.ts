@@ -18,6 +18,7 @@ const RELEASED_NAMES: Readonly<Record<string, string>> = {
   no_failure_tolerance: "quorum",
   backup_failing: "backup-failing",
   backup_old: "backup-age",
+  backup_shares_disk: "backup-disk",
 };
 
 export function conditionFindings(

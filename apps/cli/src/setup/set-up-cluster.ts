@@ -118,7 +118,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
 
 /** False if the node does not say so. Somebody may have used the shares that an interrupted run has printed. */
 async function isUnused(connection: Connection): Promise<boolean> {
-  const { json } = await anonymous(connection).call({ method: "GET", path: "sys/init/unused" }, [403, 404, 503]);
+  const { json } = await anonymous(connection).call({ method: "GET", path: "sys/setup-status" }, [403, 404, 503]);
   return json?.["unused"] === true;
 }
 

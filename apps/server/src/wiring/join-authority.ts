@@ -66,6 +66,7 @@ export function joinAuthority({ store, barrier, manager, nodes, clock, entropy }
     },
     addLearner: (nodeId: number, record: NodeRecord, draft: CommandDraft) =>
       manager.addLearner(nodeId, record, draft, deadline()),
+    removeUnreached: (nodeId, draft) => manager.removeUnreached(nodeId, draft, deadline()),
     signCertificate(nodeId, publicKeySpki) {
       const ca = barrier.clusterCa();
       try {

@@ -2,7 +2,8 @@
  * The unsealed member's side of a join. A joining node presents a token and a key. If both are valid, one log entry
  * adds the node as a learner and spends the token, and the cluster CA certifies its key. The token's row remembers the
  * key, so a node whose response was lost can repeat the request and gets the same result; with another key it is
- * rejected.
+ * rejected. A token that also unseals is spent only by a finished join: while its node has never been reached, another key
+ * replaces that node.
  */
 
 import {
@@ -64,6 +65,8 @@ export interface JoinAuthority {
    * if a guard failed, and the store's errors.
    */
   addLearner(nodeId: number, record: NodeRecord, draft: CommandDraft): Promise<void>;
+  /** Removes a learner that has never acknowledged anything, and applies `draft`. False for any other node. Throws like `addLearner`. */
+  removeUnreached(nodeId: number, draft: CommandDraft): Promise<boolean>;
   /** The certificate (DER) of a node of this cluster. */
   signCertificate(nodeId: number, publicKeySpki: Uint8Array): Uint8Array;
   cluster(): Promise<{
@@ -137,15 +140,24 @@ export class JoinService {
     request: JoinRequest,
     { remoteAddress }: Pick<Caller, "remoteAddress">,
   ): Promise<{ readonly nodeId: number; readonly row: JoinTokenRow }> {
+    let replaced: number | undefined;
     for (let tries = 1; ; tries++) {
       const found = await this.#authority.readTokenRow(key);
       if (found === undefined || found.row.expiresAtMs <= this.#authority.logTimeMs()) throw refused(UNKNOWN_TOKEN);
       const { row, revision } = found;
-      if (row.used !== undefined) {
-        if (!equalBytes(row.used.publicKeySpki, request.publicKey)) throw refused(UNKNOWN_TOKEN);
+      if (row.used !== undefined && equalBytes(row.used.publicKeySpki, request.publicKey))
         return { nodeId: row.used.nodeId, row };
+      if (row.used !== undefined) {
+        if (!row.open || replaced !== undefined) throw refused(UNKNOWN_TOKEN);
+        replaced = row.used.nodeId;
+        await this.#checkTerms(row, request, { remoteAddress, replaced });
+        const unspent = { kind: "put", key, term: 0, value: encodeJoinTokenRow({ ...row, used: undefined }) } as const;
+        const draft = { guards: [{ kind: "point", key, revision }], mutations: [unspent] } as const;
+        if (!(await this.#authority.removeUnreached(replaced, draft))) throw refused(UNKNOWN_TOKEN);
+        this.#logger.info("removed a node that never finished its join", { nodeId: replaced });
+        continue;
       }
-      await this.#checkTerms(row, request, remoteAddress);
+      await this.#checkTerms(row, request, { remoteAddress, replaced });
       const nodeId = drawNodeId(this.#entropy);
       const used = { ...row, used: { nodeId, publicKeySpki: request.publicKey } };
       const nonVoter = { kind: "put", key: demotedNodeKey(nodeId), term: 0, value: new Uint8Array(0) } as const;
@@ -172,13 +184,13 @@ export class JoinService {
     }
   }
 
-  async #checkTerms(row: JoinTokenRow, request: JoinRequest, remoteAddress: string): Promise<void> {
+  async #checkTerms(row: JoinTokenRow, request: JoinRequest, { remoteAddress, replaced }: { readonly remoteAddress: string; readonly replaced: number | undefined }): Promise<void> {
     if (row.name !== undefined && row.name !== request.name)
       throw refused(`the join token is for a node named "${row.name}"; start the server with that name`);
     if (row.cidr !== undefined && !isInNetwork(remoteAddress, row.cidr))
       throw refused(`the join token is only valid from the network ${row.cidr}`);
     const { members } = await this.#authority.cluster();
-    if (members.some((member) => member.name === request.name))
+    if (members.some((member) => member.name === request.name && member.nodeId !== replaced))
       throw refused(
         `the cluster already has a node named "${request.name}". If this node replaces it, run "strongroom operator raft remove-peer ${request.name}"; otherwise give this one another name`,
       );

@@ -75,6 +75,17 @@ class MemoryAuthority implements JoinAuthority {
     this.members.push({ nodeId, ...record });
   }
 
+  /** The nodes that have acknowledged entries. */
+  readonly reached = new Set<number>();
+
+  async removeUnreached(nodeId: number, { mutations }: CommandDraft): Promise<boolean> {
+    const index = this.members.findIndex((each) => each.nodeId === nodeId);
+    if (index < 0 || this.reached.has(nodeId)) return false;
+    this.members.splice(index, 1);
+    for (const mutation of mutations) if (mutation.kind === "put") this.put(mutation.key, mutation.value);
+    return true;
+  }
+
   put(key: Uint8Array, value: Uint8Array): void {
     const row = decodeJoinTokenRow(value);
     if (row !== undefined) this.rows.set(toHex(key), { row, revision: { index: this.#index++, position: 0 } });
@@ -165,6 +176,17 @@ describe("a join over the network", () => {
     const again = await joinCluster(options, dependencies());
     expect(again.membership.nodeId).toBe(result.membership.nodeId);
     expect(authority.members.length).toBe(1);
+  });
+
+  it("spends a token that unseals only when it is finished, and never admits two nodes with it", async () => {
+    const token = authority.token([(await member(1)).transport.address], { open: true });
+    const attempt = (name: string) => joinCluster({ ...newcomer(name), name: "n2", token }, dependencies());
+    await attempt("unreachable");
+    const { nodeId } = (await attempt("reachable")).membership;
+    expect(authority.members).toEqual([expect.objectContaining({ nodeId, name: "n2" })]);
+    authority.reached.add(nodeId);
+    await expect(attempt("late")).rejects.toThrow("already used");
+    expect(authority.members).toEqual([expect.objectContaining({ nodeId })]);
   });
 
   it("lets a non-voter wait for members that would not promote it", async () => {

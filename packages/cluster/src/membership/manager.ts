@@ -110,11 +110,27 @@ export class MembershipManager {
     const status = await this.#parts.client.leaderStatus();
     const member = memberOf(status, nodeId);
     if (member.voter) await this.#relinquishVote(member, status);
-    const guards: Guard[] = [{ kind: "absent", key: removedNodeKey(nodeId) }];
+    await this.#remove(nodeId, { guards: [], mutations: [] }, options);
+  }
+
+  /**
+   * Removes a learner that has never acknowledged anything, and applies `draft` in the same entry. Returns false, and changes
+   * nothing, for any other node.
+   */
+  async removeUnreached(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<boolean> {
+    const member = (await this.#parts.client.leaderStatus()).members.find((each) => each.nodeId === nodeId);
+    if (member === undefined || member.voter || (member.match ?? 0) > 0) return false;
+    await this.#remove(nodeId, draft, options);
+    return true;
+  }
+
+  async #remove(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<void> {
+    const guards: Guard[] = [{ kind: "absent", key: removedNodeKey(nodeId) }, ...draft.guards];
     const mutations = [
       { kind: "put", key: removedNodeKey(nodeId), term: 0, value: new Uint8Array(0) },
       { kind: "delete", key: nodeKey(nodeId) },
       { kind: "delete", key: demotedNodeKey(nodeId) },
+      ...draft.mutations,
     ] as const;
     await this.#change("ConfChangeRemoveNode", nodeId, { guards, mutations }, options);
   }

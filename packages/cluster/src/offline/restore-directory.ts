@@ -2,12 +2,12 @@
  * The data directory that a snapshot is restored into. It must not contain a node. During the restore a marker file
  * keeps a server from starting with the incomplete data. Another restore into such a directory starts over.
  */
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { existsSync, readdirSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { StrongroomError } from "@strongroom/runtime";
 import { makePrivateDirectory, syncDirectory } from "@strongroom/storage";
 import { writeFileDurably } from "../disk/durable-file.ts";
-import { NodeIdentity } from "../identity/identity.ts";
+import { KEY_FILE, NodeIdentity } from "../identity/identity.ts";
 import { wasNeverInitialised } from "../replica/recovered.ts";
 import { whileNodeStands } from "../state/node-lock.ts";
 import { NodeWalDisk } from "../wal/node-wal-disk.ts";
@@ -33,6 +33,7 @@ const HARMLESS: ReadonlySet<string> = new Set([
   `${MARKER}.tmp`,
 ]);
 const MADE_BY_RESTORE = /^(?:state-\d+-\d+(?:\.building)?|wal|identity\.key(?:\.tmp)?)$/;
+const IDENTITY = /^(?:identity\.(?:json|key)|https(?:-ca)?(?:\.founding)?\.(?:crt|key))$/;
 const STATE = /^(?:state-\d+-\d+(?:\.building)?|wal)$/;
 
 /**
@@ -42,7 +43,8 @@ const STATE = /^(?:state-\d+-\d+(?:\.building)?|wal)$/;
 export async function holdsData(directory: string): Promise<boolean> {
   if (hasUnfinishedSwap(directory)) return true;
   if (!existsSync(directory) || existsSync(join(directory, MARKER))) return false;
-  if (NodeIdentity.open(directory).membership !== undefined) return true;
+  // Opening a missing identity would create one.
+  if (existsSync(join(directory, KEY_FILE)) && NodeIdentity.open(directory).membership !== undefined) return true;
   if (!existsSync(join(directory, "wal"))) return readdirSync(directory).some((name) => STATE.test(name));
   const read = () => recoverWal(new NodeWalDisk(join(directory, "wal")));
   const log = await whileNodeStands(directory, read, { optional: true });
@@ -76,6 +78,18 @@ export function beginRestore(
 export function abandonRestore(directory: string): void {
   if (!existsSync(join(directory, MARKER))) return;
   beginRestore(directory, { replacesEmptyNode: true });
+  endRestore(directory);
+}
+
+/**
+ * Removes a stopped node that the caller knows to hold nothing, so that the next start begins anew. Its audit records are
+ * moved aside, and other files stay. No server starts until this has run to its end.
+ */
+export function discardNode(directory: string, nowMs: number): void {
+  beginRestore(directory, { replacesEmptyNode: true });
+  // An identity without its key could not be opened, so the key goes last.
+  for (const name of readdirSync(directory).sort()) if (IDENTITY.test(name)) rmSync(join(directory, name));
+  if (existsSync(join(directory, "audit"))) renameSync(join(directory, "audit"), join(directory, `audit-discarded-${Math.floor(nowMs)}`));
   endRestore(directory);
 }
 

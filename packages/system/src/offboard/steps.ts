@@ -64,7 +64,9 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   const { target, history } = opened;
   if (!opened.isUpgraded) throw refused(NEEDS_UPGRADE);
   if (opened.isSelf && !wish.includesSelf) {
-    throw invalid('the client has the token of this request: use another token, or confirm with "self"');
+    throw invalid(
+      'the client has the token of this request: use another token, or confirm with "self". If no other administrator is left, only the custodians can get back in, with "strongroom ceremony start generate-root -with-share"',
+    );
   }
   if (wish.credentials.adoptsUnowned && (await run.review(({ tx }) => clusterVersionOf(tx))) < ORIGINS)
     throw refused("secret IDs have owners from cluster version 10 on: upgrade all members");

@@ -4,7 +4,7 @@ import { Repository } from "@strongroom/leaks";
 import { shellQuoted } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import { type Command, defineCommand } from "../../command.ts";
-import { LAUNCHER } from "../../demo/node-process.ts";
+import { LAUNCHER } from "../../setup/node-process.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 
 const MARK = "# Written by strongroom leaks install-hook.";

@@ -14,8 +14,8 @@ export const awskmsKind: KeyServiceKind = {
       description:
         "The id of an access key. Without one, the node uses `AWS_ACCESS_KEY_ID`, profiles, web identity, and the role of the pod or machine.",
     },
-    secret_key: { description: "The secret of that key, like `AWS_SECRET_ACCESS_KEY`." },
-    session_token: { description: "The token of a temporary key, like `AWS_SESSION_TOKEN`." },
+    secret_key: { secret: true, description: "The secret of that key, like `AWS_SECRET_ACCESS_KEY`." },
+    session_token: { secret: true, description: "The token of a temporary key, like `AWS_SESSION_TOKEN`." },
     shared_creds_filename: { description: "A file of credentials, like `AWS_SHARED_CREDENTIALS_FILE`." },
     shared_creds_profile: { description: "The profile in that file, like `AWS_PROFILE`." },
     role_arn: { description: "A role that the node assumes with its credentials." },

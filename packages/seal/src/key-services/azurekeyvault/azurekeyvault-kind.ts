@@ -14,7 +14,7 @@ export const azurekeyvaultKind: KeyServiceKind = {
     },
     tenant_id: { description: "The tenant of the application.", shared: ["AZURE_TENANT_ID"] },
     client_id: { description: "The application, or a user-assigned managed identity.", shared: ["AZURE_CLIENT_ID"] },
-    client_secret: { description: "The application's secret.", shared: ["AZURE_CLIENT_SECRET"] },
+    client_secret: { secret: true, description: "The application's secret.", shared: ["AZURE_CLIENT_SECRET"] },
     auth_method: {
       description:
         "`client_secret`, `certificate`, `workload_identity` (the token in `AZURE_FEDERATED_TOKEN_FILE`) or `managed_identity`; by default the first that is configured. A managed identity is that of the virtual machine or, with `IDENTITY_ENDPOINT`, of App Service, Container Apps or Azure Arc. Service Fabric and the login of Azure's command line are not supported.",
@@ -25,8 +25,9 @@ export const azurekeyvaultKind: KeyServiceKind = {
       seal: "BAO_AZUREKEYVAULT_CERTIFICATE_PATH",
       shared: ["AZURE_CLIENT_CERTIFICATE_PATH"],
     },
-    cert_bytes: { description: "That PEM text, in place of a file." },
+    cert_bytes: { secret: true, description: "That PEM text, in place of a file." },
     cert_password: {
+      secret: true,
       description: "The password of the certificate's key.",
       seal: "BAO_AZUREKEYVAULT_CERTIFICATE_PASSWORD",
       shared: ["AZURE_CLIENT_CERTIFICATE_PASSWORD"],

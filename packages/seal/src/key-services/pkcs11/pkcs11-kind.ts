@@ -14,6 +14,7 @@ export const pkcs11Kind: KeyServiceKind = {
     },
     token_label: { description: "The label of the token.", seal: "VAULT_HSM_TOKEN_LABEL" },
     pin: {
+      secret: true,
       description: "The user's PIN. A wrong one is tried only once, so that it does not lock the token.",
       required: true,
       seal: "VAULT_HSM_PIN",

@@ -6,6 +6,7 @@ import { type StaticKey, StaticKeyService, type StaticKeys } from "./static-key-
 export const staticKind: KeyServiceKind = {
   settings: {
     current_key: {
+      secret: true,
       description:
         "A key of 32 bytes: as they are, in hexadecimal or in base64. Anyone with this key and a data directory can read the secrets.",
       required: true,
@@ -16,7 +17,7 @@ export const staticKind: KeyServiceKind = {
       required: true,
       seal: "BAO_STATIC_SEAL_CURRENT_KEY_ID",
     },
-    previous_key: { description: "The key that `current_key` replaces.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY" },
+    previous_key: { secret: true, description: "The key that `current_key` replaces.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY" },
     previous_key_id: { description: "The name of that key.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY_ID" },
   },
   connect: async ({ settings, entropy }) => {

@@ -8,6 +8,7 @@ export const transitKind: KeyServiceKind = {
       shared: ["VAULT_TRANSIT_SEAL_ADDR", "VAULT_ADDR"],
     },
     token: {
+      secret: true,
       description: "A token that may encrypt and decrypt with the key. Leave it out for a proxy that adds one.",
       seal: "VAULT_TRANSIT_SEAL_TOKEN",
       shared: ["VAULT_TOKEN"],

@@ -1,22 +1,37 @@
 /** One server process: starts it with its output in a file, watches it, and stops it. It signals only its own child. */
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { closeSync, openSync, readFileSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { LocalError } from "../errors.ts";
-import type { NodePlan } from "./node-files.ts";
+import type { Owner } from "./layout.ts";
+
+interface ProcessPlan {
+  /** Names the server in messages. */
+  readonly id: string;
+  readonly configFile: string;
+  readonly logFile: string;
+}
+
+interface StartOptions {
+  readonly joinToken?: string | undefined;
+  readonly launcher?: string | undefined;
+  /** The server outlives this process, and writes no core dump. */
+  readonly background?: { readonly owner: Owner | undefined };
+}
 
 /** The file that starts this installation's command. */
 export const LAUNCHER: string = fileURLToPath(new URL("../../bin/strongroom.js", import.meta.url));
 const LOG_LINES_SHOWN = 5;
+const SHELL = "/bin/sh";
 
 export class NodeProcess {
-  readonly #plan: NodePlan;
+  readonly #plan: ProcessPlan;
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
   #running = true;
 
-  private constructor(plan: NodePlan, child: ChildProcess) {
+  private constructor(plan: ProcessPlan, child: ChildProcess) {
     this.#plan = plan;
     this.#child = child;
     this.#exited = new Promise((resolve) => {
@@ -33,19 +48,17 @@ export class NodeProcess {
    * The launcher replaces itself with the server (`execve`), so the pid is the server's. The join token is passed in
    * the environment, because the process list shows arguments.
    */
-  static start(
-    plan: NodePlan,
-    {
-      joinToken,
-      launcher = LAUNCHER,
-    }: { readonly joinToken: string | undefined; readonly launcher: string | undefined },
-  ): NodeProcess {
-    const log = openSync(plan.logFile, "a", 0o600);
+  static start(plan: ProcessPlan, { joinToken, launcher = LAUNCHER, background }: StartOptions): NodeProcess {
+    const log = openSync(plan.logFile, constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
     try {
-      const child = spawn(process.execPath, [launcher, "server", `-config=${plan.configFile}`], {
+      const shell = background && existsSync(SHELL) ? [SHELL, "-c", 'ulimit -c 0 && exec "$@"', SHELL] : [];
+      const [program = "", ...args] = [...shell, process.execPath, launcher, "server", `-config=${plan.configFile}`];
+      const child = spawn(program, args, {
         env: { ...cleanEnvironment(), ...(joinToken === undefined ? {} : { STRONGROOM_JOIN_TOKEN: joinToken }) },
         stdio: ["ignore", log, log],
+        ...(background && { detached: true, ...background.owner }),
       });
+      if (background) child.unref();
       return new NodeProcess(plan, child);
     } finally {
       closeSync(log);

@@ -1,33 +1,35 @@
-/** `sys/init/unused`: tells a set-up whether the cluster that its interrupted run has left may be discarded. */
+/** `sys/setup-status`: what a set-up must know about its node while it has no token. */
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { KEY_KIND, KEYRING_KEY, makeKey, prefixRange, type SnapshotReader } from "@strongroom/storage";
 
 /** Each setting raises an epoch, and each other write needs a token. Init writes one row of both kinds. */
 const WITNESSES = [KEY_KIND.epoch, KEY_KIND.token] as const;
 
-export function initUnusedPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
+export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { store, cluster } = dependencies;
   return defineSystemPath({
-    pattern: "init/unused",
+    pattern: "setup-status",
     access: "open",
     run: "effect",
     reply: "plain",
     fields: {},
     operations: {
       read: {
-        summary: "Show whether the cluster is still as its initialisation left it.",
+        summary: "Show whether the cluster was never used, and how far this node has joined.",
         handler: async () => {
-          const isAlone = (await cluster.status()).members.length <= 1;
+          const { members, nodeId, leaderId } = await cluster.status();
+          const voter = members.some((member) => member.nodeId === nodeId && member.voter);
           const snapshot = store.localSnapshot();
           try {
-            return { kind: "data", data: { unused: isAlone && (await isUnused(snapshot)) } };
+            const unused = members.length <= 1 && (await isUnused(snapshot));
+            return { kind: "data", data: { unused, has_leader: leaderId !== 0, voter } };
           } finally {
             snapshot.release();
           }
         },
       },
     },
-    synopsis: "Show whether the cluster was never used.",
+    synopsis: "The state of a node that is being set up.",
     description:
       "An unused cluster has one member and its first root token, and has never had a mount, a policy or an audit device. A sealed node answers too.",
   });

@@ -1,0 +1,91 @@
+import { join } from "node:path";
+import { parseDuration } from "@strongroom/runtime";
+import { type Command, defineCommand } from "../command.ts";
+import { LocalError } from "../errors.ts";
+import { CONNECTION_FLAGS } from "../http/connection.ts";
+import { storedToken } from "../http/token-file.ts";
+import { fromEnvironment } from "../input/environment.ts";
+import { readPem } from "../input/text-input.ts";
+import { foundCluster } from "../setup/first-machine.ts";
+import { JOIN_TTL_FLAG } from "../setup/join-line.ts";
+import { joinMachine } from "../setup/joining-machine.ts";
+import { layoutOf } from "../setup/layout.ts";
+import { Machine } from "../setup/machine.ts";
+import { NODE_FLAGS } from "../setup/node-questions.ts";
+import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
+
+const NODES_MAX = 9;
+const DAY_SECONDS = 86_400;
+
+const FOUNDING_FLAGS = {
+  nodes: { kind: "integer", help: "Number of nodes. Each but this one gets a join line.", default: 3 },
+  ...JOIN_TTL_FLAG,
+  "join-files": {
+    kind: "string",
+    value: "FILE,FILE…",
+    help: "In place of join lines: write a token into the join_file of each other node, and wait until all vote.",
+    variable: "STRONGROOM_JOIN_FILES",
+  },
+} as const;
+
+export const setup: Command = defineCommand({
+  usage: "[options] | -join [options]",
+  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line.
+
+At a terminal it asks what the options leave open. Otherwise it reads the secrets that it needs from standard input, one on each line. It never overwrites data, or a configuration that someone wrote; it uses that as it is. After an interruption, run it again. The exit code is 3 if a critical condition is open, or the first backup has failed.
+
+  sudo strongroom setup
+  sudo strongroom setup -join
+  sudo strongroom setup -address=node-0.example.org -unseal=awskms \\
+    -seal-option kms_key_id=alias/strongroom -backups=s3://backups/prod`,
+  flags: {
+    join: { kind: "switch", help: "Join the cluster of a join line, which is read from a prompt or standard input." },
+    ...NODE_FLAGS,
+    dir: {
+      kind: "string",
+      value: "DIR",
+      help: "Keep configuration, data, logs and backups below DIR, and run the server without systemd.",
+      default: "/etc/strongroom, and folders in /var",
+    },
+    ...FOUNDING_FLAGS,
+    ...SETUP_FLAGS,
+    timeout: { kind: "string", value: "DURATION", help: "With -join: time to wait for the leader's first call.", default: "30s" },
+    "ca-cert": CONNECTION_FLAGS["ca-cert"],
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const { terminal, environment } = context;
+    const { nodes = FOUNDING_FLAGS.nodes.default, "join-ttl": joinTtl } = flags;
+    if (nodes < 1 || nodes > NODES_MAX) throw new LocalError(`-nodes must be from 1 to ${NODES_MAX}.`);
+    if (joinTtl !== undefined) secondsOf("join-ttl", joinTtl);
+    const patienceMs = 1000 * secondsOf("timeout", flags.timeout ?? "30s");
+    const caFile = flags["ca-cert"] ?? fromEnvironment(environment, "CACERT");
+    const layout = layoutOf(flags.dir);
+    const machine = new Machine({ terminal, layout, flags, readCa: () => caFile && readPem(caFile, "the CA certificate") });
+    const token = fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
+    if (flags.join) {
+      const names = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), "cluster-name"] as (keyof typeof flags)[];
+      const wrong = names.find((name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false);
+      if (wrong !== undefined) throw new LocalError(`-${wrong} is for the first machine, and cannot be given with -join.`);
+      return joinMachine(machine, { patienceMs, token });
+    }
+    const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];
+    return foundCluster(machine, {
+      nodes,
+      joinTtl,
+      joinFiles,
+      token,
+      async askPlan(hasShares) {
+        const defaults = { auditFile: join(layout.logs, "audit.log"), backups: layout.backups, hasShares };
+        const plan = await askSetupPlan(context, flags, defaults);
+        return { plan, rows: setupPlanRows(plan).filter(([name]) => !hasShares || name !== "Shares") };
+      },
+    });
+  },
+});
+
+function secondsOf(flag: string, text: string): number {
+  const seconds = parseDuration(text) ?? 0;
+  if (seconds < 1 || seconds > DAY_SECONDS) throw new LocalError(`-${flag} needs a duration from 1s to 24h.`);
+  return seconds;
+}

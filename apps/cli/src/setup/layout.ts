@@ -1,0 +1,103 @@
+/** The folders of a node on its machine, and the record of its set-up. */
+import { accessSync, chownSync, constants, existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { writeFileDurably } from "@strongroom/cluster/node";
+import { LocalError } from "../errors.ts";
+import { SETUP_PHASES } from "./plan.ts";
+
+export interface Layout {
+  /** True for the places of the Debian package and the container image. */
+  readonly isSystem: boolean;
+  readonly config: string;
+  readonly data: string;
+  readonly logs: string;
+  readonly backups: string;
+}
+
+/** The user of the server. */
+export interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+/** `rejoining` is `joining` on a machine that has had a cluster before. */
+const PHASES = [...SETUP_PHASES, "joining", "rejoining"] as const;
+export type MachinePhase = (typeof PHASES)[number];
+
+const SYSTEM: Layout = {
+  isSystem: true,
+  config: "/etc/strongroom",
+  data: "/var/lib/strongroom",
+  logs: "/var/log/strongroom",
+  backups: "/var/backups/strongroom",
+};
+
+/** Throws `LocalError` if this user cannot write the configuration. */
+export function layoutOf(directory: string | undefined): Layout {
+  const below = (name: string): string => resolve(directory ?? "", name);
+  const layout =
+    directory === undefined
+      ? SYSTEM
+      : { isSystem: false, config: below("config"), data: below("data"), logs: below("log"), backups: below("backups") };
+  let folder = layout.config;
+  while (!existsSync(folder)) folder = dirname(folder);
+  try {
+    accessSync(folder, constants.R_OK | constants.W_OK);
+  } catch (cause) {
+    const advice = "Run this command with sudo, or name a folder of your own for all files with -dir.";
+    throw new LocalError(`This user cannot write to ${layout.config}. ${advice}`, { cause });
+  }
+  return layout;
+}
+
+/** The record lies beside the configuration, so that it outlives the data. */
+export function phaseFile({ config }: Layout): string {
+  return join(config, "setup-phase");
+}
+
+/** Throws `LocalError` if the record cannot be understood. */
+export function readPhase(layout: Layout): MachinePhase | undefined {
+  const file = phaseFile(layout);
+  if (!existsSync(file)) return undefined;
+  const text = readFileSync(file, "utf8").trim();
+  const phase = PHASES.find((each) => each === text);
+  if (phase !== undefined) return phase;
+  throw new LocalError(`${file} is damaged. If this machine has had a cluster, write the word "finished" into it.`);
+}
+
+/** True if custodians hold shares for data that this machine has had. */
+export function hasHadCluster(phase: MachinePhase | undefined): boolean {
+  return phase === "handed-over" || phase === "finished" || phase === "rejoining";
+}
+
+export function writePhase(layout: Layout, phase: MachinePhase): void {
+  writeFileDurably(phaseFile(layout), `${phase}\n`);
+}
+
+/** Creates a private folder for the server. Throws `LocalError` if it exists, and the server could not write to it. */
+export function provideFolder(folder: string, owner: Owner | undefined): void {
+  if (!existsSync(folder)) {
+    mkdirSync(dirname(folder), { recursive: true, mode: 0o755 });
+    mkdirSync(folder, { mode: 0o700 });
+    if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
+  }
+  if (!isWritable(folder, owner)) {
+    const advice = owner === undefined ? "" : ` Run: chown ${owner.uid}:${owner.gid} ${folder}`;
+    throw new LocalError(`${folder} is no folder to which the server can write.${advice}`);
+  }
+}
+
+function isWritable(folder: string, owner: Owner | undefined): boolean {
+  const stats = statSync(folder);
+  if (!stats.isDirectory()) return false;
+  if (owner !== undefined) {
+    const bit = stats.uid === owner.uid ? 0o200 : stats.gid === owner.gid ? 0o020 : 0o002;
+    return (stats.mode & bit) !== 0;
+  }
+  try {
+    accessSync(folder, constants.W_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}

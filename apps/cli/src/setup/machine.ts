@@ -1,0 +1,226 @@
+/** The node on this machine: its configuration, its data and its server. */
+import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync } from "node:fs";
+import { join, relative } from "node:path";
+import { DirectoryInUseError, discardNode, holdsData } from "@strongroom/cluster";
+import { formatHostPort, writeFileDurably } from "@strongroom/cluster/node";
+import { asError } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
+import { type ConfiguredNode, configuredNode } from "@strongroom/server/configured-node";
+import { LocalError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
+import { ServerApi } from "../http/server-api.ts";
+import { answerOf } from "../input/question.ts";
+import type { Terminal } from "../input/terminal.ts";
+import { pause } from "../wait.ts";
+import { patiently, sealStateOf } from "./cluster-calls.ts";
+import { hasHadCluster, type Layout, provideFolder, readPhase } from "./layout.ts";
+import { CONFIG_FILE, configText, type NodeChoices, originOfConfig } from "./node-config.ts";
+import { askNodeChoices, givenNodeFlags, type NodeDefaults, type NodeFlags } from "./node-questions.ts";
+import { type Service, serviceFor } from "./service.ts";
+
+export interface MachineParts {
+  readonly terminal: Terminal;
+  readonly layout: Layout;
+  readonly flags: NodeFlags;
+  /** Returns the CA of a certificate that the configuration names, as PEM. */
+  readonly readCa: () => string | undefined;
+}
+
+export type PlanRows = readonly (readonly [name: string, value: string])[];
+
+const POLL_MS = 200;
+
+export class Machine {
+  readonly terminal: Terminal;
+  readonly layout: Layout;
+  readonly service: Service;
+  readonly #parts: MachineParts;
+
+  constructor(parts: MachineParts) {
+    this.#parts = parts;
+    this.terminal = parts.terminal;
+    this.layout = parts.layout;
+    this.service = serviceFor(parts.layout);
+  }
+
+  /** Reads the configuration anew. Throws its errors. */
+  get node(): ConfiguredNode {
+    return configuredNode(this.layout.config);
+  }
+
+  get dataDirectory(): string {
+    return this.#configured?.dataDirectory ?? this.layout.data;
+  }
+
+  get #configured(): ConfiguredNode | undefined {
+    return originOfConfig(this.layout) === "none" ? undefined : this.node;
+  }
+
+  /** False if the node has never been initialized or admitted. */
+  async holdsData(): Promise<boolean> {
+    try {
+      return await holdsData(this.dataDirectory);
+    } catch (error) {
+      if (!(error instanceof DirectoryInUseError) || this.#configured === undefined) throw error;
+      const api = new ServerApi(await this.connect());
+      return (await patiently("the node's state", () => sealStateOf(api))).initialized;
+    }
+  }
+
+  /** Asks about the node. Returns undefined for a configuration that a person has written, which decides in place of the flags. */
+  async askChoices(defaults: Pick<NodeDefaults, "hasData" | "cluster">): Promise<NodeChoices | undefined> {
+    const { terminal, layout, flags } = this.#parts;
+    const origin = originOfConfig(layout);
+    if (origin !== "written") {
+      const earlier = origin === "setup" ? this.node : undefined;
+      return askNodeChoices(terminal, flags, { ...defaults, earlier, configFolder: layout.config });
+    }
+    const given = givenNodeFlags(flags);
+    if (given.length === 0) return undefined;
+    throw new LocalError(
+      `${layout.config} has a configuration that someone wrote, which this command never changes. Leave out ${given.join(" and ")} to use it, or move it away.`,
+    );
+  }
+
+  /** True if `install` would write another configuration. */
+  isChangedBy(choices: NodeChoices | undefined): boolean {
+    return this.#files(choices).some(([path, bytes]) => !hasContent(path, bytes));
+  }
+
+  /** Prints the plan, and asks at a terminal. `folders` are those to which the server writes. Throws `LocalError`. */
+  async confirm(choices: NodeChoices | undefined, folders: readonly string[], rows: PlanRows): Promise<void> {
+    const { terminal, flags } = this.#parts;
+    const inside = folders.find((folder) => !/^\.\.(?:\/|$)/.test(relative(this.dataDirectory, folder)));
+    if (inside !== undefined) throw new LocalError(`${inside} is in the data directory. Choose another folder.`);
+    this.service.check(folders);
+    this.#requireOwnSecrets(choices);
+    const all: PlanRows = [...this.#rowsOf(choices), ["Data", this.dataDirectory], ["Server", this.service.title], ...rows];
+    terminal.out(`\n${all.map(([name, value]) => `  ${name.padEnd(15)} ${value}\n`).join("")}\n`);
+    const answer = await answerOf(terminal, { given: undefined, question: "Go on?", fallback: "yes", asks: !flags.yes });
+    if (!/^y(?:es)?$/i.test(answer)) throw new LocalError("Nothing was changed.");
+  }
+
+  /** Creates the user, the folders, the configuration and the unit. Stops a server that would not notice them. */
+  async install(choices: NodeChoices | undefined, folders: readonly string[]): Promise<void> {
+    const { layout, service, dataDirectory } = this;
+    const owner = service.owner();
+    for (const folder of [dataDirectory, layout.logs, ...folders]) provideFolder(folder, owner);
+    if (originOfConfig(layout) === "none") {
+      mkdirSync(layout.config, { recursive: true });
+      chmodSync(layout.config, 0o750);
+      if (owner !== undefined) chownSync(layout.config, 0, owner.gid);
+    }
+    const needsRestart = service.install([dataDirectory, ...folders].filter((folder) => folder !== layout.data && folder !== layout.logs));
+    if (needsRestart || this.isChangedBy(choices)) await this.stop();
+    for (const [path, bytes] of this.#files(choices)) this.writeForServer(path, bytes);
+  }
+
+  /** Writes a file that only this user and the server can read. */
+  writeForServer(path: string, content: string | Uint8Array): void {
+    const owner = this.service.owner();
+    if (!hasContent(path, Buffer.from(content))) writeFileDurably(path, content);
+    if (owner === undefined) return;
+    chownSync(path, 0, owner.gid);
+    chmodSync(path, 0o640);
+  }
+
+  async stop(): Promise<void> {
+    const pid = this.#configured?.pid;
+    if (pid === undefined) return;
+    if (!this.service.runs(pid))
+      throw new LocalError(`The server (pid ${pid}) must be stopped, but this command has not started it. Stop it, and run this command again.`);
+    await this.service.stop(pid);
+  }
+
+  /** Stops the server, and removes a node that the caller knows to hold nothing. */
+  async discard(): Promise<void> {
+    await this.stop();
+    discardNode(this.dataDirectory, nodeClock.wallMs());
+  }
+
+  /** Starts the server unless it runs. Resolves when it responds. */
+  async connect(): Promise<Connection> {
+    if (this.node.pid === undefined) this.service.start();
+    return this.poll("the server to respond", async (connection) => {
+      await new ServerApi(connection).send({ method: "GET", path: "sys/seal-status" });
+      return connection;
+    });
+  }
+
+  /** Asks the node until there is an answer. Its CA may change meanwhile. A timeout shows the end of its log. */
+  async poll<T>(what: string, ask: (connection: Connection) => Promise<T | undefined>, timeoutMs?: number): Promise<T> {
+    const { node } = this;
+    const attempt = async (): Promise<T | undefined> => {
+      this.service.assertRunning();
+      const answer = node.caFile === undefined || existsSync(node.caFile) ? await ask(this.#connectionTo(node)) : undefined;
+      if (answer === undefined) await pause(POLL_MS);
+      return answer;
+    };
+    return patiently(what, attempt, timeoutMs).catch((thrown: unknown) => {
+      const error = asError(thrown);
+      if (error.message.startsWith("Timed out")) error.message += `\nThe end of the server's log:\n${this.service.lastLogLines()}`;
+      throw error;
+    });
+  }
+
+  #connectionTo({ localAddress, apiAddress, caFile }: ConfiguredNode): Connection {
+    const ca = caFile === undefined ? this.#parts.readCa() : readFileSync(caFile, "utf8");
+    return {
+      address: new URL(localAddress),
+      caCertificates: ca === undefined ? [] : [ca],
+      caFingerprint: undefined,
+      // Only a generated certificate is known to name the loopback address.
+      serverName: caFile === undefined ? new URL(apiAddress).hostname : undefined,
+      skipVerify: false,
+      namespace: undefined,
+      token: undefined,
+      wrapTtl: undefined,
+    };
+  }
+
+  #files(choices: NodeChoices | undefined): readonly (readonly [string, Uint8Array])[] {
+    if (choices === undefined) return [];
+    const { config, data } = this.layout;
+    return [...choices.secrets, [join(config, CONFIG_FILE), Buffer.from(configText(choices, data))]];
+  }
+
+  /** Such a file may be the only copy of the key to a cluster and its backups. */
+  #requireOwnSecrets(choices: NodeChoices | undefined): void {
+    if (originOfConfig(this.layout) === "setup" && !hasHadCluster(readPhase(this.layout))) return;
+    for (const [path, bytes] of choices?.secrets ?? []) {
+      if (existsSync(path) && !hasContent(path, bytes)) throw new LocalError(`${path} has another secret, which this command never overwrites.`);
+    }
+  }
+
+  #rowsOf(choices: NodeChoices | undefined): PlanRows {
+    const { config } = this.layout;
+    const { name, listen, seal, api, cluster, tls } =
+      choices === undefined
+        ? { ...this.node, seal: this.node.keyService, api: this.node.apiAddress, cluster: this.node.clusterAddress, tls: tlsOf(this.node) }
+        : {
+            ...choices,
+            api: `https://${formatHostPort(choices.address)}`,
+            cluster: formatHostPort({ ...choices.address, port: choices.address.port + 1 }),
+            tls: OWN_CA,
+          };
+    return [
+      ["Node", name ?? "the host name"],
+      ["Reached at", `${api} by clients, ${cluster} by nodes`],
+      ["Listens at", listen.host === "" ? `port ${listen.port} of all interfaces` : formatHostPort(listen)],
+      ["TLS", tls],
+      ["Unsealed by", seal === undefined ? "custodians, after each restart" : `the key service ${seal.type}`],
+      ["Configuration", choices === undefined ? `${config}, which stays as it is` : join(config, CONFIG_FILE)],
+    ];
+  }
+}
+
+const OWN_CA = "a certificate of the cluster's own CA";
+
+function tlsOf({ caFile, localAddress }: ConfiguredNode): string {
+  if (localAddress.startsWith("http:")) return "OFF, as the configuration says";
+  return caFile === undefined ? "the certificate that the configuration names" : OWN_CA;
+}
+
+function hasContent(path: string, bytes: Uint8Array): boolean {
+  return existsSync(path) && readFileSync(path).equals(bytes);
+}

@@ -1,0 +1,203 @@
+/** The two ways to run a node's server: as a unit of systemd, or as a process that outlives this command. */
+import { execFileSync } from "node:child_process";
+import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { writeFileDurably } from "@strongroom/cluster/node";
+import { asError } from "@strongroom/runtime";
+import { LocalError } from "../errors.ts";
+import { waitFor } from "../wait.ts";
+import type { Layout, Owner } from "./layout.ts";
+import { packagedFile } from "./node-config.ts";
+import { LAUNCHER, NodeProcess } from "./node-process.ts";
+
+export interface Service {
+  /** For the plan. */
+  readonly title: string;
+  /** Says how the operator controls the server. */
+  readonly advice: string;
+  /** Throws `LocalError` if the server could not run, or not write to these folders. Changes nothing. */
+  check(folders: readonly string[]): void;
+  /** Returns the server's user, and creates it if it is missing. Undefined if that is the user of this command. */
+  owner(): Owner | undefined;
+  /** Lets the server write to the folders. Returns true if a running server must be restarted for that. */
+  install(folders: readonly string[]): boolean;
+  start(): void;
+  /** True if this service has started the process. */
+  runs(pid: number): boolean;
+  stop(pid: number): Promise<void>;
+  /** Throws `LocalError` if the server that this run has started has ended. */
+  assertRunning(): void;
+  lastLogLines(): string;
+}
+
+const UNIT = "strongroom.service";
+const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
+const USER = "strongroom";
+/** The unit hides these folders from the server. */
+const HIDDEN = /^\/(?:home|root|tmp|var\/tmp|run\/user)(?:\/|$)/;
+const STOP_TIMEOUT_MS = 60_000;
+
+export function serviceFor(layout: Layout): Service {
+  // See sd_booted(3).
+  return layout.isSystem && existsSync("/run/systemd/system") ? new SystemdService() : new ProcessService(layout);
+}
+
+class SystemdService implements Service {
+  readonly title = `the systemd unit ${UNIT}`;
+  readonly advice = "systemd runs the server, also after a reboot. Its log: journalctl -u strongroom";
+
+  check(folders: readonly string[]): void {
+    const hidden = folders.find((folder) => HIDDEN.test(folder));
+    if (hidden !== undefined) throw new LocalError(`The systemd unit hides ${hidden} from the server. Choose another folder.`);
+    const file = [LAUNCHER, process.execPath].find((path) => HIDDEN.test(path));
+    if (file !== undefined && !hasUnit())
+      throw new LocalError(`The systemd unit would hide ${file} from the server. Install Strongroom below /opt, or give -dir.`);
+  }
+
+  owner(): Owner {
+    const find = (): Owner => ({ uid: Number(program("id", "-u", USER)), gid: Number(program("id", "-g", USER)) });
+    try {
+      return find();
+    } catch {
+      const account = ["--home-dir", "/var/lib/strongroom", "--no-create-home", "--shell", "/usr/sbin/nologin"];
+      program("useradd", "--system", "--user-group", ...account, USER);
+      return find();
+    }
+  }
+
+  install(folders: readonly string[]): boolean {
+    if (!hasUnit()) {
+      const unit = packagedFile(UNIT);
+      if (unit === undefined) throw new LocalError(`This installation lacks packaging/debian/${UNIT}.`);
+      const command = [process.execPath, "--", LAUNCHER].map((word) => quoted(word).replaceAll("$", "$$$$")).join(" ");
+      writeUnitFile(UNIT_FILE, unit.replace("/usr/bin/strongroom", () => command));
+    }
+    const dropIn = `${UNIT_FILE}.d/setup.conf`;
+    const before = existsSync(dropIn) ? readFileSync(dropIn, "utf8") : "[Service]\n";
+    const missing = folders.map((folder) => `ReadWritePaths=${quoted(`-${folder}`)}\n`).filter((line) => !before.includes(line));
+    if (missing.length > 0) writeUnitFile(dropIn, `${before.trimEnd()}\n${missing.join("")}`);
+    program("systemctl", "daemon-reload");
+    program("systemctl", "enable", UNIT);
+    return missing.length > 0;
+  }
+
+  start(): void {
+    // This ends the restarts of an earlier failure.
+    program("systemctl", "stop", UNIT);
+    if (property("ActiveState") === "failed") program("systemctl", "reset-failed", UNIT);
+    // A node that joins reports that it is ready only after it was admitted.
+    program("systemctl", "start", "--no-block", UNIT);
+  }
+
+  runs(pid: number): boolean {
+    return Number(property("MainPID")) === pid;
+  }
+
+  async stop(): Promise<void> {
+    program("systemctl", "stop", UNIT);
+  }
+
+  assertRunning(): void {
+    if (!["failed", "auto-restart"].includes(property("SubState"))) return;
+    throw new LocalError(`The server has ended. The end of its log:\n${this.lastLogLines()}`);
+  }
+
+  lastLogLines(): string {
+    try {
+      return program("journalctl", `--unit=${UNIT}`, "--lines=10", "--output=cat", "--no-pager");
+    } catch (error) {
+      return asError(error).message;
+    }
+  }
+}
+
+class ProcessService implements Service {
+  readonly title = "a process that this command starts";
+  readonly advice: string;
+  readonly #layout: Layout;
+  readonly #pidFile: string;
+  readonly #logFile: string;
+  #process: NodeProcess | undefined;
+
+  constructor(layout: Layout) {
+    this.#layout = layout;
+    this.#pidFile = join(layout.logs, "server.pid");
+    this.#logFile = join(layout.logs, "server.log");
+    this.advice = `The server runs in the background, and logs to ${this.#logFile}. To stop it: kill $(cat ${this.#pidFile})\nNothing restarts it after a failure or a reboot: run this command again then.`;
+  }
+
+  check(): void {}
+
+  /** The Debian package has given the data directory to the server's user. */
+  owner(): Owner | undefined {
+    const stats = statSync(this.#layout.data, { throwIfNoEntry: false });
+    return process.getuid?.() === 0 && stats !== undefined && stats.uid !== 0 ? { uid: stats.uid, gid: stats.gid } : undefined;
+  }
+
+  install(): boolean {
+    return false;
+  }
+
+  start(): void {
+    const plan = { id: "The server", logFile: this.#logFile, configFile: this.#layout.config };
+    this.#process = NodeProcess.start(plan, { background: { owner: this.owner() } });
+    // The folder may belong to the server's user, who must not choose the file that root writes.
+    rmSync(this.#pidFile, { force: true });
+    writeFileSync(this.#pidFile, `${this.#process.pid}\n`, { flag: "wx" });
+  }
+
+  runs(pid: number): boolean {
+    return existsSync(this.#pidFile) && Number(readFileSync(this.#pidFile, "utf8")) === pid;
+  }
+
+  async stop(pid: number): Promise<void> {
+    this.#process = undefined;
+    process.kill(pid, "SIGTERM");
+    await waitFor("the server to stop", STOP_TIMEOUT_MS, () => (isAlive(pid) ? undefined : true));
+  }
+
+  assertRunning(): void {
+    this.#process?.assertRunning();
+  }
+
+  lastLogLines(): string {
+    return this.#process?.lastLines() ?? "";
+  }
+}
+
+/** A process that nobody has waited for stays in the list, but has given up its locks and ports. */
+function isAlive(pid: number): boolean {
+  try {
+    const status = readFileSync(`/proc/${pid}/status`, "utf8");
+    return !/^State:\tZ/m.test(status) || !/^Threads:\t1$/m.test(status);
+  } catch {
+    return false;
+  }
+}
+
+function hasUnit(): boolean {
+  return property("LoadState") !== "not-found";
+}
+
+function property(name: string): string {
+  return program("systemctl", "show", `--property=${name}`, "--value", UNIT);
+}
+
+function writeUnitFile(path: string, text: string): void {
+  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
+  writeFileDurably(path, text);
+  chmodSync(path, 0o644);
+}
+
+/** See systemd.syntax(7), and the specifiers of systemd.unit(5). */
+function quoted(word: string): string {
+  return JSON.stringify(word).replaceAll("%", "%%");
+}
+
+function program(name: string, ...args: readonly string[]): string {
+  try {
+    return execFileSync(name, args, { encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] }).trim();
+  } catch (cause) {
+    throw new LocalError(asError(cause).message.trim(), { cause });
+  }
+}
