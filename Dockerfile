@@ -14,8 +14,11 @@ RUN /strongroom/packaging/container/root.sh /strongroom /image \
 FROM scratch
 LABEL org.opencontainers.image.title="Strongroom" org.opencontainers.image.licenses="Apache-2.0"
 COPY --from=root /image /
-# An empty volume gets the owner and the mode of this folder. Home and caches are in /tmp, so that it stays empty.
+# An empty volume gets the owner and the mode of its folder. Home and caches are in /tmp, so that the data stays alone.
 COPY --from=root --chown=10001:10001 /volumes /var/lib
+COPY --from=root --chown=10001:10001 /volumes /var/log
+COPY --from=root --chown=10001:10001 /volumes /var/backups
+COPY --from=root --chown=10001:10001 /volumes/strongroom /etc/strongroom
 # A number, which Kubernetes needs to see that this is not root.
 USER 10001:10001
 ENV PATH=/usr/local/bin HOME=/tmp

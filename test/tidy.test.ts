@@ -412,7 +412,6 @@ describe("the files", () => {
     "packaging/debian/strongroom.hcl",
     "packaging/compose/node-0.json",
     "packaging/helm/strongroom/values.yaml",
-    "docs/start/install.md",
     "docs/guides/operate/production.md",
   ])("the configuration in %s serves the console and the manual", (file) => {
     expect(text(file)).toMatch(/^ *"?ui"? *[:=] true/m);

@@ -7,6 +7,7 @@ const TIMEOUT_MS = 600_000;
 
 export interface RunOptions {
   readonly cwd?: string;
+  readonly input?: string;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -41,5 +42,7 @@ export function start(program: string, args: readonly string[], options: RunOpti
       .join(delimiter),
     ...options.env,
   };
-  return spawn(program, args, { ...options, env, stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn(program, args, { cwd: options.cwd, env });
+  child.stdin.on("error", () => undefined).end(options.input ?? "");
+  return child;
 }

@@ -5,12 +5,15 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
+import { tryPackagedMachine, tryThreeMachines } from "./setup-trials.ts";
 import { tryAuditor, tryClient, tryClientPackage, tryDrivers, trySecrets, tryTour } from "./trials.ts";
 import { type Installation, WAYS, type Way } from "./ways.ts";
 
 const root = resolve(import.meta.dirname, "../..");
 const given = process.argv.slice(2);
 const ways = Object.entries(WAYS).filter(([name]) => given.length === 0 || given.includes(name));
+/** These trials of a cluster need root. The other ways run the tour. */
+const ON_MACHINES: Readonly<Record<string, typeof tryThreeMachines>> = { archive: tryThreeMachines, debian: tryPackagedMachine };
 const outcomes: boolean[] = [];
 
 /** Runs the trials of one installation in a new folder and prints how they went. */
@@ -30,9 +33,10 @@ async function run(name: string, install: Way): Promise<void> {
       if (name === "tarball" || name === "git") await tryClient("strongroom/client", folder, address);
       if (name === "tarball") await tryAuditor(root, { command, home, address });
     });
-    await tryTour(command, home);
+    const onMachines = process.getuid?.() === 0 ? ON_MACHINES[name] : undefined;
+    const cluster = await (onMachines?.(root, join(folder, "machines")) ?? tryTour(command, home).then(() => "the tour"));
     const seconds = [installed - start, performance.now() - installed].map((ms) => (ms / 1000).toFixed(0));
-    process.stdout.write(`✓ ${name}: installed in ${seconds[0]} s, tried in ${seconds[1]} s\n`);
+    process.stdout.write(`✓ ${name}: installed in ${seconds[0]} s, tried in ${seconds[1]} s, with ${cluster}\n`);
     outcomes.push(true);
   } catch (error) {
     process.stdout.write(`✗ ${name}: ${error instanceof Error ? error.message : String(error)}\n`);

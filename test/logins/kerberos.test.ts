@@ -123,8 +123,9 @@ describe("the guide", () => {
       "cn=search": "cn=admin",
     });
     const environment = { ...kdc.environment, ...api.environment };
-    const files = { "password.txt": SERVICE_PASSWORD };
-    const options = { environment, files, input: `${SERVICE_PASSWORD}\n` };
-    expect(await runScript(script, options)).toContain('"policies":["admin","default"]');
+    // The prompt for the directory's password would take all of the input.
+    const typed = script.replace("bindpass=-", "bindpass=@typed");
+    const options = { environment, files: { typed: SERVICE_PASSWORD }, input: `${SERVICE_PASSWORD}\n` };
+    expect(await runScript(typed, options)).toContain('"policies":["admin","default"]');
   });
 });

@@ -36,7 +36,7 @@ const guide = (): string =>
   exampleOf("clients/terraform.md", {
     "https://strongroom.example.com:8200": cluster.nodes[follower]?.apiAddress ?? "",
     "ca.crt": cluster.caCertificateFile,
-    "…": cluster.rootToken,
+    "strongroom login    # the provider uses the stored token": `export VAULT_TOKEN=${cluster.rootToken}`,
     "tofu init\n": "",
   });
 

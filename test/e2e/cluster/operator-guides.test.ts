@@ -1,6 +1,6 @@
 /** An operator builds the production cluster of the manual, and types the examples of other guides into it. The tests run in order. */
 
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
@@ -25,7 +25,6 @@ let recoveryKeys: readonly string[] = [];
 const node = (index: number) => present(cluster.nodes[index], "the cluster has three nodes");
 const connection = (index = 0) => ({ VAULT_ADDR: node(index).apiAddress, VAULT_CACERT: cluster.caCertificateFile });
 const type = (script: string, input = "") => runScript(script, { folder, input, environment: connection() });
-const section = (heading: string) => blocksOf(PRODUCTION, { heading });
 const command = (line: string, index = 0, options: RunOptions = {}) =>
   run(argumentsOf(line), { ...options, environment: { ...connection(index), HOME: folder } });
 
@@ -33,7 +32,7 @@ const command = (line: string, index = 0, options: RunOptions = {}) =>
 function configurationOf(index: number): string {
   const { id, dataDir, configFile, apiAddress, clusterAddress, grpcAddress } = node(index);
   const [{ tcp }] = JSON.parse(readFileSync(configFile, "utf8")).listener;
-  const shown = exampleOf(PRODUCTION);
+  const shown = exampleOf(PRODUCTION, {}, 1);
   const own = replaced(shown, {
     'api_addr     = "https://node-0.example.org:8200"\ncluster_addr = "node-0.example.org:8201"': `api_addr = "${apiAddress}"\ncluster_addr = "${clusterAddress}"`,
     'node_id = "node-0"': `node_id = "${id}"`,
@@ -54,8 +53,9 @@ beforeAll(async () => {
   cluster = await createCluster({ directory, nodes: 3, basePort: await basePort() });
   mkdirSync(folder);
   writeFileSync(join(directory, "strongroom-seal"), "61".repeat(32));
-  writeFileSync(join(folder, "password.txt"), PASSWORD);
+  mkdirSync(join(directory, "first/config"), { recursive: true });
   for (const { index, configFile } of cluster.nodes) writeFileSync(configFile, configurationOf(index));
+  copyFileSync(node(0).configFile, join(directory, "first/config/strongroom.hcl"));
   await Promise.all(cluster.nodes.map(({ index }) => cluster.startNode(index)));
 }, 180_000);
 
@@ -65,24 +65,17 @@ afterAll(async () => {
 }, 60_000);
 
 describe("the guides of an operator", { timeout: 180_000 }, () => {
-  it("build a cluster that has an administrator and no root token", async () => {
-    expect(parseServerConfig(exampleOf(PRODUCTION)).warnings).toEqual([]);
-    const [init = "", logIn = ""] = section("2. Initialize one node");
-    const printed = await type(
-      replaced(init, { "https://node-0.example.org:8200": node(0).apiAddress, "ca.crt": cluster.caCertificateFile }),
-    );
+  it("build a cluster with a configuration of their own", async () => {
+    expect(parseServerConfig(exampleOf(PRODUCTION, {}, 1)).warnings).toEqual([]);
+    const [shown = ""] = blocksOf(PRODUCTION, { heading: "Your own configuration" });
+    const flags = `-dir=${join(directory, "first")} -backups=${join(directory, "backups")} -yes`;
+    const setUp = replaced(shown.trim(), { "sudo ": "", "/etc/strongroom/tls/ca.crt": cluster.caCertificateFile });
+    const printed = await type(`${setUp} ${flags}`, PASSWORD);
     recoveryKeys = printed.match(/(?<=^Recovery Key \d\D*: )\S+/gm) ?? [];
     expect(recoveryKeys, printed).toHaveLength(5);
-    const rootToken = /Root Token: (\S+)/.exec(printed)?.[1] ?? "";
-    const voters = async () => (await type(logIn, rootToken)).match(/(?:leader|follower) +true +false/g);
-    await expect.poll(voters, { timeout: 120_000, interval: 2000 }).toHaveLength(3);
-
-    await type(replaced(section("3. Enable an audit device").join(""), { "/var/log/strongroom": folder }));
-    await type(section("4. Create an administrator").join(""));
-    for (const line of section("5. Revoke the root token").join("").trim().split("\n")) await type(line, PASSWORD);
-    await type(section("6. Save a backup").join(""));
-    expect((await cluster.request(0, { method: "GET", path: "sys/mounts", token: rootToken })).status).toBe(403);
-    expect(await type("strongroom operator raft snapshot inspect first.snap")).toMatch(/seal_type +static/);
+    await type(/strongroom login .*/.exec(printed)?.[0] ?? "", PASSWORD);
+    const voters = async () => (await command("strongroom operator raft list-peers")).out.match(/ true +false /g);
+    await expect.poll(voters, { timeout: 120_000, interval: 500 }).toHaveLength(3);
   });
 
   it("turn read leases on", async () => {

@@ -1,5 +1,6 @@
 /** A ceremony as the server reports it, and its changes as they happen. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { toHex, utf8 } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ServerApi } from "./server-api.ts";
 
@@ -102,4 +103,24 @@ export function decodeRootToken(encoded: string, otp: string): string {
   const token = Buffer.from(bytes.map((byte, i) => byte ^ otp.charCodeAt(i))).toString("latin1");
   if (!/^[\w.-]+$/.test(token)) throw new LocalError("This is not the one-time password of this token.");
   return token;
+}
+
+/** Proves a share without sending it. Returns the custodians. Throws `RemoteError` for a wrong share. */
+export async function proveShareAt(api: ServerApi, key: string): Promise<Readonly<Record<string, unknown>> | null | undefined> {
+  const { parseShare, proveShare } = await import("@strongroom/seal");
+  const path = "sys/custodians/proof";
+  const challenge = (await api.call({ method: "GET", path })).json?.data ?? {};
+  const share = parseShare(utf8(key));
+  const proof = proveShare(share, {
+    barrierId: Buffer.from(String(challenge["barrier_id"]), "hex"),
+    generation: Number(challenge["generation"]),
+    timeMs: Number(challenge["time"]),
+  });
+  share.fill(0);
+  const body = JSON.stringify({
+    commitment: toHex(proof.commitment),
+    signature: toHex(proof.signature),
+    time: challenge["time"],
+  });
+  return (await api.call({ method: "PUT", path, body })).json?.data;
 }

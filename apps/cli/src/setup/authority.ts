@@ -3,7 +3,7 @@
  * custodians' shares, and the last run revokes all of them.
  */
 import { LocalError, RemoteError } from "../errors.ts";
-import { decodeRootToken } from "../http/ceremony.ts";
+import { decodeRootToken, proveShareAt } from "../http/ceremony.ts";
 import type { Connection } from "../http/connection.ts";
 import { type ApiBody, ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
@@ -16,15 +16,16 @@ import { patiently, sealStateOf, unsealWith, write } from "./cluster-calls.ts";
 export async function regainAuthority(terminal: Terminal, connection: Connection): Promise<string> {
   const api = new ServerApi({ ...connection, token: undefined });
   const { sealed, hasKeyService, threshold } = await sealStateOf(api);
-  let shares: readonly string[] | undefined;
-  const ask = async (): Promise<readonly string[]> => (shares ??= await askShares(terminal, threshold));
-  if (sealed && !hasKeyService) await unsealWith(api, await ask());
+  const shares = sealed && !hasKeyService ? await askShares(terminal, threshold) : undefined;
+  if (shares !== undefined) await unsealWith(api, shares);
   await untilUnsealed(api);
   if (connection.token !== undefined && (await isRoot(new ServerApi(connection)))) return connection.token;
-  const [first, ...others] = await ask();
-  const started = await patiently("the node to serve", () => write(api, "sys/ceremony/generate-root", { key: first }));
+  const [first, ...others] = shares ?? (await askShares(terminal, threshold));
+  // An abandoned ceremony blocks the next one for ten minutes, so it starts only with enough good shares.
+  for (const share of [first ?? "", ...others]) await requireShare(api, share);
+  const started = await write(api, "sys/ceremony/generate-root", { key: first });
   let last: ApiBody = started;
-  for (const key of others) last = await giveShare(terminal, api, { key, nonce: String(started["nonce"]) });
+  for (const key of others) last = await write(api, "sys/generate-root/update", { key, nonce: started["nonce"] });
   return decodeRootToken(String(last["encoded_token"]), String(started["otp"]));
 }
 
@@ -60,7 +61,6 @@ function hasRootPolicy(body: ApiBody | undefined): boolean {
   return (body?.data?.["policies"] as readonly string[] | undefined)?.includes("root") === true;
 }
 
-/** All are collected before the ceremony starts, because an abandoned ceremony blocks the next one for ten minutes. */
 async function askShares(terminal: Terminal, threshold: number): Promise<readonly string[]> {
   terminal.error(`The set-up was interrupted, and no root token was kept. ${threshold} shares let it continue.\n`);
   const shares = new Set<string>();
@@ -77,18 +77,9 @@ async function askShares(terminal: Terminal, threshold: number): Promise<readonl
   return [...shares];
 }
 
-/** At a terminal, a share that the node refuses is asked for again. */
-async function giveShare(
-  terminal: Terminal,
-  api: ServerApi,
-  fields: { readonly key: string; readonly nonce: string },
-): Promise<ApiBody> {
-  try {
-    return await write(api, "sys/generate-root/update", fields);
-  } catch (error) {
-    if (!(error instanceof RemoteError) || error.status !== 400 || terminal.ask === undefined) throw error;
-    const key = (await terminal.promptHidden("One share was refused. Give another (will be hidden): ")).trim();
-    if (key === "") throw error;
-    return giveShare(terminal, api, { ...fields, key });
-  }
+async function requireShare(api: ServerApi, share: string): Promise<void> {
+  await patiently("the node to serve", () => proveShareAt(api, share).then(() => true)).catch((cause: unknown) => {
+    if (!(cause instanceof RemoteError) || cause.status !== 400) throw cause;
+    throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
+  });
 }

@@ -135,7 +135,7 @@ export class Machine {
   /** Stops the server, and removes a node that the caller knows to hold nothing. */
   async discard(): Promise<void> {
     await this.stop();
-    discardNode(this.dataDirectory, nodeClock.wallMs());
+    discardNode(this.dataDirectory, { nowMs: nodeClock.wallMs(), hasOwnCertificate: this.node.caFile !== undefined });
   }
 
   /** Starts the server unless it runs. Resolves when it responds. */

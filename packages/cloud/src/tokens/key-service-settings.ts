@@ -14,6 +14,8 @@ interface SettingSource {
   /** Variables that other programs use too. They count if the configuration does not have the setting. */
   readonly shared?: readonly string[];
   readonly required?: true;
+  /** The value must not stand in an argument, or in a join line. */
+  readonly secret?: true;
 }
 
 /** The sources of a key service's settings, by name of the configuration key. */

@@ -33,7 +33,8 @@ const HARMLESS: ReadonlySet<string> = new Set([
   `${MARKER}.tmp`,
 ]);
 const MADE_BY_RESTORE = /^(?:state-\d+-\d+(?:\.building)?|wal|identity\.key(?:\.tmp)?)$/;
-const IDENTITY = /^(?:identity\.(?:json|key)|https(?:-ca)?(?:\.founding)?\.(?:crt|key))$/;
+const IDENTITY = /^identity\.(?:json|key)$/;
+const CERTIFICATE = /^https(?:-ca)?(?:\.founding)?\.(?:crt|key)$/;
 const STATE = /^(?:state-\d+-\d+(?:\.building)?|wal)$/;
 
 /**
@@ -83,12 +84,12 @@ export function abandonRestore(directory: string): void {
 
 /**
  * Removes a stopped node that the caller knows to hold nothing, so that the next start begins anew. Its audit records are
- * moved aside, and other files stay. No server starts until this has run to its end.
+ * moved aside, and other files stay. `hasOwnCertificate`: it has generated the certificate of its listeners. No server starts until this has run to its end.
  */
-export function discardNode(directory: string, nowMs: number): void {
+export function discardNode(directory: string, { nowMs, hasOwnCertificate }: { readonly nowMs: number; readonly hasOwnCertificate: boolean }): void {
   beginRestore(directory, { replacesEmptyNode: true });
   // An identity without its key could not be opened, so the key goes last.
-  for (const name of readdirSync(directory).sort()) if (IDENTITY.test(name)) rmSync(join(directory, name));
+  for (const name of readdirSync(directory).sort()) if (IDENTITY.test(name) || (hasOwnCertificate && CERTIFICATE.test(name))) rmSync(join(directory, name));
   if (existsSync(join(directory, "audit"))) renameSync(join(directory, "audit"), join(directory, `audit-discarded-${Math.floor(nowMs)}`));
   endRestore(directory);
 }

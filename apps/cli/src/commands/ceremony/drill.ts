@@ -1,7 +1,7 @@
-import { toHex, utf8 } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { proveShareAt } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
@@ -39,31 +39,12 @@ export const ceremonyDrill: Command = defineCommand({
     const api = new ServerApi(connectionFrom(context, flags));
     const data = flags.status
       ? (await api.call({ method: "GET", path: "sys/custodians" })).json?.data
-      : await prove(api, await readShare(context, given, "Your key share"));
+      : await proveShareAt(api, await readShare(context, given, "Your key share"));
     const body = data ?? {};
     await print(context, formatFrom(context, flags.format), { body, fields: body, table: () => text(body) });
     return EXIT.ok;
   },
 });
-
-async function prove(api: ServerApi, key: string): Promise<Readonly<Record<string, unknown>> | null | undefined> {
-  const { parseShare, proveShare } = await import("@strongroom/seal");
-  const path = "sys/custodians/proof";
-  const challenge = (await api.call({ method: "GET", path })).json?.data ?? {};
-  const share = parseShare(utf8(key));
-  const proof = proveShare(share, {
-    barrierId: Buffer.from(String(challenge["barrier_id"]), "hex"),
-    generation: Number(challenge["generation"]),
-    timeMs: Number(challenge["time"]),
-  });
-  share.fill(0);
-  const body = JSON.stringify({
-    commitment: toHex(proof.commitment),
-    signature: toHex(proof.signature),
-    time: challenge["time"],
-  });
-  return (await api.call({ method: "PUT", path, body })).json?.data;
-}
 
 function text(data: Readonly<Record<string, unknown>>): string {
   const custodians = (data["custodians"] ?? []) as readonly Custodian[];

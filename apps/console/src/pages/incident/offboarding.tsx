@@ -9,6 +9,7 @@ import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { Checkbox } from "../../components/form.tsx";
+import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { Page, type Place } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Warnings } from "../access/who-can.tsx";
@@ -141,6 +142,7 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
           onChange={setRotate}
         />
       )}
+      {isSelf && <LastAdministrator />}
       {isSelf && <Checkbox label="Go on, although this ends my own login" checked={self} onChange={setSelf} />}
     </ActionButton>
   );

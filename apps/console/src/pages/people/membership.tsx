@@ -7,6 +7,7 @@ import { useRules } from "../../api/rules.ts";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Segments, TextField } from "../../components/form.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
+import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { ChangeDialog, type Closable, Opener } from "./dialogs.tsx";
 import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
 
@@ -102,7 +103,12 @@ export function RemoveMember({ group, personId, name }: RemoveMemberProps): Reac
     dangerous: true,
     verb: "Remove",
     title: `Remove ${name}?`,
-    children: <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>,
+    children: (
+      <>
+        <p>The member loses the policies of {group.name} at once, unless it has them in another way.</p>
+        {group.name === "admins" && group.member_entity_ids?.join() === personId && <LastAdministrator />}
+      </>
+    ),
   };
   return (
     <Opener text="Remove" label={`Remove ${name}`} look="quiet">

@@ -1,0 +1,36 @@
+#!/bin/sh
+# machine.sh FOLDER INIT: becomes the first process of a throw-away machine; machine.ts gives it namespaces of its
+# own. Its root is an overlay of this one, whose changes are in memory, and FOLDER/share is its /opt/share. INIT is systemd
+# or none.
+set -eu
+folder=$1 init=$2
+root=$folder/root
+mount -t tmpfs tmpfs "$root"
+mkdir "$root/upper" "$root/work" "$root/merged"
+mount -t overlay overlay -o "lowerdir=/,upperdir=$root/upper,workdir=$root/work" "$root/merged"
+cd "$root/merged"
+mkdir -p dev proc run sys tmp opt/share .old
+mount -o bind,ro "$folder/share" opt/share
+# The settings of the kernel and its devices stay out of reach.
+mount -t proc proc proc
+mount -o bind,ro proc/sys proc/sys
+mount -t sysfs -o ro sysfs sys
+for place in dev run tmp; do mount -t tmpfs tmpfs $place; done
+for device in null zero random urandom; do touch dev/$device && mount -o bind /dev/$device dev/$device; done
+pivot_root . .old
+cd /
+umount -l /.old
+ip link set lo up
+if [ "$init" = none ]; then
+  touch /run/booted
+  # The shell waits for the servers that are left to it.
+  while :; do sleep 3600; done
+fi
+
+# systemd starts its journal and nothing else.
+mount -t cgroup2 cgroup2 /sys/fs/cgroup
+rm -rf /usr/lib/systemd/system/*.wants /etc/systemd/system/* /usr/lib/systemd/system-generators /etc/fstab
+printf '[Unit]\nDefaultDependencies=no\n' | tee /etc/systemd/system/sysinit.target >/etc/systemd/system/basic.target
+printf '[Unit]\nWants=systemd-journald.service\n' >/etc/systemd/system/multi-user.target
+touch /run/booted
+exec env container=test /usr/lib/systemd/systemd --unit=multi-user.target
