@@ -250,7 +250,11 @@ describe("the conditions of the cluster", () => {
       throw new Error("unreadable");
     };
     expect(await report()).toMatchObject({
-      conditions: [{ kind: "backup_failing", state: "unknown" }, { kind: "backup_old" }, { kind: "backup_shares_disk" }],
+      conditions: [
+        { kind: "backup_failing", state: "unknown" },
+        { kind: "backup_old" },
+        { kind: "backup_shares_disk" },
+      ],
       verdict: { answer: "unknown" },
     });
   });

@@ -59,17 +59,22 @@ export class Network {
     // The first process of a namespace takes all others with it.
     this.#stops.push(() => run("sh", ["-c", `kill -KILL ${pid || outer} || true`]).then(() => ended));
     const shell = (line: string, options?: RunOptions): Promise<string> =>
-      run("nsenter", [`--target=${pid}`, "--mount", "--net", "--uts", "--ipc", "--cgroup", "--pid", "sh", "-ec", line], {
-        ...options,
-        env: { HOME: "/root", PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", ...options?.env },
-      });
+      run(
+        "nsenter",
+        [`--target=${pid}`, "--mount", "--net", "--uts", "--ipc", "--cgroup", "--pid", "sh", "-ec", line],
+        {
+          ...options,
+          env: { HOME: "/root", PATH: "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", ...options?.env },
+        },
+      );
     await eventually(async () => {
       pid = (await run("pgrep", ["--parent", String(outer)])).trim();
       await shell(`test -e /run/booted${init === "systemd" ? "; systemctl is-active systemd-journald" : ""}`);
     }).catch((cause: unknown) => {
       throw new Error(`the machine has not started: ${errors}`, { cause });
     });
-    const hub = (line: string): Promise<string> => run("nsenter", [`--target=${this.#hub.pid}`, "--net", "ip", ...line.split(" ")]);
+    const hub = (line: string): Promise<string> =>
+      run("nsenter", [`--target=${this.#hub.pid}`, "--net", "ip", ...line.split(" ")]);
     const address = `10.77.0.${number}`;
     await hub(`link add port${number} master hub up type veth peer name eth0 netns ${pid}`);
     await shell(`ip address add ${address}/24 dev eth0; ip link set eth0 up`);

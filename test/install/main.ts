@@ -13,7 +13,10 @@ const root = resolve(import.meta.dirname, "../..");
 const given = process.argv.slice(2);
 const ways = Object.entries(WAYS).filter(([name]) => given.length === 0 || given.includes(name));
 /** These trials of a cluster need root. The other ways run the tour. */
-const ON_MACHINES: Readonly<Record<string, typeof tryThreeMachines>> = { archive: tryThreeMachines, debian: tryPackagedMachine };
+const ON_MACHINES: Readonly<Record<string, typeof tryThreeMachines>> = {
+  archive: tryThreeMachines,
+  debian: tryPackagedMachine,
+};
 const outcomes: boolean[] = [];
 
 /** Runs the trials of one installation in a new folder and prints how they went. */
@@ -34,7 +37,8 @@ async function run(name: string, install: Way): Promise<void> {
       if (name === "tarball") await tryAuditor(root, { command, home, address });
     });
     const onMachines = process.getuid?.() === 0 ? ON_MACHINES[name] : undefined;
-    const cluster = await (onMachines?.(root, join(folder, "machines")) ?? tryTour(command, home).then(() => "the tour"));
+    const cluster = await (onMachines?.(root, join(folder, "machines")) ??
+      tryTour(command, home).then(() => "the tour"));
     const seconds = [installed - start, performance.now() - installed].map((ms) => (ms / 1000).toFixed(0));
     process.stdout.write(`✓ ${name}: installed in ${seconds[0]} s, tried in ${seconds[1]} s, with ${cluster}\n`);
     outcomes.push(true);

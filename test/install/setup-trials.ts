@@ -12,7 +12,9 @@ const SECONDS_MAX = 120;
 /** Three machines get a cluster from the archive. Only the first has systemd. Returns what the trial has measured. */
 export async function tryThreeMachines(root: string, folder: string): Promise<string> {
   return onNetwork(root, folder, async (network) => {
-    await run("tar", ["-xzf", await released(root, /-linux-x64\.tar\.gz$/), "--strip-components=1"], { cwd: join(folder, "share") });
+    await run("tar", ["-xzf", await released(root, /-linux-x64\.tar\.gz$/), "--strip-components=1"], {
+      cwd: join(folder, "share"),
+    });
     const machines = [await network.machine("systemd"), await network.machine("none"), await network.machine("none")];
     for (const { shell } of machines) await shell("ln -s /opt/share/bin/strongroom /usr/local/bin/strongroom");
     const [first, second, third] = machines as [Machine, Machine, Machine];
@@ -58,7 +60,11 @@ export async function tryPackagedMachine(root: string, folder: string): Promise<
 
 async function onNetwork(root: string, folder: string, trial: (network: Network) => Promise<string>): Promise<string> {
   await mkdir(folder);
-  for (const [command, name] of [["systemctl", "systemd"], ["ip", "iproute2"], ["pgrep", "procps"]] as const)
+  for (const [command, name] of [
+    ["systemctl", "systemd"],
+    ["ip", "iproute2"],
+    ["pgrep", "procps"],
+  ] as const)
     await run(join(root, "test/services/install.sh"), [command, name]);
   const manual = await readFile(join(root, "docs/start/install.md"), "utf8");
   assert.match(manual, /^sudo strongroom setup +#.*\nsudo strongroom setup -join +#/m);
@@ -71,7 +77,10 @@ async function onNetwork(root: string, folder: string, trial: (network: Network)
 }
 
 /** Uses only what the command has printed. Returns a function that runs commands as the administrator. */
-async function logIn({ shell }: Machine, printed: string): Promise<(line: string, variable?: string) => Promise<string>> {
+async function logIn(
+  { shell }: Machine,
+  printed: string,
+): Promise<(line: string, variable?: string) => Promise<string>> {
   const exports = (printed.match(/export \S+/g) ?? []).join("; ");
   await shell(`${exports}; ${/strongroom login .*/.exec(printed)?.[0]}`, { input: PASSWORD });
   return (line, variable = "") => shell(`${exports}; ${variable} strongroom ${line}`);
@@ -80,7 +89,10 @@ async function logIn({ shell }: Machine, printed: string): Promise<(line: string
 async function requireFit({ shell }: Machine, printed: string): Promise<void> {
   assert.match(printed, /\[warning\] backup_shares_disk/);
   await shell("systemctl is-enabled strongroom; systemctl is-active strongroom");
-  assert.equal(await shell("ps -o user:20= -p $(systemctl show --property=MainPID --value strongroom)"), "strongroom\n");
+  assert.equal(
+    await shell("ps -o user:20= -p $(systemctl show --property=MainPID --value strongroom)"),
+    "strongroom\n",
+  );
   await shell("test -s /var/log/strongroom/audit.log; ls /var/backups/strongroom/*.snap");
   const shares = printed.match(/(?<=^Unseal Key \d: )\S+/gm) ?? [];
   assert.equal(shares.length, 5);

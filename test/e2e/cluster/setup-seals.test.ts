@@ -26,7 +26,8 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const example = exampleOf("operate/production.md", {
       "sudo ": "",
       "node-0.example.org": `LocalHost:${await basePort()}`,
-      "awskms -seal-option kms_key_id=alias/strongroom": "static -seal-option current_key=- -seal-option current_key_id=one",
+      "awskms -seal-option kms_key_id=alias/strongroom":
+        "static -seal-option current_key=- -seal-option current_key_id=one",
       "ana.asc,bo.asc,chen.asc": ["ana", "bo", "chen"].map((name) => at(`${name}.asc`)).join(),
       "s3://backups/production": at("backups"),
     });
@@ -34,7 +35,9 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const typed = (question: string) => (question.startsWith("current_key") ? KEY : PASSWORD);
     const unconfirmed = await setUpHere("a", flags, { typed, answer: "", outputIsFile: true });
     expect(unconfirmed.err).toContain("not handed over");
-    expect(readFileSync(at("a/config/strongroom.hcl"), "utf8")).toMatch(/"https:\/\/localhost:.*"file:.*seal-current_key"/s);
+    expect(readFileSync(at("a/config/strongroom.hcl"), "utf8")).toMatch(
+      /"https:\/\/localhost:.*"file:.*seal-current_key"/s,
+    );
 
     // The second run begins again, although the key service has unsealed the first one's cluster.
     const second = await setUpHere("a", flags, { typed, answer: "" });
@@ -42,7 +45,10 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const shares = sharesIn(second.out).map((text) => String(gpg.decrypt(Buffer.from(text, "base64"))));
     expect(shares).toEqual(Array(3).fill(expect.stringMatching(/^[0-9a-f]+$/)));
 
-    const environment = { VAULT_ADDR: `https://localhost:${await basePort()}`, VAULT_CACERT: at("a/data/https-ca.crt") };
+    const environment = {
+      VAULT_ADDR: `https://localhost:${await basePort()}`,
+      VAULT_CACERT: at("a/data/https-ca.crt"),
+    };
     const command = (line: string, options = {}) => run(line.split(" "), { ...options, environment });
     await expect.poll(async () => (await command("status")).code, { timeout: 60_000 }).toBe(0);
     const started = command("ceremony start generate-root -with-share", { typed: shares[0] });
@@ -86,7 +92,9 @@ describe("setup with the configurations of Docker Compose", { timeout: 180_000 }
         .replace("/run/strongroom", at());
       mkdirSync(at(id, "config"), { recursive: true });
       writeFileSync(at(id, "config/node.json"), own);
-      const server = spawn(process.execPath, [STRONGROOM, "server", `-config=${at(id, "config")}`], { stdio: ["ignore", "pipe", "ignore"] });
+      const server = spawn(process.execPath, [STRONGROOM, "server", `-config=${at(id, "config")}`], {
+        stdio: ["ignore", "pipe", "ignore"],
+      });
       onTestFinished(async () => void (await Promise.all([once(server, "exit"), server.kill("SIGKILL")])));
       await once(server.stdout, "data");
     }

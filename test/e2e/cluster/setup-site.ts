@@ -18,7 +18,8 @@ export function setupSite() {
   const stop = async (machine: string): Promise<void> => {
     const file = at(machine, "log/server.pid");
     const pid = existsSync(file) ? Number(readFileSync(file, "utf8")) : undefined;
-    const isRunning = (): boolean => existsSync(`/proc/${pid}/cwd`) && readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(root);
+    const isRunning = (): boolean =>
+      existsSync(`/proc/${pid}/cwd`) && readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(root);
     if (pid === undefined || !isRunning()) return;
     process.kill(pid, "SIGKILL");
     await eventually(() => {
@@ -60,9 +61,18 @@ export function setupSite() {
 export const sharesIn = (out: string): string[] => out.match(/(?<=^(?:Unseal|Recovery) Key \d[^:]*: )\S+/gm) ?? [];
 
 /** Logs in as the command's output says. Returns a function that runs commands with that login. */
-export async function clientOf(out: string, name = "ana"): Promise<(line: string, options?: RunOptions) => Promise<Result>> {
-  const environment = Object.fromEntries([...out.matchAll(/export (\w+)=(\S+)/g)].map(([, key, value]) => [key, value]));
-  const login = await run(["login", "-token-only", "-method=userpass", `username=${name}`], { environment, typed: PASSWORD });
+export async function clientOf(
+  out: string,
+  name = "ana",
+): Promise<(line: string, options?: RunOptions) => Promise<Result>> {
+  const environment = Object.fromEntries(
+    [...out.matchAll(/export (\w+)=(\S+)/g)].map(([, key, value]) => [key, value]),
+  );
+  const login = await run(["login", "-token-only", "-method=userpass", `username=${name}`], {
+    environment,
+    typed: PASSWORD,
+  });
   if (login.code !== 0) throw new Error(login.err);
-  return (line, options) => run(line.split(" "), { ...options, environment: { ...environment, VAULT_TOKEN: login.out.trim() } });
+  return (line, options) =>
+    run(line.split(" "), { ...options, environment: { ...environment, VAULT_TOKEN: login.out.trim() } });
 }

@@ -83,7 +83,9 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
       if (interrupted.size === 3) await setUpHere("a", FLAGS, custodians([shares[0], abandoned[0]]));
     }
     expect(result, result.err).toMatchObject({ code: 0 });
-    expect([...interrupted]).toEqual(expect.arrayContaining(["sys/unseal", "sys/mounts/secret", "auth/token/revoke-self"]));
+    expect([...interrupted]).toEqual(
+      expect.arrayContaining(["sys/unseal", "sys/mounts/secret", "auth/token/revoke-self"]),
+    );
     printed = result.out;
     expect(filesWith([...shares, ...rootTokens, PASSWORD])).toEqual([]);
   });
@@ -95,7 +97,8 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     await expect.poll(() => readFileSync(at("a/log/audit.log"), "utf8")).toContain("secret/data/app");
     expect(readdirSync(at("a/backups"))).toEqual([expect.stringMatching(/\.snap$/)]);
     const accessors = JSON.parse((await admin("list -format=json auth/token/accessors")).out);
-    for (const accessor of accessors) expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");
+    for (const accessor of accessors)
+      expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");
     expect((await admin("read -field=options sys/auth/userpass")).out).toContain("password_change");
   });
 

@@ -6,12 +6,12 @@ import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../command.ts";
 import { LocalCluster } from "../demo/local-cluster.ts";
 import { setUp } from "../demo/setup.ts";
-import { Steps } from "../output/steps.ts";
 import { tour } from "../demo/tour.ts";
 import { EXIT, LocalError } from "../errors.ts";
 import { isIgnored } from "../ignored-signals.ts";
 import type { Context } from "../input/context.ts";
 import { table } from "../output/output.ts";
+import { Steps } from "../output/steps.ts";
 
 const DEFAULT_NODES = 3;
 const DEFAULT_BASE_PORT = 8200;

@@ -49,7 +49,12 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
     },
     ...FOUNDING_FLAGS,
     ...SETUP_FLAGS,
-    timeout: { kind: "string", value: "DURATION", help: "With -join: time to wait for the leader's first call.", default: "30s" },
+    timeout: {
+      kind: "string",
+      value: "DURATION",
+      help: "With -join: time to wait for the leader's first call.",
+      default: "30s",
+    },
     "ca-cert": CONNECTION_FLAGS["ca-cert"],
   },
   positional: { min: 0, max: 0 },
@@ -61,12 +66,18 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
     const patienceMs = 1000 * secondsOf("timeout", flags.timeout ?? "30s");
     const caFile = flags["ca-cert"] ?? fromEnvironment(environment, "CACERT");
     const layout = layoutOf(flags.dir);
-    const machine = new Machine({ terminal, layout, flags, readCa: () => caFile && readPem(caFile, "the CA certificate") });
+    const machine = new Machine({
+      terminal,
+      layout,
+      flags,
+      readCa: () => caFile && readPem(caFile, "the CA certificate"),
+    });
     const token = fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
     if (flags.join) {
       const names = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), "cluster-name"] as (keyof typeof flags)[];
       const wrong = names.find((name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false);
-      if (wrong !== undefined) throw new LocalError(`-${wrong} is for the first machine, and cannot be given with -join.`);
+      if (wrong !== undefined)
+        throw new LocalError(`-${wrong} is for the first machine, and cannot be given with -join.`);
       return joinMachine(machine, { patienceMs, token });
     }
     const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];

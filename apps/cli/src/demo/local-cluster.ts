@@ -19,9 +19,9 @@ import {
   untilServing,
   untilVoters,
 } from "../setup/cluster-calls.ts";
+import { NodeProcess } from "../setup/node-process.ts";
 import { pause, waitFor } from "../wait.ts";
 import { type NodeFileOptions, type NodePlan, planNodes, writeNodeFiles, writePrivately } from "./node-files.ts";
-import { NodeProcess } from "../setup/node-process.ts";
 import { requireFreePorts } from "./ports.ts";
 
 export interface LocalClusterOptions extends NodeFileOptions {

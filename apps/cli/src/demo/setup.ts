@@ -1,7 +1,7 @@
 /** Sets up a cluster step by step, for the demo and the tour. */
 import { present } from "@strongroom/runtime";
-import type { LocalCluster } from "./local-cluster.ts";
 import type { Steps } from "../output/steps.ts";
+import type { LocalCluster } from "./local-cluster.ts";
 
 const WORDS = ["no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine"];
 

@@ -4,10 +4,10 @@ import { readFileSync } from "node:fs";
 import { StrongroomClient } from "@strongroom/client";
 import { nodeClock } from "@strongroom/runtime/node";
 import { RemoteError } from "../errors.ts";
+import { formatDuration, type Steps } from "../output/steps.ts";
 import { pause, waitFor } from "../wait.ts";
 import type { LocalCluster } from "./local-cluster.ts";
 import { inWords, listed, setUp } from "./setup.ts";
-import { formatDuration, type Steps } from "../output/steps.ts";
 import { Writers } from "./writers.ts";
 
 /** Rows of the summary table. */

@@ -28,7 +28,11 @@ async function scheduleFindings(api: ServerApi, name: string, listsConditions: b
   return [...(isCurrent ? [finding("backups", "ok", message)] : []), ...storeFindings(name, status, listsConditions)];
 }
 
-function storeFindings(name: string, status: Readonly<Record<string, unknown>>, listsConditions: boolean): readonly Finding[] {
+function storeFindings(
+  name: string,
+  status: Readonly<Record<string, unknown>>,
+  listsConditions: boolean,
+): readonly Finding[] {
   const findings: Finding[] = [];
   if (status["last_removal_error"]) {
     const message = `Old backups of ${name} stay in the store: ${display(status["last_removal_error"])}`;

@@ -106,7 +106,10 @@ export function decodeRootToken(encoded: string, otp: string): string {
 }
 
 /** Proves a share without sending it. Returns the custodians. Throws `RemoteError` for a wrong share. */
-export async function proveShareAt(api: ServerApi, key: string): Promise<Readonly<Record<string, unknown>> | null | undefined> {
+export async function proveShareAt(
+  api: ServerApi,
+  key: string,
+): Promise<Readonly<Record<string, unknown>> | null | undefined> {
   const { parseShare, proveShare } = await import("@strongroom/seal");
   const path = "sys/custodians/proof";
   const challenge = (await api.call({ method: "GET", path })).json?.data ?? {};

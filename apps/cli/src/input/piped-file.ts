@@ -22,7 +22,8 @@ export function isPiped(place: string): boolean {
 export function bytesAt(terminal: Terminal, place: string): AsyncIterable<Uint8Array> {
   // Standard input may be a socket, which cannot be opened by its path.
   if (place !== "-" && place !== "/dev/stdin") return createReadStream(place);
-  if (terminal.inputIsTerminal === true) throw new LocalError("Standard input is a terminal. Redirect it, or give a file.");
+  if (terminal.inputIsTerminal === true)
+    throw new LocalError("Standard input is a terminal. Redirect it, or give a file.");
   return terminal.inputBytes();
 }
 

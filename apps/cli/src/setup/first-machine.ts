@@ -35,13 +35,16 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
   const hasData = await machine.holdsData();
   const isKept = hasHadCluster(phase);
   if (isKept && !hasData) throw new LocalError(lostDataText(machine));
-  if (phase === "rejoining" || (hasData && phase === "joining")) throw new LocalError("This machine has begun to join a cluster. Finish that with: strongroom setup -join");
+  if (phase === "rejoining" || (hasData && phase === "joining"))
+    throw new LocalError("This machine has begun to join a cluster. Finish that with: strongroom setup -join");
   if (hasData && phase === undefined) throw otherData(machine);
   if (phase === "finished") return runFinished(machine, founding.token);
 
   const choices = await machine.askChoices({ hasData });
   if (isKept && choices !== undefined && choices.seal?.type !== machine.node.keyService?.type)
-    throw new LocalError("The custodians have their shares, so -unseal cannot change any more. Finish the set-up, and then change the seal.");
+    throw new LocalError(
+      "The custodians have their shares, so -unseal cannot change any more. Finish the set-up, and then change the seal.",
+    );
   const { plan, rows } = await founding.askPlan(isKept);
   if (!hasData) checkHandOver(terminal, plan);
   const folders = foldersOf(plan);
@@ -50,7 +53,8 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
   await steps.run("Prepare this machine", async () => {
     await machine.install(choices, folders);
     // An earlier run may have been interrupted while it discarded a node, or may have tried to join.
-    if (!hasData && phase !== undefined && (phase === "joining" || machine.node.pid === undefined)) await machine.discard();
+    if (!hasData && phase !== undefined && (phase === "joining" || machine.node.pid === undefined))
+      await machine.discard();
     rmSync(join(layout.config, JOIN_CONFIG_FILE), { force: true });
   });
   const host: SetupHost = {
@@ -69,21 +73,28 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
 export async function runFinished(machine: Machine, token: string | undefined): Promise<number> {
   const { terminal, layout } = machine;
   if (originOfConfig(layout) !== "written" && machine.isChangedBy(await machine.askChoices({ hasData: true })))
-    throw new LocalError(`This machine is set up already. To change its settings, edit ${layout.config} and restart the server.`);
+    throw new LocalError(
+      `This machine is set up already. To change its settings, edit ${layout.config} and restart the server.`,
+    );
   const connection = await machine.connect();
   terminal.out(`This machine is set up already.\n${usageText(machine)}`);
   return reportConditions(terminal, await conditionsOf({ ...connection, token }));
 }
 
 export function otherData({ dataDirectory }: Machine): LocalError {
-  return new LocalError(`${dataDirectory} has the data of a node that this command has not set up, so nothing was changed.`);
+  return new LocalError(
+    `${dataDirectory} has the data of a node that this command has not set up, so nothing was changed.`,
+  );
 }
 
 /** Says how clients reach the node, and how its server is run. */
 export function usageText(machine: Machine): string {
   const { apiAddress, caFile } = machine.node;
-  const fingerprint = caFile && new X509Certificate(readFileSync(caFile)).fingerprint256.replaceAll(":", "").toLowerCase();
-  const trust = caFile ? `  export STRONGROOM_CA_FINGERPRINT=${fingerprint}\n\nOther clients and browsers need a copy of ${caFile}.` : "";
+  const fingerprint =
+    caFile && new X509Certificate(readFileSync(caFile)).fingerprint256.replaceAll(":", "").toLowerCase();
+  const trust = caFile
+    ? `  export STRONGROOM_CA_FINGERPRINT=${fingerprint}\n\nOther clients and browsers need a copy of ${caFile}.`
+    : "";
   const { pid } = machine.node;
   const advice = pid !== undefined && machine.service.runs(pid) ? `${machine.service.advice}\n` : "";
   return `\nThe console is at ${apiAddress}/ui/. The command line needs:\n\n  export VAULT_ADDR=${apiAddress}\n${trust}\n${advice}`;
@@ -100,13 +111,17 @@ async function addMembers(machine: Machine, { nodes, joinTtl, joinFiles }: Found
   }
   const { keyService } = machine.node;
   const made = [];
-  for (let node = 1; node < nodes; node++) made.push(await createJoinLine(api, { ttl: joinTtl, seal: keyService && publicSeal(keyService) }));
+  for (let node = 1; node < nodes; node++)
+    made.push(await createJoinLine(api, { ttl: joinTtl, seal: keyService && publicSeal(keyService) }));
   if (made[0] === undefined) return "";
   return `
 On each other machine, run "strongroom setup -join", and paste one of these lines. Each admits and unseals one node until
 ${made[0].expiration}, so guard it like the shares. An administrator gets more with "strongroom setup join-line".
 
-${made.map(({ line }) => `  ${line}\n\n`).join("").trimEnd()}
+${made
+  .map(({ line }) => `  ${line}\n\n`)
+  .join("")
+  .trimEnd()}
 `;
 }
 

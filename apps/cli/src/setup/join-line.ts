@@ -35,7 +35,9 @@ export async function createJoinLine(
 export function parseJoinLine(text: string): JoinLine {
   const [, facts, token = ""] = /^srsetup\.([\w-]*)\.?(.*)$/.exec(text.replaceAll(/\s/g, "")) ?? [];
   if (facts === undefined)
-    throw new LocalError(`A join line begins with "${PREFIX}". An administrator gets one with: strongroom setup join-line`);
+    throw new LocalError(
+      `A join line begins with "${PREFIX}". An administrator gets one with: strongroom setup join-line`,
+    );
   const damaged = new LocalError("The join line is incomplete or mistyped. Copy it again.");
   let parsed: { readonly folders?: unknown; readonly seal?: Partial<SealChoice> };
   try {
@@ -49,7 +51,12 @@ export function parseJoinLine(text: string): JoinLine {
   if (!Array.isArray(folders) || !folders.every((folder) => isText(folder) && folder.startsWith("/"))) throw damaged;
   if (seal === undefined) return { token, folders: folders as string[], seal };
   const { type, settings } = { ...seal };
-  if (!isText(type) || !settings || !Object.entries(settings).every(([key, value]) => /^\w+$/.test(key) && isText(value))) throw damaged;
+  if (
+    !isText(type) ||
+    !settings ||
+    !Object.entries(settings).every(([key, value]) => /^\w+$/.test(key) && isText(value))
+  )
+    throw damaged;
   return { token, folders: folders as string[], seal: { type, settings } };
 }
 

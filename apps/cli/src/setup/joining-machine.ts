@@ -34,7 +34,9 @@ export async function joinMachine(
   if (hasData && phase === "finished") return runFinished(machine, token);
   if (hasData && phase === undefined) throw otherData(machine);
   if (hasData && phase !== "joining" && phase !== "rejoining")
-    throw new LocalError(`This machine has begun a cluster of its own. Finish that without -join, or stop its server and empty ${machine.dataDirectory}.`);
+    throw new LocalError(
+      `This machine has begun a cluster of its own. Finish that without -join, or stop its server and empty ${machine.dataDirectory}.`,
+    );
 
   const line = parseJoinLine(await terminal.promptHidden("Join line (will be hidden): "));
   const { addresses, caFingerprint: cluster } = decodeJoinToken(line.token);
@@ -42,7 +44,9 @@ export async function joinMachine(
   const hasState = hasData && hasSnapshotState(machine.dataDirectory);
   const membership = hasState ? NodeIdentity.open(machine.dataDirectory).membership : undefined;
   if (membership !== undefined && caFingerprint(membership.caCertificateDer) !== cluster)
-    throw new LocalError(`${machine.dataDirectory} has the data of another cluster than this line's, so nothing was changed.`);
+    throw new LocalError(
+      `${machine.dataDirectory} has the data of another cluster than this line's, so nothing was changed.`,
+    );
   const localHost = await reach(addresses);
   const choices = await machine.askChoices({ hasData: hasState, cluster: { localHost, seal: line.seal } });
   await machine.confirm(choices, line.folders, [["Joins", addresses.join(", ")]]);
@@ -81,7 +85,8 @@ async function prepareJoin(machine: Machine, token: string, hasState: boolean): 
   const isWaiting = joinFile !== undefined && pid !== undefined && !machine.service.runs(pid);
   if (!hasState && !isWaiting) await machine.discard();
   // A server asks to be unsealed only after its start.
-  else if (!isWaiting && pid !== undefined && (await sealStateOf(new ServerApi(await machine.connect()))).sealed) await machine.stop();
+  else if (!isWaiting && pid !== undefined && (await sealStateOf(new ServerApi(await machine.connect()))).sealed)
+    await machine.stop();
   const file = joinFile ?? join(config, "join-token");
   if (joinFile === undefined) machine.writeForServer(join(config, JOIN_CONFIG_FILE), assignments({ join_file: file }));
   machine.writeForServer(file, `${token}\n`);
@@ -128,7 +133,8 @@ async function untilVoter(machine: Machine, patienceMs: number): Promise<void> {
 
 async function requireAdmission(connection: Connection): Promise<void> {
   for (const { kind, subjects } of (await conditionsOf(connection))?.conditions ?? []) {
-    if (kind === "removed") throw new LocalError("The cluster has removed this node. Was its join line used on another machine too?");
+    if (kind === "removed")
+      throw new LocalError("The cluster has removed this node. Was its join line used on another machine too?");
     const [, reason] = /was not admitted and tries again: (.*)/s.exec(subjects[0]?.detail ?? "") ?? [];
     if (reason === undefined) continue;
     throw new LocalError(
@@ -140,7 +146,10 @@ async function requireAdmission(connection: Connection): Promise<void> {
 }
 
 /** The node stays sealed if it was restarted after the line had unsealed it. Its conditions then say what to do. */
-async function untilUnsealed(machine: Machine, patienceMs: number): Promise<Connection & { readonly isSealed: boolean }> {
+async function untilUnsealed(
+  machine: Machine,
+  patienceMs: number,
+): Promise<Connection & { readonly isSealed: boolean }> {
   const endMs = nodeClock.monotonicMs() + patienceMs;
   const ask = async (connection: Connection) => {
     const { sealed } = await sealStateOf(new ServerApi(connection));

@@ -3,7 +3,7 @@ import { accessSync, chownSync, constants, existsSync, mkdirSync, readFileSync, 
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { LocalError } from "../errors.ts";
-import { SETUP_PHASES } from "./plan.ts";
+import { SETUP_PHASES, type SetupPhase } from "./plan.ts";
 
 export interface Layout {
   /** True for the places of the Debian package and the container image. */
@@ -21,8 +21,8 @@ export interface Owner {
 }
 
 /** `rejoining` is `joining` on a machine that has had a cluster before. */
-const PHASES = [...SETUP_PHASES, "joining", "rejoining"] as const;
-export type MachinePhase = (typeof PHASES)[number];
+export type MachinePhase = SetupPhase | "joining" | "rejoining";
+const PHASES: readonly MachinePhase[] = [...SETUP_PHASES, "joining", "rejoining"];
 
 const SYSTEM: Layout = {
   isSystem: true,
@@ -38,7 +38,13 @@ export function layoutOf(directory: string | undefined): Layout {
   const layout =
     directory === undefined
       ? SYSTEM
-      : { isSystem: false, config: below("config"), data: below("data"), logs: below("log"), backups: below("backups") };
+      : {
+          isSystem: false,
+          config: below("config"),
+          data: below("data"),
+          logs: below("log"),
+          backups: below("backups"),
+        };
   let folder = layout.config;
   while (!existsSync(folder)) folder = dirname(folder);
   try {

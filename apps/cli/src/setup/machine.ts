@@ -94,9 +94,19 @@ export class Machine {
     if (inside !== undefined) throw new LocalError(`${inside} is in the data directory. Choose another folder.`);
     this.service.check(folders);
     this.#requireOwnSecrets(choices);
-    const all: PlanRows = [...this.#rowsOf(choices), ["Data", this.dataDirectory], ["Server", this.service.title], ...rows];
+    const all: PlanRows = [
+      ...this.#rowsOf(choices),
+      ["Data", this.dataDirectory],
+      ["Server", this.service.title],
+      ...rows,
+    ];
     terminal.out(`\n${all.map(([name, value]) => `  ${name.padEnd(15)} ${value}\n`).join("")}\n`);
-    const answer = await answerOf(terminal, { given: undefined, question: "Go on?", fallback: "yes", asks: !flags.yes });
+    const answer = await answerOf(terminal, {
+      given: undefined,
+      question: "Go on?",
+      fallback: "yes",
+      asks: !flags.yes,
+    });
     if (!/^y(?:es)?$/i.test(answer)) throw new LocalError("Nothing was changed.");
   }
 
@@ -110,7 +120,9 @@ export class Machine {
       chmodSync(layout.config, 0o750);
       if (owner !== undefined) chownSync(layout.config, 0, owner.gid);
     }
-    const needsRestart = service.install([dataDirectory, ...folders].filter((folder) => folder !== layout.data && folder !== layout.logs));
+    const needsRestart = service.install(
+      [dataDirectory, ...folders].filter((folder) => folder !== layout.data && folder !== layout.logs),
+    );
     if (needsRestart || this.isChangedBy(choices)) await this.stop();
     for (const [path, bytes] of this.#files(choices)) this.writeForServer(path, bytes);
   }
@@ -128,7 +140,9 @@ export class Machine {
     const pid = this.#configured?.pid;
     if (pid === undefined) return;
     if (!this.service.runs(pid))
-      throw new LocalError(`The server (pid ${pid}) must be stopped, but this command has not started it. Stop it, and run this command again.`);
+      throw new LocalError(
+        `The server (pid ${pid}) must be stopped, but this command has not started it. Stop it, and run this command again.`,
+      );
     await this.service.stop(pid);
   }
 
@@ -152,13 +166,15 @@ export class Machine {
     const { node } = this;
     const attempt = async (): Promise<T | undefined> => {
       this.service.assertRunning();
-      const answer = node.caFile === undefined || existsSync(node.caFile) ? await ask(this.#connectionTo(node)) : undefined;
+      const answer =
+        node.caFile === undefined || existsSync(node.caFile) ? await ask(this.#connectionTo(node)) : undefined;
       if (answer === undefined) await pause(POLL_MS);
       return answer;
     };
     return patiently(what, attempt, timeoutMs).catch((thrown: unknown) => {
       const error = asError(thrown);
-      if (error.message.startsWith("Timed out")) error.message += `\nThe end of the server's log:\n${this.service.lastLogLines()}`;
+      if (error.message.startsWith("Timed out"))
+        error.message += `\nThe end of the server's log:\n${this.service.lastLogLines()}`;
       throw error;
     });
   }
@@ -188,7 +204,8 @@ export class Machine {
   #requireOwnSecrets(choices: NodeChoices | undefined): void {
     if (originOfConfig(this.layout) === "setup" && !hasHadCluster(readPhase(this.layout))) return;
     for (const [path, bytes] of choices?.secrets ?? []) {
-      if (existsSync(path) && !hasContent(path, bytes)) throw new LocalError(`${path} has another secret, which this command never overwrites.`);
+      if (existsSync(path) && !hasContent(path, bytes))
+        throw new LocalError(`${path} has another secret, which this command never overwrites.`);
     }
   }
 
@@ -196,7 +213,13 @@ export class Machine {
     const { config } = this.layout;
     const { name, listen, seal, api, cluster, tls } =
       choices === undefined
-        ? { ...this.node, seal: this.node.keyService, api: this.node.apiAddress, cluster: this.node.clusterAddress, tls: tlsOf(this.node) }
+        ? {
+            ...this.node,
+            seal: this.node.keyService,
+            api: this.node.apiAddress,
+            cluster: this.node.clusterAddress,
+            tls: tlsOf(this.node),
+          }
         : {
             ...choices,
             api: `https://${formatHostPort(choices.address)}`,

@@ -49,7 +49,11 @@ export class NodeProcess {
    * the environment, because the process list shows arguments.
    */
   static start(plan: ProcessPlan, { joinToken, launcher = LAUNCHER, background }: StartOptions): NodeProcess {
-    const log = openSync(plan.logFile, constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+    const log = openSync(
+      plan.logFile,
+      constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW,
+      0o600,
+    );
     try {
       const shell = background && existsSync(SHELL) ? [SHELL, "-c", 'ulimit -c 0 && exec "$@"', SHELL] : [];
       const [program = "", ...args] = [...shell, process.execPath, launcher, "server", `-config=${plan.configFile}`];

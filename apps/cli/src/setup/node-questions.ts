@@ -27,7 +27,11 @@ export const NODE_FLAGS = {
     default: "all interfaces",
   },
   name: { kind: "string", value: "NAME", help: "Name of the node.", default: "its address" },
-  "cluster-name": { kind: "string", value: "NAME", help: "Name of a new cluster, which custodians see before they give a share." },
+  "cluster-name": {
+    kind: "string",
+    value: "NAME",
+    help: "Name of a new cluster, which custodians see before they give a share.",
+  },
   "tls-alt-name": {
     kind: "list",
     value: "HOST",
@@ -69,7 +73,11 @@ export function givenNodeFlags(flags: NodeFlags): readonly string[] {
 }
 
 /** Takes each answer from its flag, an earlier run, the terminal or its default. Throws `LocalError`. */
-export async function askNodeChoices(terminal: Terminal, flags: NodeFlags, defaults: NodeDefaults): Promise<NodeChoices> {
+export async function askNodeChoices(
+  terminal: Terminal,
+  flags: NodeFlags,
+  defaults: NodeDefaults,
+): Promise<NodeChoices> {
   const { earlier, hasData, cluster } = defaults;
   const own = ownAddresses();
   const text = await answerOf(terminal, {
@@ -78,15 +86,19 @@ export async function askNodeChoices(terminal: Terminal, flags: NodeFlags, defau
     fallback: cluster?.localHost ?? (own.length === 1 ? own.join() : ""),
     asks: !flags.yes,
   });
-  if (text === "") throw new LocalError(`Give this machine's address with -address. It has: ${own.join(", ") || "none"}.`);
+  if (text === "")
+    throw new LocalError(`Give this machine's address with -address. It has: ${own.join(", ") || "none"}.`);
   const address = parseAddress("-address", text, DEFAULT_PORT);
-  if (isWildcardHost(address.host)) throw new LocalError("-address names all interfaces, so nobody could reach it. Use -listen for that.");
+  if (isWildcardHost(address.host))
+    throw new LocalError("-address names all interfaces, so nobody could reach it. Use -listen for that.");
   const before = earlier !== undefined && sameAddress(address, earlier) ? earlier : undefined;
   const name = (flags.name ?? (hasData ? earlier : before)?.name ?? nameFor(address)).toLowerCase();
   if (!isNodeName(name)) throw new LocalError(`Invalid -name: ${NODE_NAME_RULE}.`);
   const altNames = flags["tls-alt-name"].map((each) => parseAddress("-tls-alt-name", each, DEFAULT_PORT).host);
   const listen =
-    flags.listen === undefined ? (before?.listen ?? listenFor(address)) : parseAddress("-listen", flags.listen, address.port);
+    flags.listen === undefined
+      ? (before?.listen ?? listenFor(address))
+      : parseAddress("-listen", flags.listen, address.port);
   return {
     name,
     clusterName: flags["cluster-name"] ?? earlier?.clusterName,
@@ -100,7 +112,10 @@ export async function askNodeChoices(terminal: Terminal, flags: NodeFlags, defau
 /** Returns the settings without the secrets that stand in a configuration itself. Those become `-`, so a joining node asks. */
 export function publicSeal({ type, settings }: SealChoice): SealChoice {
   const sources = KEY_SERVICE_KINDS.get(type)?.settings;
-  const shown = Object.entries(settings).map(([key, value]) => [key, sources?.[key]?.secret && !isReference(value) ? "-" : value]);
+  const shown = Object.entries(settings).map(([key, value]) => [
+    key,
+    sources?.[key]?.secret && !isReference(value) ? "-" : value,
+  ]);
   return { type, settings: Object.fromEntries(shown) as Record<string, string> };
 }
 
@@ -117,23 +132,32 @@ async function askSeal(
     fallback: CUSTODIANS,
     asks: !flags.yes,
   });
-  if (cluster !== undefined && type !== known) throw new LocalError(`The cluster is unsealed by ${known}, so leave out -unseal.`);
+  if (cluster !== undefined && type !== known)
+    throw new LocalError(`The cluster is unsealed by ${known}, so leave out -unseal.`);
   const secrets = new Map<string, Uint8Array>();
   if (type === CUSTODIANS) {
-    if (flags["seal-option"].length > 0) throw new LocalError("-seal-option needs a key service: name it with -unseal.");
+    if (flags["seal-option"].length > 0)
+      throw new LocalError("-seal-option needs a key service: name it with -unseal.");
     return { seal: undefined, secrets };
   }
   const sources = KEY_SERVICE_KINDS.get(type)?.settings;
   if (sources === undefined) throw new LocalError(`Invalid -unseal: give ${CUSTODIANS}, or one of ${types}.`);
-  const inherited = [cluster?.seal, earlier?.keyService].flatMap((seal) => (seal?.type === type ? Object.entries(seal.settings) : []));
+  const inherited = [cluster?.seal, earlier?.keyService].flatMap((seal) =>
+    seal?.type === type ? Object.entries(seal.settings) : [],
+  );
   const isMissingHere = (value: string): boolean => value.startsWith(FILE) && !existsSync(value.slice(FILE.length));
-  const values = new Map(inherited.map(([key, value]) => [key, sources[key]?.secret && isMissingHere(value) ? "-" : value]));
+  const values = new Map(
+    inherited.map(([key, value]) => [key, sources[key]?.secret && isMissingHere(value) ? "-" : value]),
+  );
   const take = (option: string): void => {
     const [, key = "", value = ""] = /^([^=]*)=(.*)$/s.exec(option) ?? [];
     // The message repeats nothing of the option, which may be a secret.
-    if (!Object.hasOwn(sources, key)) throw new LocalError(`Give a setting of ${type} as KEY=VALUE. Its keys are ${Object.keys(sources).join(", ")}.`);
+    if (!Object.hasOwn(sources, key))
+      throw new LocalError(`Give a setting of ${type} as KEY=VALUE. Its keys are ${Object.keys(sources).join(", ")}.`);
     if (sources[key]?.secret && value !== "-" && !value.startsWith("@") && !isReference(value))
-      throw new LocalError(`${key} is a secret, which other users could see in an argument. Give ${key}=@FILE, or ${key}=- to be prompted.`);
+      throw new LocalError(
+        `${key} is a secret, which other users could see in an argument. Give ${key}=@FILE, or ${key}=- to be prompted.`,
+      );
     values.set(key, value);
   };
   flags["seal-option"].forEach(take);
@@ -164,7 +188,9 @@ async function secretOf(terminal: Terminal, key: string, value: string): Promise
     try {
       return readFileSync(value.slice(1));
     } catch (cause) {
-      throw new LocalError(`Cannot read the file for ${key}: ${asError(cause).message.replace(/, .*/s, "")}`, { cause });
+      throw new LocalError(`Cannot read the file for ${key}: ${asError(cause).message.replace(/, .*/s, "")}`, {
+        cause,
+      });
     }
   }
   const typed = await terminal.promptHidden(`${key} of the key service (will be hidden): `);
@@ -183,9 +209,12 @@ function parseAddress(flag: string, text: string, defaultPort: number): HostPort
   const url = URL.parse(`tcp://${isIP(bare) === 6 ? `[${bare}]` : bare}`);
   const host = url?.hostname.toLowerCase().replaceAll(/^\[|\]$|\.$/g, "") ?? "";
   const port = Number(url?.port || defaultPort);
-  const isPlain = /^[\w.:[\]-]+$/.test(bare) && URL.parse(`https://${formatHostPort({ host, port })}`)?.hostname.includes(host);
+  const isPlain =
+    /^[\w.:[\]-]+$/.test(bare) && URL.parse(`https://${formatHostPort({ host, port })}`)?.hostname.includes(host);
   if (!isPlain || host === "" || port < 1 || port > 65_533)
-    throw new LocalError(`Invalid ${flag} ${JSON.stringify(text)}: give a host name or an IP address, and optionally a port up to 65533.`);
+    throw new LocalError(
+      `Invalid ${flag} ${JSON.stringify(text)}: give a host name or an IP address, and optionally a port up to 65533.`,
+    );
   return { host, port };
 }
 

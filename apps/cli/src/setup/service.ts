@@ -48,10 +48,13 @@ class SystemdService implements Service {
 
   check(folders: readonly string[]): void {
     const hidden = folders.find((folder) => HIDDEN.test(folder));
-    if (hidden !== undefined) throw new LocalError(`The systemd unit hides ${hidden} from the server. Choose another folder.`);
+    if (hidden !== undefined)
+      throw new LocalError(`The systemd unit hides ${hidden} from the server. Choose another folder.`);
     const file = [LAUNCHER, process.execPath].find((path) => HIDDEN.test(path));
     if (file !== undefined && !hasUnit())
-      throw new LocalError(`The systemd unit would hide ${file} from the server. Install Strongroom below /opt, or give -dir.`);
+      throw new LocalError(
+        `The systemd unit would hide ${file} from the server. Install Strongroom below /opt, or give -dir.`,
+      );
   }
 
   owner(): Owner {
@@ -70,11 +73,16 @@ class SystemdService implements Service {
       const unit = packagedFile(UNIT);
       if (unit === undefined) throw new LocalError(`This installation lacks packaging/debian/${UNIT}.`);
       const command = [process.execPath, "--", LAUNCHER].map((word) => quoted(word).replaceAll("$", "$$$$")).join(" ");
-      writeUnitFile(UNIT_FILE, unit.replace("/usr/bin/strongroom", () => command));
+      writeUnitFile(
+        UNIT_FILE,
+        unit.replace("/usr/bin/strongroom", () => command),
+      );
     }
     const dropIn = `${UNIT_FILE}.d/setup.conf`;
     const before = existsSync(dropIn) ? readFileSync(dropIn, "utf8") : "[Service]\n";
-    const missing = folders.map((folder) => `ReadWritePaths=${quoted(`-${folder}`)}\n`).filter((line) => !before.includes(line));
+    const missing = folders
+      .map((folder) => `ReadWritePaths=${quoted(`-${folder}`)}\n`)
+      .filter((line) => !before.includes(line));
     if (missing.length > 0) writeUnitFile(dropIn, `${before.trimEnd()}\n${missing.join("")}`);
     program("systemctl", "daemon-reload");
     program("systemctl", "enable", UNIT);
@@ -131,7 +139,9 @@ class ProcessService implements Service {
   /** The Debian package has given the data directory to the server's user. */
   owner(): Owner | undefined {
     const stats = statSync(this.#layout.data, { throwIfNoEntry: false });
-    return process.getuid?.() === 0 && stats !== undefined && stats.uid !== 0 ? { uid: stats.uid, gid: stats.gid } : undefined;
+    return process.getuid?.() === 0 && stats !== undefined && stats.uid !== 0
+      ? { uid: stats.uid, gid: stats.gid }
+      : undefined;
   }
 
   install(): boolean {

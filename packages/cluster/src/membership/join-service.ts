@@ -184,7 +184,11 @@ export class JoinService {
     }
   }
 
-  async #checkTerms(row: JoinTokenRow, request: JoinRequest, { remoteAddress, replaced }: { readonly remoteAddress: string; readonly replaced: number | undefined }): Promise<void> {
+  async #checkTerms(
+    row: JoinTokenRow,
+    request: JoinRequest,
+    { remoteAddress, replaced }: { readonly remoteAddress: string; readonly replaced: number | undefined },
+  ): Promise<void> {
     if (row.name !== undefined && row.name !== request.name)
       throw refused(`the join token is for a node named "${row.name}"; start the server with that name`);
     if (row.cidr !== undefined && !isInNetwork(remoteAddress, row.cidr))

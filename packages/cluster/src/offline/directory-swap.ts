@@ -33,7 +33,8 @@ export async function beginSwap(directory: string, built: string): Promise<void>
 export function completeSwap(directory: string, nowMs: number): string {
   const at = (name: string): string => join(directory, name);
   if (existsSync(at(BUILT))) {
-    const stays = (name: string): boolean => name.startsWith(KEPT) || [BUILT, OLD, SWAP_WORK, "lost+found"].includes(name);
+    const stays = (name: string): boolean =>
+      name.startsWith(KEPT) || [BUILT, OLD, SWAP_WORK, "lost+found"].includes(name);
     const old = readdirSync(directory).filter((name) => !stays(name));
     if (old.length > 0) mkdirSync(at(OLD), { recursive: true, mode: 0o700 });
     for (const name of old) renameSync(at(name), join(at(OLD), name));

@@ -86,11 +86,16 @@ export function abandonRestore(directory: string): void {
  * Removes a stopped node that the caller knows to hold nothing, so that the next start begins anew. Its audit records are
  * moved aside, and other files stay. `hasOwnCertificate`: it has generated the certificate of its listeners. No server starts until this has run to its end.
  */
-export function discardNode(directory: string, { nowMs, hasOwnCertificate }: { readonly nowMs: number; readonly hasOwnCertificate: boolean }): void {
+export function discardNode(
+  directory: string,
+  { nowMs, hasOwnCertificate }: { readonly nowMs: number; readonly hasOwnCertificate: boolean },
+): void {
   beginRestore(directory, { replacesEmptyNode: true });
   // An identity without its key could not be opened, so the key goes last.
-  for (const name of readdirSync(directory).sort()) if (IDENTITY.test(name) || (hasOwnCertificate && CERTIFICATE.test(name))) rmSync(join(directory, name));
-  if (existsSync(join(directory, "audit"))) renameSync(join(directory, "audit"), join(directory, `audit-discarded-${Math.floor(nowMs)}`));
+  for (const name of readdirSync(directory).sort())
+    if (IDENTITY.test(name) || (hasOwnCertificate && CERTIFICATE.test(name))) rmSync(join(directory, name));
+  if (existsSync(join(directory, "audit")))
+    renameSync(join(directory, "audit"), join(directory, `audit-discarded-${Math.floor(nowMs)}`));
   endRestore(directory);
 }
 

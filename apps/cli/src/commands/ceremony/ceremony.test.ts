@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { WrongShareError } from "@strongroom/seal";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type { Ceremony } from "../../http/ceremony.ts";
+import { decodeRootToken } from "../../http/ceremony.ts";
 import { ceremonyChanges, ceremonyText } from "../../output/ceremony-text.ts";
 import { type Harness, startHarness } from "../../testing/harness.ts";
 import { readPgpKey } from "../common/read-share.ts";
-import { decodeRootToken } from "../../http/ceremony.ts";
 import { oneTimePassword } from "../operator/generate-root.ts";
 
 const ID = "5b0a3ea1-2c2f-43f1-a5a0-6a8f0c9e1d11";

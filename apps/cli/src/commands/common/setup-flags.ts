@@ -11,8 +11,14 @@ import { readPgpKeys } from "./read-share.ts";
 import { CUSTODIAN_FLAGS, DEFAULT_SHARES, DEFAULT_THRESHOLD, SHARE_FLAGS } from "./share-flags.ts";
 
 const OWN_FLAGS = {
-  yes: { kind: "switch", help: "Ask nothing: take the defaults, and count the shares as handed over once they are printed." },
-  "member-unseal": { kind: "switch", help: "Let unsealed members unseal one that restarts; see `operator member-unseal`." },
+  yes: {
+    kind: "switch",
+    help: "Ask nothing: take the defaults, and count the shares as handed over once they are printed.",
+  },
+  "member-unseal": {
+    kind: "switch",
+    help: "Let unsealed members unseal one that restarts; see `operator member-unseal`.",
+  },
   admin: { kind: "string", value: "NAME", help: "User name of the first administrator.", default: "admin" },
   "admin-password-file": {
     kind: "string",
@@ -21,14 +27,22 @@ const OWN_FLAGS = {
   },
   "admin-invitation": { kind: "switch", help: "Print a link with which the administrator sets a password." },
   "audit-file": { kind: "string", value: "FILE", help: "File to which each node writes its audit records, or stdout." },
-  backups: { kind: "string", value: "PLACE", help: "A folder of the nodes for scheduled backups, or s3://BUCKET/FOLDER." },
+  backups: {
+    kind: "string",
+    value: "PLACE",
+    help: "A folder of the nodes for scheduled backups, or s3://BUCKET/FOLDER.",
+  },
   "backup-interval": { kind: "string", value: "DURATION", help: "Time between two backups.", default: "1h" },
   "backup-retain": { kind: "integer", help: "Number of backups to keep.", default: 48 },
   "s3-endpoint": { kind: "string", value: "URL", help: "Address of the bucket's store, if it is not AWS." },
   "s3-region": { kind: "string", value: "NAME", help: "Region of the bucket." },
   "s3-path-style": { kind: "switch", help: "Name the bucket in the path, not in the host name." },
   "s3-ca-cert": { kind: "string", value: "FILE", help: "PEM file with the store's CA." },
-  "s3-key-id": { kind: "string", value: "ID", help: "Access key for the bucket (default: the nodes' own credentials)." },
+  "s3-key-id": {
+    kind: "string",
+    value: "ID",
+    help: "Access key for the bucket (default: the nodes' own credentials).",
+  },
   "s3-secret-key-file": {
     kind: "string",
     value: "FILE",
@@ -143,7 +157,9 @@ async function askBackups(
   const [bucket = "", ...folder] = place.slice(BUCKET.length).split("/");
   const isBucket = place.startsWith(BUCKET);
   if ((isBucket ? bucket === "" : !isAbsolute(place)) || /\/\.\.?(?:\/|$)/.test(place))
-    throw new LocalError("The place for backups (-backups) must be an absolute path without .., or s3://BUCKET/FOLDER.");
+    throw new LocalError(
+      "The place for backups (-backups) must be an absolute path without .., or s3://BUCKET/FOLDER.",
+    );
   if (!isBucket) return { interval, retain, storage_type: "local", path_prefix: place };
   const { "s3-endpoint": endpoint, "s3-region": region, "s3-ca-cert": ca, "s3-key-id": keyId } = flags;
   return {

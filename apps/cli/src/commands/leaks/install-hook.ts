@@ -4,8 +4,8 @@ import { Repository } from "@strongroom/leaks";
 import { shellQuoted } from "@strongroom/runtime";
 import { replaceFile } from "@strongroom/runtime/files";
 import { type Command, defineCommand } from "../../command.ts";
-import { LAUNCHER } from "../../setup/node-process.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { LAUNCHER } from "../../setup/node-process.ts";
 
 const MARK = "# Written by strongroom leaks install-hook.";
 /** The start of a pre-push hook, from its third line on. For an empty list the scan would cover all local branches. */

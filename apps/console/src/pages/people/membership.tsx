@@ -6,8 +6,8 @@ import { remove, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { ActionDialog } from "../../components/dialog.tsx";
 import { Segments, TextField } from "../../components/form.tsx";
-import { ReferencePicker } from "../../components/references.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
+import { ReferencePicker } from "../../components/references.tsx";
 import { ChangeDialog, type Closable, Opener } from "./dialogs.tsx";
 import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
 

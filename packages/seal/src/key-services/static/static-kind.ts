@@ -17,7 +17,11 @@ export const staticKind: KeyServiceKind = {
       required: true,
       seal: "BAO_STATIC_SEAL_CURRENT_KEY_ID",
     },
-    previous_key: { secret: true, description: "The key that `current_key` replaces.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY" },
+    previous_key: {
+      secret: true,
+      description: "The key that `current_key` replaces.",
+      seal: "BAO_STATIC_SEAL_PREVIOUS_KEY",
+    },
     previous_key_id: { description: "The name of that key.", seal: "BAO_STATIC_SEAL_PREVIOUS_KEY_ID" },
   },
   connect: async ({ settings, entropy }) => {

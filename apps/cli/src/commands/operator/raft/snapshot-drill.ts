@@ -36,7 +36,9 @@ ${SOURCE_HELP}
       overrides: configOverrides(context.environment),
       readShares: (threshold) => {
         if (file !== "-" || (shares.length > 0 && shares[0] !== "-")) return readShares(context, shares, threshold);
-        throw new LocalError("The key shares need standard input. Give the snapshot as another pipe, such as <(COMMAND).");
+        throw new LocalError(
+          "The key shares need standard input. Give the snapshot as another pipe, such as <(COMMAND).",
+        );
       },
     }).catch((error: unknown) => {
       throw unreadable(name, error);

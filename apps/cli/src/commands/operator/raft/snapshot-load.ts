@@ -25,7 +25,10 @@ export const operatorRaftSnapshotLoad: Command = defineCommand({
   positional: { min: 0, max: 1 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
-    const request = await loadRequest(context, positional[0], { schedule: flags["auto-snapshot-name"], url: flags.url });
+    const request = await loadRequest(context, positional[0], {
+      schedule: flags["auto-snapshot-name"],
+      url: flags.url,
+    });
     // The response comes when the whole snapshot is verified.
     const api = new ServerApi({ ...connectionFrom(context, flags), timeoutMs: 0 });
     return printSecret(context, format, (await api.call(request)).json ?? {}, flags.field);

@@ -35,7 +35,10 @@ export async function snapshotSource(
   context: Context,
   place: string,
   flags: BucketFlags,
-  { opensOnce = false, copyFolders = [] }: { readonly opensOnce?: boolean; readonly copyFolders?: readonly string[] } = {},
+  {
+    opensOnce = false,
+    copyFolders = [],
+  }: { readonly opensOnce?: boolean; readonly copyFolders?: readonly string[] } = {},
 ): Promise<SnapshotSource> {
   if (isPiped(place)) {
     const name = place === "-" ? "standard input" : place;

@@ -24,7 +24,11 @@ export interface Survey {
 }
 
 /** Reads data directories, snapshot files and pipes. Throws `LocalError` if they belong to different clusters, or one is locked. */
-export async function surveySurvivors(terminal: Terminal, sources: readonly string[], workDirectory: string): Promise<Survey> {
+export async function surveySurvivors(
+  terminal: Terminal,
+  sources: readonly string[],
+  workDirectory: string,
+): Promise<Survey> {
   const survivors: Survivor[] = [];
   const unusable: Survey["unusable"][number][] = [];
   for (const [n, source] of sources.entries()) {
