@@ -140,6 +140,7 @@ const FOLDERS: Readonly<Record<string, readonly string[]>> = {
     "audit",
     "standing",
     "wrapping",
+    "move",
     "streams",
     "expiring",
     "backup",

@@ -10,6 +10,7 @@ import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
+import { MOVED_MUTANTS } from "./moved-mutants.ts";
 import { MUTANT_VARIABLE, type Mutant } from "./mutant.ts";
 import { ORIGIN_MUTANTS } from "./origin-mutants.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...APPROVAL_MUTANTS,
   ...ORIGIN_MUTANTS,
   ...BRIDGE_MUTANTS,
+  ...MOVED_MUTANTS,
   ...LOGIN_MUTANTS,
   ...CONTROLLER_MUTANTS,
   ...DELIVERY_MUTANTS,

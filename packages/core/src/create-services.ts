@@ -39,6 +39,7 @@ import { createLeases, type Leases } from "./lease/leases.ts";
 import { MountSweeper } from "./lease/mount-sweeper.ts";
 import { MountTableSplit } from "./mounts/mount-table-split.ts";
 import { Mounts } from "./mounts/mounts.ts";
+import { MoveSettler } from "./move/move-settler.ts";
 import { KeyKeeper } from "./namespaces/key-keeper.ts";
 import { LostKeySweeper } from "./namespaces/lost-key-sweeper.ts";
 import { NamespaceKeys } from "./namespaces/namespace-keys.ts";
@@ -191,6 +192,7 @@ export function createServices(
     new VersionRecorder({ barrier, program: dependencies }),
     new KeyRotation({ barrier, logger }),
     ...leases.background,
+    new MoveSettler({ ...scheduled, leaseQuotas }),
     ...(configuredAuditDevices.length === 0
       ? []
       : [new ConfiguredAuditDevices(configuredAuditDevices, { table: auditTable, entropy })]),

@@ -2,6 +2,7 @@
  * The contract of a secrets engine or auth method: a list of paths, one file each, with declared fields and a handler for
  * each operation. Engines know this and storage, never the core.
  */
+
 import { assert } from "@strongroom/runtime";
 import type { BridgeHooks } from "./bridge-hooks.ts";
 import type { SecretVersion, Watchable } from "./change.ts";
@@ -14,6 +15,7 @@ import type { HeldLease, HeldLogin, LeaseGrant, TokenGrant } from "./grant.ts";
 import type { CredentialHooks } from "./issued-credential.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import type { MissingOperations } from "./missing-operation.ts";
+import type { MovedLeaseHooks, MovedLogin, MovedSecretIdHooks, VaultLogin } from "./moved.ts";
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
@@ -230,6 +232,12 @@ export interface Backend {
   readonly bridge?: BridgeHooks;
   /** True if an imported object has the key that its import lacked. For keys that arrive at another path than their object's. */
   isMended?(storage: RowReader, path: string): boolean;
+  /** Translates a login that a complete move brings. Without this hook, a method with `renewLogin` cannot renew its token. */
+  movedLogin?(storage: RowReader, login: VaultLogin): MovedLogin;
+  /** Set by an auth method whose secret IDs a complete move brings. */
+  readonly movedSecretIds?: MovedSecretIdHooks;
+  /** Set by an engine whose leases a complete move brings. */
+  readonly movedLeases?: MovedLeaseHooks;
   /** The grant for renewing a lease; without this hook, the lease's own. */
   renew?(context: RequestContext, lease: HeldLease): LeaseGrant | Promise<LeaseGrant>;
   /**

@@ -117,6 +117,19 @@ export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from 
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";
+export {
+  awaitsCutOver,
+  beforeCutOver,
+  type CredentialHandle,
+  type MovedLeaseHooks,
+  type MovedLogin,
+  type MovedSecretIdHooks,
+  requireCutOver,
+  VaultData,
+  type VaultLease,
+  type VaultLogin,
+  type VaultSecretId,
+} from "./moved.ts";
 export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
 export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";

@@ -17,6 +17,7 @@ import { batchReadPath } from "./batch-read.ts";
 import { batchWritePath } from "./batch-write.ts";
 import { gapPaths } from "./bridge/gaps.ts";
 import { movePaths } from "./bridge/move.ts";
+import { movedPaths } from "./bridge/moved.ts";
 import { bridgeOpenPaths } from "./bridge/open.ts";
 import { bridgeStatusPaths } from "./bridge/status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
@@ -232,6 +233,7 @@ const NAMESPACE_PATHS = [
   hashPath,
   importRecordPaths,
   gapPaths,
+  movedPaths,
   internalUiMountPath,
   internalUiMountsPath,
   internalUiNamespacesPath,

@@ -1,4 +1,5 @@
 /** The AppRole auth method: machines log in with a role's id and a secret id. */
+
 import {
   type Backend,
   type BackendFactory,
@@ -10,10 +11,11 @@ import {
 } from "@strongroom/logical";
 import { bridged } from "@strongroom/logical/bridge";
 import { lockedNames, unlock } from "../common/lockout.ts";
-import { roleHooks } from "../common/login-roles.ts";
+import { movedRoleLogin, roleHooks } from "../common/login-roles.ts";
 import { grantOf } from "../common/token-settings.ts";
 import { APPROLE_BRIDGE } from "./bridge.ts";
 import { SECRET_IDS } from "./issued-secret-ids.ts";
+import { MOVED_SECRET_IDS } from "./moved-secret-ids.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathRole, pathRoleId, pathRoleList } from "./path-role.ts";
 import { pathLocalSecretIds, rolesSettings } from "./path-role-setting.ts";
@@ -52,6 +54,11 @@ const approle: Backend = defineBackend({
   ),
   ...bridged(APPROLE_BRIDGE),
   credentials: SECRET_IDS,
+  movedSecretIds: MOVED_SECRET_IDS,
+  movedLogin(storage, { data, metadata }) {
+    const name = (data.text("role_name") || (metadata.get("role_name") ?? "")).toLowerCase();
+    return movedRoleLogin("role/", name, () => ({ name, number: ROLES.read(storage, name)?.number ?? "" }));
+  },
   renewLogin,
   roleOfLogin: (storage, body) => findRole(storage, body.get("role_id")?.asString()?.trim() ?? "")?.name,
   lockedNames: lockedRoleIds,

@@ -1,7 +1,7 @@
 /** Compares the secret IDs of imported roles with those of the old server, by their accessors. */
 import { type BridgeHooks, type BridgeSync, revocationPath } from "@strongroom/logical/bridge";
 import { ROLES, type RoleRow } from "./role-row.ts";
-import { deleteSecretId, readSecretId } from "./secret-id-row.ts";
+import { deleteSecretId, listAccessors, readSecretId } from "./secret-id-row.ts";
 import { settledAccessors } from "./settled-row.ts";
 
 const ROLES_AT_ONCE = 8;
@@ -38,10 +38,10 @@ function dependenceOf({ bindSecretId, imported }: RoleRow): string {
 
 async function syncRole(sync: BridgeSync, name: string, role: RoleRow): Promise<void> {
   // Read before the list, so that a secret ID that is learned in between stays.
-  const { settled, learned } = await sync.read(async (storage) => {
+  const { settled, learned, here } = await sync.read(async (storage) => {
     const names = await settledAccessors(storage, role);
     const stored = [...names].filter(([accessor, hash]) => readSecretId(storage, role, hash)?.accessor === accessor);
-    return { settled: names, learned: stored };
+    return { settled: names, learned: stored, here: new Set(await listAccessors(storage, role)) };
   });
   const there = await sync.list(`role/${name}/secret-id`, /does not exist/);
   const destroyed = learned.filter(([accessor]) => !there.has(accessor));
@@ -53,7 +53,7 @@ async function syncRole(sync: BridgeSync, name: string, role: RoleRow): Promise<
       }
     });
   }
-  const oldSecretIds = [...there].filter((accessor) => !settled.has(accessor)).length;
+  const oldSecretIds = [...there].filter((accessor) => !settled.has(accessor) && !here.has(accessor)).length;
   if (oldSecretIds === role.imported?.oldSecretIds) return;
   await sync.write((storage) => {
     const now = ROLES.read(storage, name);

@@ -2,7 +2,10 @@
  * `login`: exchanges a role's id and one of its secret ids for a token. The command that creates the token also counts
  * the use.
  */
+
 import {
+  awaitsCutOver,
+  beforeCutOver,
   definePath,
   LogicalError,
   type LogicalRequest,
@@ -15,6 +18,7 @@ import {
 import { Networks } from "@strongroom/runtime";
 import { Lockout } from "../common/lockout.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { locateSecretId } from "./moved-secret-ids.ts";
 import { askAboutSecretId, oldSecretId } from "./old-secret-id.ts";
 import { findRole, type RoleRow } from "./role-row.ts";
 import {
@@ -73,8 +77,13 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   if (!admits(role.secretIdBoundCidrs, request)) throw outside();
   if (!role.bindSecretId) return grant(context, request, { name, role, roleId, secret: undefined }, lockout);
   if (secretId === "") throw missingSecretId();
-  const hash = hashSecretId(context.storage, role, secretId);
-  const secret = readSecretId(context.storage, role, hash) ?? oldSecretId(context, role, hash);
+  const { hash, row } = locateSecretId(context.storage, role, secretId);
+  // Until the cut-over only the old server counts the uses of a moved one, which a bridge can spend there.
+  const waits = row !== undefined && row.numUses > 0 && awaitsCutOver(context, row.move);
+  const secret = waits
+    ? oldSecretId(context, role, hashSecretId(context.storage, role, secretId))
+    : (row ?? oldSecretId(context, role, hash));
+  if (waits && secret === undefined) throw refused(beforeCutOver("spends the uses of this secret ID"));
   if (secret === "unasked") return NEEDS_PREPARE;
   if (secret === "outside") throw outside();
   if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");

@@ -1,4 +1,5 @@
 /** `role/:role_name/secret-id/lookup|destroy`, and the same by accessor: shows and deletes secret ids. */
+
 import {
   definePath,
   type FieldSchemas,
@@ -11,15 +12,15 @@ import {
   refused,
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
+import { locateSecretId } from "./moved-secret-ids.ts";
 import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import {
   deleteSecretId,
-  hashByAccessor,
+  findByAccessor,
   hashSecretId,
   isAccessor,
   isExpired,
-  readSecretId,
   type SecretIdRow,
 } from "./secret-id-row.ts";
 import { isSettled, settle } from "./settled-row.ts";
@@ -137,6 +138,8 @@ function endByAccessor(
 
 function end({ storage, recordEnd }: RequestContext, found: Found): LogicalResponse {
   deleteSecretId(storage, found.role, found.hash, found.row);
+  // A bridge would learn it again.
+  if (found.row.move !== undefined) settle(storage, found.role, found.row.accessor, { accessor: found.row.accessor });
   recordEnd?.({ kind: "secret_id", name: found.row.accessor });
   return { kind: "empty" };
 }
@@ -144,18 +147,21 @@ function end({ storage, recordEnd }: RequestContext, found: Found): LogicalRespo
 function byId(context: RequestContext, name: string, secretId: string): Found | undefined {
   if (secretId === "") throw new LogicalError("invalid_request", "missing secret_id");
   const role = requireRole(context, name);
-  return live(context, role, hashSecretId(context.storage, role, secretId));
+  return live(context, role, locateSecretId(context.storage, role, secretId));
 }
 
 function byAccessor(context: RequestContext, name: string, accessor: string): Found | undefined {
   if (accessor === "") throw new LogicalError("invalid_request", "missing secret_id_accessor");
   const role = requireRole(context, name);
-  const hash = hashByAccessor(context.storage, role, accessor);
-  return hash === undefined ? undefined : live(context, role, hash);
+  const found = findByAccessor(context.storage, role, accessor);
+  return found && live(context, role, found);
 }
 
-function live({ storage, nowMs }: RequestContext, role: RoleRow, hash: string): Found | undefined {
-  const row = readSecretId(storage, role, hash);
+function live(
+  { nowMs }: RequestContext,
+  role: RoleRow,
+  { hash, row }: { readonly hash: string; readonly row: SecretIdRow | undefined },
+): Found | undefined {
   return row === undefined || isExpired(row, nowMs) ? undefined : { role, hash, row };
 }
 

@@ -1,4 +1,5 @@
 /** `role/:role_name/secret-id` and `custom-secret-id`: creates secret ids, and lists their accessors. */
+
 import {
   definePath,
   type FieldSchemas,
@@ -14,9 +15,10 @@ import {
 } from "@strongroom/logical";
 import { Networks, utf8 } from "@strongroom/runtime";
 import { networks } from "../common/token-settings.ts";
+import { locateSecretId } from "./moved-secret-ids.ts";
 import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
-import { hashSecretId, listAccessors, readSecretId, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
+import { listAccessors, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
 import { settle } from "./settled-row.ts";
 import { randomUuid } from "./uuid.ts";
 
@@ -106,8 +108,8 @@ function create(
   const role = ROLES.read(storage, name);
   if (role === undefined) throw noRole(name);
   if (!role.bindSecretId) throw refused("bind_secret_id is not set on the role");
-  const hash = hashSecretId(storage, role, secretId);
-  if (readSecretId(storage, role, hash) !== undefined) {
+  const { hash, row: existing } = locateSecretId(storage, role, secretId);
+  if (existing !== undefined) {
     throw refused("SecretID is already registered");
   }
   const ttlSeconds = within(fields.get("ttl"), role.secretIdTtlSeconds, "ttl");

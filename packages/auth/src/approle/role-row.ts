@@ -18,6 +18,8 @@ export interface RoleRow {
   /** The setting `local_secret_ids`, which is only returned to clients. Older rows lack it. */
   readonly localSecretIds?: boolean;
   readonly token: TokenSettings;
+  /** The key under which another server has stored the secret IDs that a complete move has brought. */
+  readonly oldKey?: string;
   /** Present if an import created the role. */
   readonly imported?: {
     readonly from: string;

@@ -21,6 +21,8 @@ export interface SecretIdRow {
   readonly tokenBoundCidrs: readonly string[];
   /** Names its owner, and ends nothing. Undefined if it was made before cluster version 10, or by another server. */
   readonly origin: Origin | undefined;
+  /** The ID of the complete move that has brought it. */
+  readonly move?: string;
 }
 
 const KEY_PATH = "hmac-key";
@@ -70,13 +72,14 @@ export function deleteSecretId(storage: LogicalStorage, role: RoleRow, hash: str
 }
 
 /** Finds accessors of this role only. */
-export function hashByAccessor(
+export function findByAccessor(
   storage: Pick<LogicalStorage, "get">,
   role: RoleRow,
   accessor: string,
-): string | undefined {
-  if (!isAccessor(accessor)) return undefined;
-  return ACCESSOR_ROW.read(storage, accessorPath(role, accessor))?.hash;
+): { readonly hash: string; readonly row: SecretIdRow } | undefined {
+  const hash = isAccessor(accessor) ? ACCESSOR_ROW.read(storage, accessorPath(role, accessor))?.hash : undefined;
+  const row = hash === undefined ? undefined : readSecretId(storage, role, hash);
+  return hash === undefined || row === undefined ? undefined : { hash, row };
 }
 
 export function listAccessors(storage: Pick<LogicalStorage, "list">, role: RoleRow): Promise<string[]> {

@@ -14,7 +14,7 @@ import { CONNECTION_ROWS } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
 import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
-import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
+import { movedLogin, pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
 import { pathRole, pathRoleLists } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
@@ -52,6 +52,7 @@ const aws: Backend = defineBackend({
     },
   ],
   ...roleHooks(ROLES, "role/", roleNameOf),
+  movedLogin,
   prepareRenewal,
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),

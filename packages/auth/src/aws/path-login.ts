@@ -1,4 +1,5 @@
 /** `login`: exchanges a signed GetCallerIdentity request for a token. */
+
 import { isDeepStrictEqual } from "node:util";
 import {
   boundedWait,
@@ -7,6 +8,7 @@ import {
   type Fields,
   type HeldLogin,
   type LogicalStorage,
+  type MovedLogin,
   NEEDS_PREPARE,
   noEffect,
   type PathDefinition,
@@ -14,14 +16,16 @@ import {
   type RequestContext,
   refused,
   type TokenGrant,
+  type VaultLogin,
 } from "@strongroom/logical";
+import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
 import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
 import { dependsOnPath, isBound } from "./binding.ts";
 import { type Caller, identifyCaller } from "./caller-identity.ts";
 import { CLIENT, type ClientRow, DEFAULT_CLIENT } from "./client-row.ts";
 import { readIdentity } from "./identity-row.ts";
-import { findPrincipal, lookUpPrincipal } from "./principal.ts";
+import { findPrincipal, lookUpPrincipal, parsePrincipal } from "./principal.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { rebuildRequest, SIGNED_REQUEST_FIELDS } from "./signed-request.ts";
 
@@ -87,6 +91,19 @@ export function renewLogin({ storage }: RequestContext, { internal, policies }: 
   const role = admittingRole(storage, login);
   if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
   return grantFor(storage, role, login);
+}
+
+/** Older releases of Vault have the caller only in the token's metadata. */
+export function movedLogin(_storage: unknown, { data, metadata }: VaultLogin): MovedLogin {
+  const fact = (name: string): string => data.text(name) || (metadata.get(name) ?? "");
+  const [roleName, arn, uniqueId] = [fact("role_name").toLowerCase(), fact("client_arn"), fact("client_user_id")];
+  const principal = parsePrincipal(arn);
+  return movedRoleLogin(
+    "role/",
+    roleName,
+    (): Login | undefined =>
+      principal && { roleName, caller: { ...principal, arn, uniqueId }, fullArn: principal.type === "user" ? arn : "" },
+  );
 }
 
 async function identify(context: PrepareContext, fields: Fields<typeof FIELDS>): Promise<Identified> {

@@ -9,7 +9,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { roleHooks } from "../common/login-roles.ts";
+import { movedRoleLogin, roleHooks } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
 import { admit, presentedChain } from "./admission.ts";
 import { CRL_REFRESH } from "./crl-fetch.ts";
@@ -18,10 +18,14 @@ import { OcspClient } from "./ocsp-client.ts";
 import { pathCerts } from "./path-certs.ts";
 import { pathConfig, readConfig } from "./path-config.ts";
 import { pathCrls } from "./path-crls.ts";
-import { pathLogin } from "./path-login.ts";
+import { metadataOf, pathLogin } from "./path-login.ts";
 import { ROLES, trustedCertificates } from "./role-row.ts";
 
 export const certFactory: BackendFactory = { type: "cert", category: "auth", create, authorities: trustedCertificates };
+
+const OTHER_CLIENT = "client identity during renewal not matching client identity used during login";
+/** A login that a move has brought has no fingerprint. Its metadata names the certificate. */
+const IDENTIFYING = ["authority_key_id", "common_name", "serial_number", "subject_key_id"];
 
 function create(): Backend {
   const ocsp = new OcspClient();
@@ -39,6 +43,10 @@ function create(): Backend {
     ],
     prepareRenewal: (context, login) => checkBinding(context, ocsp, login),
     ...roleHooks(ROLES, "certs/", ({ metadata }) => metadata.get("cert_name")),
+    movedLogin(_storage, { metadata }) {
+      const name = metadata.get("cert_name")?.toLowerCase() ?? "";
+      return movedRoleLogin("certs/", name, () => ({ name }));
+    },
     renewLogin,
     roleOfLogin: (_storage, body) => body.get("name")?.asString()?.toLowerCase() || undefined,
     jobs: [CRL_REFRESH],
@@ -49,14 +57,16 @@ function create(): Backend {
 async function checkBinding(
   context: PrepareContext,
   ocsp: OcspClient,
-  { clientCertificates, internal }: HeldLogin,
+  { clientCertificates, internal, metadata }: HeldLogin,
 ): Promise<void> {
   if (readConfig(context.storage).disable_binding) return;
   const presented = presentedChain(clientCertificates);
-  if (presented[0].x509.fingerprint256 !== internal["fingerprint"]) {
-    throw refused("client identity during renewal not matching client identity used during login");
-  }
-  await admit(context, ocsp, presented, [internal["name"] as string]);
+  const { name, fingerprint } = internal;
+  if (fingerprint !== undefined && presented[0].x509.fingerprint256 !== fingerprint) throw refused(OTHER_CLIENT);
+  const admission = await admit(context, ocsp, presented, [name as string]);
+  if (fingerprint !== undefined) return;
+  const facts = metadataOf(admission);
+  if (IDENTIFYING.some((key) => facts.get(key) !== (metadata.get(key) ?? ""))) throw refused(OTHER_CLIENT);
 }
 
 function renewLogin({ storage }: RequestContext, { displayName, policies, metadata, internal }: HeldLogin): TokenGrant {

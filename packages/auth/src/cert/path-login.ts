@@ -79,7 +79,7 @@ function described({ commonName, serialNumber, extensions }: PeerCertificate): s
     .join(" ");
 }
 
-function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
+export function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
   const { subjectKeyId, authorityKeyId } = keyIdsOf(certificate.extensions);
   const metadata = new Map([
     ["cert_name", name],

@@ -7,9 +7,11 @@ import {
   type JsonNode,
   LogicalError,
   type LogicalResponse,
+  type MovedLogin,
   type RequestContext,
   refused,
   type TokenGrant,
+  type VaultLogin,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { type Lockout, lockedNames, unlock, unlockUnconfirmed } from "./lockout.ts";
@@ -64,4 +66,10 @@ export function concludeRenewal(login: HeldLogin, grant: TokenGrant | undefined)
   if (grant !== undefined && hasPolicies(login.policies, grant)) return grant;
   const reason = grant === undefined ? "the user's password is no longer accepted" : "policies have changed";
   throw refused(`${reason}, not renewing`);
+}
+
+/** Vault stores the password with the token's lease too. */
+export function movedPasswordLogin(_storage: unknown, { metadata, data }: VaultLogin): MovedLogin {
+  const credentials: Credentials = { username: metadata.get("username") ?? "", password: data.text("password") };
+  return { internal: credentials.username && credentials.password ? credentials : undefined };
 }

@@ -1,5 +1,13 @@
 /** The hooks with which an auth method shows its roles and their policies to reviews of access. */
-import type { Backend, LogicalStorage, LoginRole, NamedRows, PastLogin } from "@strongroom/logical";
+import type {
+  Backend,
+  Internal,
+  LogicalStorage,
+  LoginRole,
+  MovedLogin,
+  NamedRows,
+  PastLogin,
+} from "@strongroom/logical";
 import type { TokenSettings } from "./token-settings.ts";
 
 export type RoleHooks = Required<Pick<Backend, "loginRoles" | "loginRole" | "rolesOfLogin">>;
@@ -36,4 +44,9 @@ export function roleHooks<Row extends { readonly token: TokenSettings }>(
 export function loginRole(path: string, settings: TokenSettings, added: readonly string[] = []): LoginRole {
   const { policies, noDefaultPolicy, aliasCustomMetadata } = settings;
   return { path, policies: [...policies, ...added], noDefaultPolicy, aliasCustomMetadata };
+}
+
+/** Describes a login at Vault through the role `name` in `folder`. One without a name cannot be renewed. */
+export function movedRoleLogin(folder: string, name: string, internal: () => Internal | undefined): MovedLogin {
+  return name === "" ? { internal: undefined } : { role: name, rolePath: folder + name, internal: internal() };
 }

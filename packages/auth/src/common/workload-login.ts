@@ -20,7 +20,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { roleHooks } from "./login-roles.ts";
+import { movedRoleLogin, roleHooks } from "./login-roles.ts";
 import { nameOf } from "./names.ts";
 import { grantOf, hasPolicies, loginSettings, type TokenSettings } from "./token-settings.ts";
 
@@ -53,11 +53,16 @@ interface WorkloadMethod<Config, Role extends object, Subject, S extends FieldSc
   identify(attempt: Attempt<Config, Role>, fields: Fields<S>): Promise<Subject>;
   /** Throws `LogicalError` unless the workload meets the bounds of the role. */
   admit(attempt: Attempt<Config, Role>, subject: Subject): Promise<Admitted>;
+  /**
+   * Finds the subject in the metadata of a token that a move has brought. A method lacks this hook if Vault keeps none,
+   * and its renewals check only the role. So do those of such a token here.
+   */
+  movedSubject?(metadata: ReadonlyMap<string, string>): Subject | undefined;
 }
 
 type LoginHooks = Pick<
   Backend,
-  "loginRole" | "loginRoles" | "prepareRenewal" | "renewLogin" | "roleOfLogin" | "rolesOfLogin"
+  "loginRole" | "loginRoles" | "movedLogin" | "prepareRenewal" | "renewLogin" | "roleOfLogin" | "rolesOfLogin"
 >;
 
 /** Returns the path `login`, and the hooks of the backend that belong to it. */
@@ -120,11 +125,20 @@ export function workloadLogin<
   const hooks: LoginHooks = {
     ...roleHooks(roles, "role/", ({ metadata }) => metadata.get("role")),
     roleOfLogin: (_storage, body) => (body.get("role")?.asString() ?? body.get("role")?.asNumberText())?.toLowerCase(),
-    prepareRenewal: async (context, { internal }) =>
-      prepare(attemptOf(context, internal["role"] as string, true), internal["subject"] as Subject),
-    renewLogin(context, { policies }) {
-      if (isStale(context)) return NEEDS_PREPARE;
-      const grant = grantFor(context);
+    movedLogin(_storage, { data, metadata }) {
+      const role = (data.text("role") || (metadata.get("role") ?? "")).toLowerCase();
+      const subject = method.movedSubject === undefined ? null : method.movedSubject(metadata);
+      return movedRoleLogin("role/", role, () => (subject === undefined ? undefined : { role, subject }));
+    },
+    prepareRenewal: async (context, { internal: { role, subject } }) =>
+      subject === null ? undefined : prepare(attemptOf(context, role as string, true), subject as Subject),
+    renewLogin(context, { policies, displayName, metadata, internal }) {
+      const hasSubject = internal["subject"] !== null;
+      if (hasSubject && isStale(context)) return NEEDS_PREPARE;
+      const settings = (): TokenSettings => roles.require(context.storage, internal["role"] as string).token;
+      const grant = hasSubject
+        ? grantFor(context)
+        : grantOf(settings(), { displayName, aliasName: "", metadata, internal });
       if (!hasPolicies(policies, grant)) throw refused("policies have changed, not renewing");
       return grant;
     },

@@ -5,7 +5,7 @@ import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from 
 import { WORKLOAD_FIELDS, workloadLogin } from "../common/workload-login.ts";
 import { admit } from "./admit.ts";
 import { Google } from "./google.ts";
-import { identify, type Subject } from "./identify.ts";
+import { identify, movedSubject, type Subject } from "./identify.ts";
 import { pathConfig } from "./path-config.ts";
 import { rolePaths } from "./path-role.ts";
 import { CONFIG, configOf, type GcpConfig, ROLES } from "./rows.ts";
@@ -21,6 +21,7 @@ function create(): Backend {
     configOf,
     identify: (attempt, fields) => identify(google.of(attempt.config, attempt.mount), attempt, fields.get("jwt") ?? ""),
     admit: (attempt, subject: Subject) => admit(google.of(attempt.config, attempt.mount), attempt, subject),
+    movedSubject,
   });
   const rotation = googleRootRotation(CONFIG);
   const root = scheduledRoot(pathConfig, rotation, { clusterVersion: 10 });

@@ -58,3 +58,18 @@ function instanceOf(claims: Claims): Instance | null {
     zone: text("zone"),
   };
 }
+
+/** Returns undefined if the mount's `iam_metadata` or `gce_metadata` has left out what a renewal checks. */
+export function movedSubject(metadata: ReadonlyMap<string, string>): Subject | undefined {
+  const fact = (name: string): string => metadata.get(name) ?? "";
+  const instance: Instance = {
+    instance_creation_timestamp: fact("instance_creation_timestamp"),
+    instance_id: fact("instance_id"),
+    instance_name: fact("instance_name"),
+    project_id: fact("project_id"),
+    project_number: fact("project_number"),
+    zone: fact("zone"),
+  };
+  const account = fact("service_account_id");
+  return ACCOUNT.test(account) ? { account, instance: instance.instance_id === "" ? null : instance } : undefined;
+}

@@ -43,8 +43,9 @@ export function pathLogin(github: Github): PathDefinition {
   });
 }
 
-export function renewalHooks(github: Github): Pick<Backend, "prepareRenewal" | "renewLogin"> {
+export function renewalHooks(github: Github): Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> {
   return {
+    movedLogin: (_storage, { data }) => ({ internal: data.text("token") ? { token: data.text("token") } : undefined }),
     prepareRenewal: (context, { internal }) => verify(github, context, internal["token"] as string),
     renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
   };

@@ -10,7 +10,7 @@ import {
   refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { type RoleHooks, roleHooks } from "../common/login-roles.ts";
+import { movedRoleLogin, type RoleHooks, roleHooks } from "../common/login-roles.ts";
 import { grantOf, type TokenSettings } from "../common/token-settings.ts";
 import { aliasCaseOf } from "./alias-case.ts";
 import { pathCelLogin } from "./cel/path-login.ts";
@@ -74,6 +74,10 @@ function create({ type }: { readonly type: string }): Backend {
     ],
     initialize: createStateKey,
     ...ROLE_HOOKS,
+    movedLogin(_storage, { data }) {
+      const role = data.text("role").toLowerCase();
+      return movedRoleLogin("role/", role, () => ({ role }));
+    },
     renewLogin,
     aliasCase: aliasCaseOf,
     roleOfLogin: (storage, body) => {

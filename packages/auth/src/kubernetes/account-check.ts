@@ -8,14 +8,15 @@ import { denied, type ServiceAccount } from "./account-token.ts";
 const UNCHECKED = "the service account cannot be checked";
 const METADATA_PREFIX = "vault.hashicorp.com/alias-metadata-";
 
-/** An account that was deleted and created again has another uid. Throws `LogicalError`. */
+/** An account that was deleted and created again has another uid. With `isOptional`, a mount that may not ask passes. Throws `LogicalError`. */
 export async function checkAccountExists(
   server: ApiServer,
   account: ServiceAccount,
-  signal: AbortSignal,
+  { signal, isOptional }: { readonly signal: AbortSignal; readonly isOptional: boolean },
 ): Promise<void> {
-  if (server.token === "") throw denied(`${UNCHECKED} without token_reviewer_jwt: log in again`);
-  await readAccount(server, account, { signal, advice: "log in again" });
+  if (server.token !== "")
+    await readAccount(server, account, { signal, advice: isOptional ? undefined : "log in again" });
+  else if (!isOptional) throw denied(`${UNCHECKED} without token_reviewer_jwt: log in again`);
 }
 
 /** The annotations that are meant for the alias, without their prefix. Throws `LogicalError`. */
@@ -25,7 +26,7 @@ export async function annotatedMetadata(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   const found = await readAccount(server, account, { signal, advice: "use_annotations_as_alias_metadata needs that" });
-  const annotations = found.at("metadata", "annotations");
+  const annotations = found?.at("metadata", "annotations");
   return new Map(
     (annotations?.isObject() ? annotations.members() : [])
       .filter(({ key }) => key.startsWith(METADATA_PREFIX))
@@ -33,20 +34,23 @@ export async function annotatedMetadata(
   );
 }
 
+/** Without `advice`, it returns undefined if the reviewer may not read the account. */
 async function readAccount(
   server: ApiServer,
   account: ServiceAccount,
-  { signal, advice }: { readonly signal: AbortSignal; readonly advice: string },
-): Promise<JsonNode> {
+  { signal, advice }: { readonly signal: AbortSignal; readonly advice: string | undefined },
+): Promise<JsonNode | undefined> {
   const path = ["api", "v1", "namespaces", account.namespace, "serviceaccounts", account.name];
   const found = await callApi(server, { method: "GET", path }, signal).catch((error: unknown) => {
     if (!(error instanceof KubernetesError)) throw error;
     const { responseStatus } = error;
     if (responseStatus === 404) return undefined;
     if (responseStatus === 401) throw denied("the API server does not accept the reviewer's token");
+    if (responseStatus === 403 && advice === undefined) return "forbidden" as const;
     if (responseStatus === 403) throw denied(`${UNCHECKED}, since the reviewer may not get serviceaccounts: ${advice}`);
     throw new KubernetesError(responseStatus, "the service account was not checked");
   });
+  if (found === "forbidden") return undefined;
   const isDeleted = found?.at("metadata", "deletionTimestamp")?.asString() !== undefined;
   if (found === undefined || isDeleted || found.at("metadata", "uid")?.asString() !== account.uid) {
     throw denied("the service account no longer exists");

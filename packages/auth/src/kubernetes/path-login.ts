@@ -8,6 +8,7 @@ import {
   definePath,
   type HeldLogin,
   LogicalError,
+  type MovedLogin,
   matchesGlob,
   metadataOf,
   NEEDS_PREPARE,
@@ -17,7 +18,9 @@ import {
   type RequestContext,
   refused,
   type TokenGrant,
+  type VaultLogin,
 } from "@strongroom/logical";
+import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
@@ -34,6 +37,8 @@ type Login = {
   readonly account: ServiceAccount;
   /** The account's token and the server that reviewed it. Absent once it has expired, and in logins before 0.4.0. */
   readonly reviewed?: { readonly jwt: string; readonly host: string };
+  /** A complete move has brought it. Vault's renewals ask the API server nothing, so the mount may lack the right to. */
+  readonly isMoved?: true;
 };
 
 /** The rows that a login is checked against. */
@@ -94,7 +99,8 @@ export const pathLogin: PathDefinition = definePath({
  * account itself.
  */
 export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Reviewed> {
-  const { roleName, account, reviewed } = internal as Login;
+  const { reviewed, ...login } = internal as Login;
+  const { roleName, account } = login;
   const rules = readRules(context.storage, roleName);
   const { config, role } = rules;
   checkBinding(role, account);
@@ -105,9 +111,9 @@ export async function prepareRenewal(context: PrepareContext, { internal }: Held
   }
   const { signal } = boundedWait(context.signal);
   const server = await apiServerOf(context.mount, config.connection);
-  await checkAccountExists(server, account, signal);
+  await checkAccountExists(server, account, { signal, isOptional: login.isMoved === true });
   if (!isListed(role.namespaces, account.namespace)) await checkSelector(server, { role, account }, signal);
-  return { login: { roleName, account }, rules };
+  return { login, rules };
 }
 
 export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant | NeedResponse {
@@ -115,6 +121,18 @@ export function renewLogin({ storage, prepared }: RequestContext, { policies }: 
   if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
   if (!hasPolicies(policies, rules.role.token)) throw refused("policies have changed, not renewing");
   return grantFor(rules.role, login);
+}
+
+export function movedLogin(_storage: unknown, { data, metadata }: VaultLogin): MovedLogin {
+  const fact = (name: string): string => metadata.get(`service_account_${name}`) ?? "";
+  const roleName = data.text("role").toLowerCase();
+  const account = {
+    namespace: fact("namespace"),
+    name: fact("name"),
+    uid: fact("uid"),
+    secretName: fact("secret_name"),
+  };
+  return movedRoleLogin("role/", roleName, (): Login => ({ roleName, account, isMoved: true }));
 }
 
 function readRules(storage: PrepareContext["storage"], roleName: string): Rules {

@@ -1,6 +1,6 @@
 /** The ldap auth method: users log in with their password in a directory, whose groups give them policies. */
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
-import { LOCKOUT_HOOKS } from "../common/external-password.ts";
+import { LOCKOUT_HOOKS, movedPasswordLogin } from "../common/external-password.ts";
 import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathLdapConfig } from "./path-config.ts";
 import { pathLogin, prepareRenewal, renewLogin } from "./path-login.ts";
@@ -23,6 +23,7 @@ const ldap: Backend = defineBackend({
     configPath: "config",
     settingsOf: (storage) => CONFIG.read(storage),
   }),
+  movedLogin: movedPasswordLogin,
   renewLogin,
   jobs: [ROTATION_RECOVERY, root.job],
   ...LOCKOUT_HOOKS,

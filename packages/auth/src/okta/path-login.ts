@@ -9,7 +9,13 @@ import {
   type TokenGrant,
 } from "@strongroom/logical";
 import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
-import { type Credentials, concludeLogin, concludeRenewal, passwordText } from "../common/external-password.ts";
+import {
+  type Credentials,
+  concludeLogin,
+  concludeRenewal,
+  movedPasswordLogin,
+  passwordText,
+} from "../common/external-password.ts";
 import { Lockout } from "../common/lockout.ts";
 import { readMappings } from "../common/mappings.ts";
 import { PASSWORD_FIELD } from "../common/password-field.ts";
@@ -87,8 +93,9 @@ export function pathVerify(okta: Okta): PathDefinition {
   });
 }
 
-export function renewalHooks(okta: Okta): Pick<Backend, "prepareRenewal" | "renewLogin"> {
+export function renewalHooks(okta: Okta): Pick<Backend, "movedLogin" | "prepareRenewal" | "renewLogin"> {
   return {
+    movedLogin: movedPasswordLogin,
     prepareRenewal: (context, { internal }) => verify(okta, context, internal as Credentials, undefined),
     renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
   };

@@ -1,6 +1,6 @@
 /** The radius auth method: users log in with a password that a RADIUS server verifies. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
-import { LOCKOUT_HOOKS } from "../common/external-password.ts";
+import { LOCKOUT_HOOKS, movedPasswordLogin } from "../common/external-password.ts";
 import { mappedRoleHooks, mappingPaths } from "../common/mappings.ts";
 import { pathConfig } from "./path-config.ts";
 import { loginPaths, prepareRenewal, renewLogin } from "./path-login.ts";
@@ -14,6 +14,7 @@ const radius: Backend = defineBackend({
   paths: [pathConfig, ...mappingPaths(USERS), ...loginPaths],
   prepareRenewal,
   ...mappedRoleHooks({ users: USERS, configPath: "config", settingsOf: (storage) => CONFIG.read(storage) }),
+  movedLogin: movedPasswordLogin,
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),
   ...LOCKOUT_HOOKS,

@@ -8,7 +8,13 @@ import { ProviderCalls, requiredText, type Work } from "./provider-calls.ts";
 import { type AzureAccess, azureEndpoint } from "./providers/azure-access.ts";
 
 /** The role of the service principal that has the mark. */
-export type Assignment = { readonly mark: string; readonly roleId: string; readonly scope: string };
+export type Assignment = {
+  readonly mark: string;
+  readonly roleId: string;
+  readonly scope: string;
+  /** The name that another server has given it. By default it follows from the other members. */
+  readonly name?: string;
+};
 
 const PROVIDER = "providers/Microsoft.Authorization";
 const VERSION = "api-version=2022-04-01";
@@ -72,11 +78,11 @@ export class AzureAssignments {
     });
   }
 
-  #urlOf({ mark, roleId, scope }: Assignment): string {
+  #urlOf({ mark, roleId, scope, name }: Assignment): string {
     const digest = createHash("sha256")
       .update(JSON.stringify([mark, roleId, scope]).toLowerCase())
       .digest();
-    return this.#url(`${scope}/${PROVIDER}/roleAssignments/${toUuid(digest.subarray(0, 16))}`);
+    return this.#url(`${scope}/${PROVIDER}/roleAssignments/${name ?? toUuid(digest.subarray(0, 16))}`);
   }
 
   #url(path: string): string {

@@ -41,6 +41,10 @@ export interface LeaseEntry {
   readonly batch?: Provenance | undefined;
   /** Set for a secret that has needed a membership with an end, from cluster version 10 on. */
   readonly origin?: Pick<Origin, "bounds"> | undefined;
+  /** The ID of the complete move that has brought it. */
+  readonly move?: string | undefined;
+  /** Set until shortly after that move's cut-over. The lease is then in no index of due leases, unless it is forced. */
+  readonly isDormant?: true | undefined;
 }
 
 type Stored = Omit<LeaseEntry, "tokenHash"> & { readonly token: string };

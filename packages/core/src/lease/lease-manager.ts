@@ -2,11 +2,13 @@
  * Leases by id, for the request path and the endpoints. Revoking a lease only marks it here and moves it to the front
  * of the due ones; the leader's expiry worker undoes its effect (`lease-revoker.ts`).
  */
-import { type Internal, type LogicalError, refused } from "@strongroom/logical";
+import type { Barrier } from "@strongroom/barrier";
+import { beforeCutOver, type Internal, type LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runtime";
 import { clusterVersionOf, keyAfter, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
+import { stateOfMove } from "../common/move-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
@@ -33,6 +35,7 @@ export interface FoundLease {
 }
 
 export interface LeaseManagerParts {
+  readonly barrier: Barrier;
   readonly rows: LeaseRows;
   readonly internals: LeaseInternals;
   readonly mounts: Mounts;
@@ -185,10 +188,23 @@ export class LeaseManager implements LeaseStore {
   /** Finds a lease of the transaction's namespace, in any state; guarded. */
   find(tx: Transaction, leaseId: string, mode: "read" | "write"): FoundLease | undefined {
     const { mounts } = this.#parts;
-    const found = this.#findIn(tx, mounts.table(tx, "read"), leaseId);
+    const table = mounts.table(tx, "read");
+    const found = this.#findIn(tx, table, leaseId) ?? this.#findMoved(tx, table, leaseId);
     // The absence of a lease depends on the paths of all mounts.
     if (found === undefined) mounts.table(tx, mode);
     return found;
+  }
+
+  /** True if a move has brought the lease, and the old server still renews and revokes it. Guarded. */
+  awaitsCutOver(tx: Transaction, { isDormant, move = "" }: LeaseEntry): boolean {
+    return isDormant === true && stateOfMove(this.#parts.barrier, tx, move) !== "cut-over";
+  }
+
+  /** The id that the old server has given to a lease lacks the suffix of its namespace here. */
+  #findMoved(tx: Transaction, table: MountTable, leaseId: string): FoundLease | undefined {
+    const suffix = leaseSuffix(namespaceOf(tx));
+    const found = suffix === "" ? undefined : this.#findIn(tx, table, leaseId + suffix);
+    return found?.entry.move === undefined ? undefined : { ...found, leaseId: found.leaseId.slice(0, -suffix.length) };
   }
 
   #findIn(tx: Transaction, table: MountTable, leaseId: string): FoundLease | undefined {
@@ -213,6 +229,15 @@ export class LeaseManager implements LeaseStore {
   ): boolean {
     const nowMs = this.#parts.nowMs();
     const force = entry.force || options.force;
+    if (entry.isDormant) {
+      if (entry.force) return false;
+      const ended = { ...entry, state: "revoking", dueMs: Math.floor(nowMs), force } as const;
+      // To end a token changes nothing outside.
+      const mustWait = entry.kind === "secret" && this.awaitsCutOver(tx, entry);
+      const after = mustWait ? { ...ended, error: beforeCutOver("revokes this lease") } : awake(ended);
+      this.#parts.rows.replace(tx, ref, { before: entry, after });
+      return true;
+    }
     // The worker that has claimed it records the result; then it is tried again or deleted.
     const claimed = entry.state === "revoking" && entry.claimedUntilMs > nowMs;
     const waits = entry.state === "revoking" && entry.attempts === 0;
@@ -223,6 +248,11 @@ export class LeaseManager implements LeaseStore {
     this.#parts.rows.replace(tx, ref, { before: entry, after: { ...entry, ...queued, force } });
     return true;
   }
+}
+
+/** Returns a dormant lease as one of this cluster. */
+export function awake(entry: LeaseEntry): LeaseEntry {
+  return { ...entry, isDormant: undefined, error: "" };
 }
 
 /** The error for a lease that does not exist or has ended. */

@@ -235,6 +235,15 @@ export class LeaseRevoker {
       parked.park(tx, ref, entry, obstacle);
       return obstacle;
     }
+    if (entry.isDormant) {
+      // It was forced before the cut-over, and stays the old server's.
+      if (mount !== undefined && obstacle !== "discarded") {
+        const internal = this.#parts.internals.decrypt(tx, ref, entry.internal);
+        mount.backend.movedLeases?.remove?.(mounts.storage(tx, mount), internal);
+      }
+      rows.remove(tx, ref, entry);
+      return "dropped";
+    }
     if (obstacle === undefined) {
       if (hasEffect(tx, entry, mount)) return undefined;
       if (entry.kind === "secret" && mount?.backend.forget !== undefined) {

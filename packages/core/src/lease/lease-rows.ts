@@ -46,7 +46,8 @@ export class LeaseRows {
   add(tx: Transaction, ref: LeaseRef, entry: LeaseEntry): void {
     const parts = this.#parts(tx, ref);
     this.view(tx, ref.mountUuid).put(ref.path, encodeLeaseEntry(entry), { isNew: true });
-    this.#putIndex(tx, dueKey(entry.dueMs, parts), ref);
+    const key = placeOf(entry, parts);
+    if (key !== undefined) this.#putIndex(tx, key, ref);
     for (const holder of holdersOf(entry)) this.#putIndex(tx, tokenKey(holder, parts), ref);
   }
 
@@ -56,23 +57,25 @@ export class LeaseRows {
     this.view(tx, ref.mountUuid).put(ref.path, encodeLeaseEntry(after));
     const key = placeOf(after, parts);
     const old = placeOf(before, parts);
-    if (equalBytes(old, key)) return;
-    tx.delete(old);
-    this.#putIndex(tx, key, ref);
+    if (old !== undefined && key !== undefined && equalBytes(old, key)) return;
+    if (old !== undefined) tx.delete(old);
+    if (key !== undefined) this.#putIndex(tx, key, ref);
   }
 
   /** `entry` is the result of `get` in this transaction. */
   remove(tx: Transaction, ref: LeaseRef, entry: LeaseEntry): void {
     const parts = this.#parts(tx, ref);
     this.view(tx, ref.mountUuid).delete(ref.path);
-    tx.delete(placeOf(entry, parts));
+    const key = placeOf(entry, parts);
+    if (key !== undefined) tx.delete(key);
     adjustLeaseCount(tx, entry.quotaId, -1);
     for (const holder of holdersOf(entry)) tx.delete(tokenKey(holder, parts));
   }
 
   /** True if `key` is the lease's current row in the index of due leases. */
   isDueAt(tx: Transaction, ref: LeaseRef, { entry, key }: { entry: LeaseEntry; key: Uint8Array }): boolean {
-    return equalBytes(placeOf(entry, this.#parts(tx, ref)), key);
+    const place = placeOf(entry, this.#parts(tx, ref));
+    return place !== undefined && equalBytes(place, key);
   }
 
   /** All leases of a mount, by path. */
@@ -121,6 +124,7 @@ function holdersOf({ kind, tokenHash, batch }: LeaseEntry): readonly Uint8Array[
   return kind === "secret" ? [tokenHash, batch && batchHolder(batch)].filter((hash) => hash !== undefined) : [];
 }
 
-function placeOf(entry: LeaseEntry, parts: LeaseKeyParts): Uint8Array {
+function placeOf(entry: LeaseEntry, parts: LeaseKeyParts): Uint8Array | undefined {
+  if (entry.isDormant && !entry.force) return undefined;
   return entry.state === "irrevocable" ? irrevocableKey(parts) : dueKey(entry.dueMs, parts);
 }

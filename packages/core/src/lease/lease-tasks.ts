@@ -30,6 +30,8 @@ export interface PrefixTask {
   readonly mountUuid: string;
   readonly prefix: string;
   readonly force: boolean;
+  /** The mount is being disabled, so the leases that an old server still revokes are forced. */
+  readonly dropsDormant?: true;
 }
 
 /** Ends the leases of the batch tokens that a cutoff has ended. */
@@ -130,8 +132,12 @@ export class LeaseTasks implements BackgroundTask {
    */
   async endAll(store: LeaderStore, mount: Pick<MountEntry, "uuid" | "namespaceId">): Promise<number> {
     const owner = await store.read((tx) => this.#parts.namespaces.tree(tx, "read").ownerOf(mount));
-    const all = { mountUuid: mount.uuid, prefix: "", force: false };
-    return this.#queueBelow(store, all, (entry) => entry.state === "live" || owner?.discarded === true);
+    const all = { mountUuid: mount.uuid, prefix: "", force: false, dropsDormant: true } as const;
+    return this.#queueBelow(
+      store,
+      all,
+      (entry) => entry.state === "live" || entry.isDormant === true || owner?.discarded === true,
+    );
   }
 
   /** Marks the task's leases for revocation, and returns their number. */
@@ -140,11 +146,12 @@ export class LeaseTasks implements BackgroundTask {
     task: Omit<PrefixTask, "type">,
     wanted: (entry: LeaseEntry) => boolean,
   ): Promise<number> {
-    return this.#eachLease(
-      store,
-      task,
-      (tx, lease) => wanted(lease.entry) && this.#parts.manager.queue(tx, lease, task),
-    );
+    const { manager } = this.#parts;
+    return this.#eachLease(store, task, (tx, lease) => {
+      const { entry } = lease;
+      const drops = task.dropsDormant === true && entry.kind === "secret" && manager.awaitsCutOver(tx, entry);
+      return wanted(entry) && manager.queue(tx, lease, { force: task.force || drops });
+    });
   }
 
   #revokeBatch(store: LeaderStore, task: BatchTask): Promise<void> {

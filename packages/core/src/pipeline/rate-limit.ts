@@ -14,7 +14,10 @@ import type { RequestState } from "./request-state.ts";
 import { followed, type RoutedRequest } from "./route.ts";
 import { servedPlace } from "./served-place.ts";
 
-type Services = Pick<CoreServices, "quotas" | "namespaces" | "limiter" | "mounts" | "tokens" | "dependencies">;
+type Services = Pick<
+  CoreServices,
+  "leases" | "quotas" | "namespaces" | "limiter" | "mounts" | "tokens" | "dependencies"
+>;
 
 /** Counts a request against its rate limit. Throws `QuotaError` if the limit is exceeded. */
 export function checkRate(services: Services, state: RequestState): void {

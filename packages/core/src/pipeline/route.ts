@@ -2,13 +2,15 @@
  * Finds the namespace of a request. Some decisions precede the transaction, such as whether it may write, so the route
  * is first taken from the namespaces that this worker last saw. The transaction then checks it against its own state.
  */
+
 import { DEFAULT_JSON_LIMITS, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { AuditTrail } from "../audit/audit-trail.ts";
-import { enterNamespace, type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { enterNamespace, inNamespace, type Namespace, ROOT_NAMESPACE } from "../common/namespace.ts";
 import type { CoreServices } from "../endpoint/services.ts";
 import type { SystemBackend } from "../endpoint/system-path.ts";
 import { type SystemTarget, sealableSystemTarget, systemTarget } from "../endpoint/target.ts";
+import { foreignOwner } from "../lease/foreign-suffixes.ts";
 import { leaseOwner } from "../lease/lease-paths.ts";
 import { NamespaceNotFoundError, requireUnlocked } from "../namespaces/errors.ts";
 import type { NamespacedPath, NamespaceTree } from "../namespaces/namespace-tree.ts";
@@ -83,7 +85,7 @@ export function enterRoute(services: CoreServices, tx: Transaction, routed: Rout
 
 /** The namespace to which the endpoint's `follows` leads, if there is one. Throws the errors of a malformed body. */
 export function followed(
-  { tokens }: Pick<CoreServices, "tokens">,
+  { dependencies, leases, tokens }: Pick<CoreServices, "dependencies" | "leases" | "tokens">,
   tx: Transaction,
   { system, presented, body }: Pick<RoutedRequest, "system" | "presented" | "body">,
   { tree, named }: { readonly tree: NamespaceTree; readonly named: Namespace },
@@ -102,9 +104,14 @@ export function followed(
       return tree.resolve(named, captures?.get("path") ?? "").namespace;
     case "lease": {
       const leaseId = captures?.get("url_lease_id") || body.object(DEFAULT_JSON_LIMITS)?.get("lease_id")?.asString();
-      const owner = leaseId === undefined ? undefined : tree.ownerOf(leaseOwner(leaseId.trim()));
+      const id = leaseId?.trim();
+      if (id === undefined) return undefined;
+      const owner = tree.ownerOf(foreignOwner(dependencies.barrier, tx, id) ?? leaseOwner(id));
       // Any text without a suffix looks like a lease of the root. To a tenant it is an unknown lease.
-      return owner === ROOT_NAMESPACE && token.namespaceId !== undefined ? undefined : owner;
+      if (owner !== ROOT_NAMESPACE) return owner;
+      if (token.namespaceId !== undefined || named === owner) return undefined;
+      // A move from another server's root into a namespace brings such ids too.
+      return inNamespace(tx, named, () => leases.manager.find(tx, id, "read")) === undefined ? owner : named;
     }
   }
 }

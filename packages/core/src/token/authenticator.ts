@@ -2,7 +2,7 @@
  * Authenticates a token. The error is the same whether it is missing, unknown, closing, logged out, expired, sent from a network
  * that it is not bound to, used outside of its namespace, or belongs to a disabled entity.
  */
-import type { Caller } from "@strongroom/logical";
+import { beforeCutOver, type Caller } from "@strongroom/logical";
 import { Networks, present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { Identities } from "../identity/identities.ts";
@@ -80,6 +80,9 @@ export class Authenticator {
     }
     const identity = this.#identities.ofToken(tx, entry);
     if (identity === undefined) throw new PermissionDeniedError();
+    if (this.#tokens.awaitsCutOver(tx, entry)) {
+      throw new PermissionDeniedError(`permission denied: ${beforeCutOver("spends the uses of this token")}`);
+    }
     return { entry, hash: presented.hash, useLimited: entry.numUses > 0, identity };
   }
 

@@ -51,6 +51,8 @@ export interface TokenEntry extends Owned {
   readonly record?: { readonly id: string; readonly seenMs: number };
   /** Missing for a first root token, for a token from before cluster version 9, and for a wrapping from before version 10. */
   readonly origin?: Origin | undefined;
+  /** The ID of the complete move that has brought it. */
+  readonly move?: string;
 }
 
 /** Version 1 supported only root tokens. */

@@ -30,6 +30,7 @@ export interface NewToken
     | "expireTimeMs"
     | "closing"
     | "leaseHandle"
+    | "move"
     | "namespaceId"
     | "origin"
   > {

@@ -2,14 +2,17 @@
  * Tokens by the HMAC of their id: `token ‖ hash` holds the encrypted entry, `accessor ‖ hash` the token's hash. A write
  * guards the row of its own token, so it cannot commit after the token was revoked.
  */
+
 import { accessorRowKey, type Barrier, tokenRowKey } from "@strongroom/barrier";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
+import { stateOfMove } from "../common/move-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import { closingOf } from "./token-closing.ts";
 import { decodeTokenEntry, encodeTokenEntry, type TokenEntry } from "./token-entry.ts";
+import { storedId } from "./token-id.ts";
 import { childKey, TOKEN_HASH_BYTES } from "./token-keys.ts";
 
 const TOKEN_PURPOSE = "token";
@@ -43,7 +46,7 @@ export class TokenStore {
 
   /** The hash under which a token or an accessor is stored. Throws `SealedError`. */
   hash(id: Uint8Array): Uint8Array {
-    return this.#barrier.hashTokenId(id);
+    return this.#barrier.hashTokenId(storedId(id));
   }
 
   /** The stored entry, whatever the token's state. */
@@ -74,6 +77,11 @@ export class TokenStore {
   /** True if a membership has ended that the token, or one of its creators, has needed. Guarded. */
   isPastBound(tx: Transaction, { origin }: TokenEntry, nowMs: number): boolean {
     return origin?.bounds !== undefined && nowMs >= (this.#bounds?.endOf(tx, origin.bounds) ?? 0);
+  }
+
+  /** True if a move has brought the token, and the old server still counts its uses. Guarded. */
+  awaitsCutOver(tx: Transaction, { move, numUses }: TokenEntry): boolean {
+    return numUses > 0 && move !== undefined && stateOfMove(this.#barrier, tx, move) !== "cut-over";
   }
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */

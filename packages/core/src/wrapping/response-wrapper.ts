@@ -5,6 +5,7 @@
  */
 import type { BarrierView } from "@strongroom/barrier";
 import {
+  beforeCutOver,
   encodeJson,
   formatTimestamp,
   type LogicalError,
@@ -114,6 +115,7 @@ export class ResponseWrapper {
 
   /** The complete wrapped response; the token is deleted with the transaction's commit. */
   unwrap(tx: Transaction, { hash, entry }: WrappingToken): Uint8Array {
+    if (this.#tokens.store.awaitsCutOver(tx, entry)) throw refused(beforeCutOver("unwraps this token"));
     const view = this.#view(tx, hash, entry);
     const payload = view.get(RESPONSE);
     // The token's holder may have overwritten it.

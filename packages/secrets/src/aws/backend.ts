@@ -3,7 +3,7 @@ import { rootAccessKey, rotationRecovery } from "@strongroom/cloud/engines";
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { CONNECTION_ROWS, RETIRED } from "./config-rows.ts";
-import { renewUser, revokeUser } from "./iam-user.ts";
+import { MOVED_USERS, renewUser, revokeUser } from "./iam-user.ts";
 import { pathLease, pathRoot } from "./path-config.ts";
 import { pathCreds, pathSts } from "./path-creds.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
@@ -32,6 +32,7 @@ const aws: Backend = defineBackend({
     pathStaticCreds,
     pathRotateRole,
   ],
+  movedLeases: MOVED_USERS,
   renew: renewUser,
   revoke: revokeUser,
   jobs: [

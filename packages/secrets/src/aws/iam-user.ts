@@ -8,6 +8,7 @@ import {
   type Internal,
   type LeaseGrant,
   type LogicalStorage,
+  type MovedLeaseHooks,
   type PrepareContext,
   type RequestContext,
 } from "@strongroom/logical";
@@ -48,6 +49,10 @@ export function userEffect(request: RequestContext, user: NewUser): EffectRespon
     },
   };
 }
+
+export const MOVED_USERS: MovedLeaseHooks = {
+  add: (_context, { data }) => (data.flag("is_sts") ? {} : { username: data.required("username") }),
+};
 
 export function renewUser({ storage }: RequestContext, { internal }: HeldLease): LeaseGrant {
   return grantFor(storage, internal);

@@ -73,6 +73,16 @@ describe("a password of an existing application", () => {
     expect([works(first), works(second)]).toEqual([true, false]);
   });
 
+  it("is renewed and deleted by what Vault has stored for it", async () => {
+    const application = world.cloud.add("application", "orders");
+    await world.must("POST roles/app", { application_object_id: application.id });
+    const credentials = await world.must("GET creds/app");
+    const key_id = application.passwords[0]?.keyId;
+    await world.mount.renew(world.mount.moveLease({ role: "app", app_object_id: application.id, key_id }));
+    await world.mount.revoke(world.mount.lease);
+    expect(works(credentials)).toBe(false);
+  });
+
   it("is deleted by its ID, whatever a read shows", async () => {
     await world.must("POST roles/app", { application_object_id: world.cloud.add("application", "orders").id });
     const credentials = await world.must("GET creds/app");
@@ -115,6 +125,17 @@ describe("a new application", () => {
     expect(works(credentials)).toBe(true);
     await world.mount.revoke(world.mount.lease);
     expect([works(credentials), kindsSince(before)]).toEqual([false, left]);
+  });
+
+  it("is deleted with its assignments by what Vault has stored for it", async () => {
+    await world.must("POST roles/app", { azure_roles: roles("Reader") });
+    const before = world.cloud.objects();
+    await world.must("GET creds/app");
+    const [{ objectId, principalId }] = world.mount.lease.internal["objects"] as [Record<string, string>];
+    const assigned = world.cloud.requests.flatMap(({ method, url }) => (method === "PUT" ? url.pathname : []));
+    const ids = { app_object_id: objectId, sp_object_id: principalId, role_assignment_ids: assigned };
+    await world.mount.revoke(world.mount.moveLease({ role: "app", permanently_delete: true, ...ids }));
+    expect(kindsSince(before)).toEqual([]);
   });
 
   it.each([true, false])("is deleted after it was renamed (its lease has the ID: %s)", async (hasId) => {

@@ -4,7 +4,7 @@ import { type AzureAccess, azureApi, PerMount } from "@strongroom/cloud/provider
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
 import { pathConfig } from "./path-config.ts";
-import { pathCreds, renewCredential, revokeCredential } from "./path-creds.ts";
+import { MOVED_CREDENTIALS, pathCreds, renewCredential, revokeCredential } from "./path-creds.ts";
 import { pathRoles } from "./path-roles.ts";
 import { persistedObjects } from "./principals.ts";
 import { ROLES } from "./role-row.ts";
@@ -30,6 +30,7 @@ function create(): Backend {
     title: "Azure credentials",
     help: "This backend creates service principals of Azure, and passwords of existing ones, for clients.",
     paths: [...root.paths, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
+    movedLeases: MOVED_CREDENTIALS,
     renew: renewCredential,
     revoke: (context, lease) => revokeCredential(context, lease, connect),
     jobs: [rotation.job, persisted.job, RETIRED.job, root.job],

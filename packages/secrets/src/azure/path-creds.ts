@@ -5,6 +5,7 @@ import {
   type EffectResponse,
   type HeldLease,
   type LeaseGrant,
+  type MovedLeaseHooks,
   type PathDefinition,
   type RequestContext,
   type RevokeContext,
@@ -51,6 +52,30 @@ export function pathCreds(connect: Connect): PathDefinition {
     description: "The password, or the whole application if it is new, is deleted when the lease ends.",
   });
 }
+
+export const MOVED_CREDENTIALS: MovedLeaseHooks = {
+  add(_context, { data }): Leased {
+    const [objectId, keyId, principalId] = [
+      data.required("app_object_id"),
+      data.text("key_id"),
+      data.text("sp_object_id"),
+    ];
+    const ids = { mark: objectId, objectId };
+    const assignments = data.texts("role_assignment_ids").map((id): AzureObject => {
+      const [, scope, name] =
+        /^(.*)\/providers\/Microsoft\.Authorization\/roleAssignments\/([\w-]{1,64})$/i.exec(id) ?? [];
+      if (scope === undefined || name === undefined)
+        throw refused("one of its role_assignment_ids names no assignment");
+      return { kind: "assignment", id, mark: objectId, roleId: "", scope, name };
+    });
+    const purges = data.flag("permanently_delete");
+    const credential: AzureObject = keyId
+      ? { kind: "password", id: `password ${keyId}`, ...ids, keyId }
+      : { kind: "application", id: `application ${objectId}`, ...ids, purges, ...(principalId && { principalId }) };
+    const objects = [credential, ...assignments];
+    return { role: data.required("role"), objects, persisted: "", lifetimeSeconds: TEN_YEARS_SECONDS };
+  },
+};
 
 export function renewCredential({ storage }: RequestContext, lease: HeldLease): LeaseGrant {
   const leased = lease.internal as Leased;

@@ -8,7 +8,7 @@ import { RETIRED } from "./connection-account.ts";
 import { Connections } from "./connections.ts";
 import { driverOf } from "./drivers/index.ts";
 import { currentPassword, EXPOSED_PASSWORD } from "./exposed-password.ts";
-import { connectionOf, extendUser, renewGrant, revokeUser } from "./leased-user.ts";
+import { connectionOf, extendUser, MOVED_USERS, renewGrant, revokeUser } from "./leased-user.ts";
 import { pathConfig, pathConfigList } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
 import { pathReload, pathReset } from "./path-reset.ts";
@@ -49,6 +49,7 @@ function createBackend(connections: Connections): Backend {
       dataPrefix: "static-creds/",
       endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-roles/"),
     },
+    movedLeases: MOVED_USERS,
     renew: renewGrant,
     extend: (context, lease) => extendUser(context, lease, connections),
     revoke: (context, lease) => revokeUser(context, lease, connections),

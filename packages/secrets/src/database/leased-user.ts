@@ -1,10 +1,12 @@
 /** The lease of a database user: what it stores, and how it is renewed and revoked. */
+
 import {
   boundedWait,
   type EngineTransactions,
   type HeldLease,
   type Internal,
   type LeaseGrant,
+  type MovedLeaseHooks,
   type PrepareContext,
   type RequestContext,
   refused,
@@ -12,6 +14,7 @@ import {
 import { RETIRED } from "./connection-account.ts";
 import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
+import { driverOf } from "./drivers/index.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
 /** The user is still there when the lease is revoked, and shortly after the client has stopped using it. */
@@ -48,6 +51,26 @@ export function grantOf(
     internal: { ...user },
   };
 }
+
+/** Vault's lease has the role's connection and statements too, unless an old release has made it. */
+export const MOVED_USERS: MovedLeaseHooks = {
+  add({ storage }, { data }) {
+    const name = data.required("role");
+    const stored = ROLES.read(storage, name);
+    const connection = data.text("db_name") || (stored?.connection ?? data.required("db_name"));
+    const { databaseOf } = driverOf(requireConnection(storage, connection).plugin);
+    const role = stored?.connection === connection ? stored : undefined;
+    const user: LeasedUser = {
+      role: name,
+      username: data.required("username"),
+      connection,
+      ...(role && databaseOf && { database: databaseOf(role.creation) }),
+      revocation: role?.revocation ?? data.texts("revocation_statements"),
+      renewal: role?.renewal ?? [],
+    };
+    return { ...user };
+  },
+};
 
 /** `{{expiration}}` for a lease. */
 export function expiryInDatabase(expireTimeMs: number): number {

@@ -7,7 +7,7 @@ import { ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
 import { pathConfig } from "./path-config.ts";
 import { impersonationPaths } from "./path-impersonated-accounts.ts";
-import { keyPaths, renewKey, revokeKey } from "./path-keys.ts";
+import { keyPaths, MOVED_KEYS, renewKey, revokeKey } from "./path-keys.ts";
 import { rolesetPaths } from "./path-rolesets.ts";
 import { staticAccountPaths } from "./path-static-accounts.ts";
 import { tokenPaths } from "./path-tokens.ts";
@@ -36,6 +36,7 @@ function create(): Backend {
       ...tokenPaths(connect),
       ...keyPaths(connect),
     ],
+    movedLeases: MOVED_KEYS,
     renew: renewKey,
     revoke: (context, lease) => revokeKey(context, lease, connect),
     jobs: [rotation.job, rolesets.job, staticAccounts.job, RETIRED.job, root.job],

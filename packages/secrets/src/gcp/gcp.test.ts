@@ -76,6 +76,16 @@ describe("a leased key", () => {
     expect(world.cloud.objects()).toEqual(before);
   });
 
+  it("is renewed and deleted by what Vault has stored for it", async () => {
+    await world.must("POST static-account/web", KEYS);
+    const before = world.cloud.objects();
+    const file = JSON.parse(atob((await world.must("GET static-account/web/key"))["private_key_data"] ?? ""));
+    const key_name = `projects/shop/serviceAccounts/${WEB}/keys/${file.private_key_id}`;
+    await world.mount.renew(world.mount.moveLease({ key_name, static_account: "web" }));
+    await world.mount.revoke(world.mount.lease);
+    expect(world.cloud.objects()).toEqual(before);
+  });
+
   it("does not count as revoked while Google may not show it yet", async () => {
     await world.must("POST static-account/web", KEYS);
     const before = world.cloud.objects();

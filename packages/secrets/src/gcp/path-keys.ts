@@ -6,6 +6,7 @@ import {
   type HeldLease,
   invalidField,
   type LeaseGrant,
+  type MovedLeaseHooks,
   type NamedRows,
   type OperationDefinition,
   type PathDefinition,
@@ -48,6 +49,17 @@ export function keyPaths(connect: Connect): readonly PathDefinition[] {
     keyPath("static-account/:name/key", STATIC_ACCOUNTS, connect, "Get a static account's key"),
   ];
 }
+
+export const MOVED_KEYS: MovedLeaseHooks = {
+  add(_context, { data }): LeasedKey {
+    const [, project, email, keyId] =
+      /^projects\/([^/]+)\/serviceAccounts\/([^/]+)\/keys\/([^/]+)$/.exec(data.required("key_name")) ?? [];
+    if (!project || !email || !keyId) throw refused("its key_name names no key of a service account");
+    const roleset = data.text("role_set");
+    const name = roleset || data.required("static_account");
+    return { name, isRoleset: roleset !== "", email, project, mark: "", keyId, ttl: 0 };
+  },
+};
 
 export function renewKey({ storage }: RequestContext, lease: HeldLease): LeaseGrant {
   const key = lease.internal as LeasedKey;

@@ -1,7 +1,7 @@
 /** Tokens of Kubernetes service accounts on demand, with accounts and roles that end with their leases. The API is Vault's. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
 import { RETIRED } from "./config-row.ts";
-import { revokeObjects } from "./leased-objects.ts";
+import { MOVED_OBJECTS, revokeObjects } from "./leased-objects.ts";
 import { pathCheck, pathConfig } from "./path-config.ts";
 import { pathCreds } from "./path-creds.ts";
 import { pathRoleList, pathRoles } from "./path-roles.ts";
@@ -17,6 +17,7 @@ const kubernetes: Backend = defineBackend({
   title: "Kubernetes tokens",
   help: "This backend creates tokens of Kubernetes service accounts for clients.",
   paths: [pathConfig, pathCheck, pathRoleList, pathRoles, pathCreds],
+  movedLeases: MOVED_OBJECTS,
   revoke: revokeObjects,
   jobs: [RETIRED.job],
 });

@@ -2,7 +2,15 @@
 
 import { apiServerOf, callApi, changeObject } from "@strongroom/cloud/engines";
 import { type ApiServer, KubernetesError } from "@strongroom/cloud/kubernetes";
-import { boundedWait, type HeldLease, JsonRow, type LogicalStorage, type RevokeContext } from "@strongroom/logical";
+import {
+  boundedWait,
+  type HeldLease,
+  JsonRow,
+  type LogicalStorage,
+  type MovedLeaseHooks,
+  type RevokeContext,
+  refused,
+} from "@strongroom/logical";
 import { RETIRED, requireConnection } from "./config-row.ts";
 import type { RoleRow } from "./role-row.ts";
 
@@ -19,6 +27,8 @@ export type LeasedObjects = {
   readonly owner: string;
   /** The name may be that of an object of others. Then `uids/OWNER` lists the objects that the engine has created. */
   readonly recordsUids?: true;
+  /** A complete move has brought the lease. Vault has stored only the name, by which it deletes the objects too. */
+  readonly isMoved?: true;
   readonly server?: string;
 };
 
@@ -29,6 +39,21 @@ const RBAC = "rbac.authorization.k8s.io";
 const OWNER_ANNOTATION = "strongroom/owner";
 
 const UIDS = new JsonRow<Uids>("the row of object IDs", { format: 1 });
+
+export const MOVED_OBJECTS: MovedLeaseHooks = {
+  add(_context, { data }): LeasedObjects {
+    const created: readonly (readonly [Kind, string])[] = [
+      ["ServiceAccount", data.text("created_service_account")],
+      [data.text("created_role_type") === "ClusterRole" ? "ClusterRole" : "Role", data.text("created_role")],
+      [data.flag("cluster_role_binding") ? "ClusterRoleBinding" : "RoleBinding", data.text("created_role_binding")],
+    ];
+    const objects = created.filter(([, name]) => name !== "");
+    const name = objects[0]?.[1] ?? "";
+    if (objects.some((object) => object[1] !== name)) throw refused("its objects have different names");
+    const namespace = data.required("service_account_namespace");
+    return { namespace, name, kinds: objects.map(([kind]) => kind), owner: "moved", isMoved: true };
+  },
+};
 
 export function kindsFor(role: RoleRow, { clusterWide }: { readonly clusterWide: boolean }): readonly Kind[] {
   if (role.serviceAccount !== "") return [];
@@ -92,20 +117,20 @@ export async function revokeObjects(context: RevokeContext, lease: HeldLease): P
 }
 
 /**
- * Deletes the objects that are proven to be the lease's: by their uid, by their annotation, or by a random name. Returns
- * false if there was none.
+ * Deletes the objects that are proven to be the lease's: by their uid, by their annotation, or by a random name. Those of a
+ * moved lease go by their name. Returns false if there was none.
  */
 export async function deleteObjects(
   server: ApiServer,
   { objects, uids }: { readonly objects: LeasedObjects; readonly uids: Uids },
   signal: AbortSignal,
 ): Promise<boolean> {
-  const { namespace, name, kinds, owner, recordsUids } = objects;
+  const { namespace, name, kinds, owner, recordsUids, isMoved } = objects;
   let isFound = false;
   for (const kind of kinds) {
     const path = [...collectionPath(kind, namespace), name];
     let uid = uids[kind];
-    if (uid === undefined) {
+    if (uid === undefined && !isMoved) {
       const found = await callApi(server, { method: "GET", path }, signal).catch(ignoring([403, 404]));
       // A token is requested only after the uids are stored, so an object that stays here grants nothing to a client.
       if (

@@ -57,6 +57,8 @@ export interface Loan {
   readonly tokenDigest: string;
   /** For the end of the lease, where no password policy is available. */
   readonly nextPassword: string;
+  /** The ID of the complete move that has brought it. */
+  readonly move?: string;
 }
 
 /** Derives an account's id from the name that the directory returned, so that two spellings of an entry have one id. */

@@ -1,4 +1,5 @@
 /** Accounts of an LDAP directory: created on demand, rotated on schedule, or lent. The API is that of Vault's LDAP engine. */
+
 import { type Backend, type BackendFactory, defineBackend, REPORTS_JOB, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
 import { CONFIG } from "./config-row.ts";
@@ -10,6 +11,7 @@ import { pathCheckIn } from "./library/path-check-in.ts";
 import { pathCheckOut } from "./library/path-check-out.ts";
 import { pathSet } from "./library/path-set.ts";
 import { pathStatus } from "./library/path-status.ts";
+import { MOVED_LEASES } from "./moved-leases.ts";
 import { pathConfig, ROOT_PASSWORD } from "./path-config.ts";
 import { RETIRED } from "./root-session.ts";
 import { accountJob } from "./rotation.ts";
@@ -48,6 +50,7 @@ function createBackend(): Backend {
       dataPrefix: "static-cred/",
       endpointPrefix: (operation) => (operation === "rotate" ? "rotate-role/" : "static-role/"),
     },
+    movedLeases: MOVED_LEASES,
     renew: ({ storage }, { internal }) => {
       const lease = internal as UserLease | LoanLease;
       return lease.kind === "user" ? userGrant(storage, lease) : loanGrant(storage, lease);

@@ -26,7 +26,7 @@ import { crlPaths, pathAdvanceCrls } from "./revocation/path-crl.ts";
 import { ocspPaths } from "./revocation/path-ocsp.ts";
 import { revokePaths } from "./revocation/path-revoke.ts";
 import { signCrlPaths } from "./revocation/path-sign-crl.ts";
-import { revokeLeased } from "./revocation/revoke.ts";
+import { MOVED_CERTIFICATES, revokeLeased } from "./revocation/revoke.ts";
 import { SignedCrls } from "./revocation/signed-crls.ts";
 import { rolePaths } from "./roles/path-roles.ts";
 import { TIDY } from "./tidy/operation.ts";
@@ -93,6 +93,7 @@ function createBackend(): Backend {
         instead: "Write the policy as a program at cel/roles.",
       },
     ],
+    movedLeases: MOVED_CERTIFICATES,
     forget: revokeLeased,
     jobs: [CRL_ROTATION, TIDY, ...acmeJobs],
     release: () => crls.clear(),

@@ -1,6 +1,6 @@
 /** Certificates and one-time passwords for SSH. The API is that of Vault's ssh engine. */
 import { type Backend, type BackendFactory, defineBackend } from "@strongroom/logical";
-import { deleteOtp, type LeasedOtp } from "./otp-row.ts";
+import { deleteOtp, type LeasedOtp, MOVED_OTPS } from "./otp-row.ts";
 import { pathConfigCa } from "./path-config-ca.ts";
 import { pathConfigIssuers } from "./path-config-issuers.ts";
 import { pathCreds } from "./path-creds.ts";
@@ -40,6 +40,7 @@ const backend: Backend = defineBackend({
     pathVerify,
     pathTidy,
   ],
+  movedLeases: MOVED_OTPS,
   forget(storage, { internal }) {
     const { otp } = internal as LeasedOtp;
     deleteOtp(storage, otp);

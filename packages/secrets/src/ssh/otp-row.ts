@@ -1,12 +1,14 @@
 /** One-time passwords, `otp/HASH`. The password itself is not stored. */
 import { createHash } from "node:crypto";
-import { JsonRow, type LogicalStorage } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type MovedLeaseHooks } from "@strongroom/logical";
 import { type Entropy, toUuid } from "@strongroom/runtime";
 
 export interface Otp {
   readonly ip: string;
   readonly username: string;
   readonly role_name: string;
+  /** The ID of the complete move that has brought it. */
+  readonly move?: string;
 }
 
 /** Stored with the lease of a password. */
@@ -41,3 +43,19 @@ export function writeOtp(storage: LogicalStorage, hash: string, otp: Otp): void 
 export function deleteOtp(storage: LogicalStorage, hash: string): void {
   storage.delete(`otp/${hash}`);
 }
+
+/** The import adds the `ip`, `username` and `role_name` of Vault's row to the data of the lease. */
+export const MOVED_OTPS: MovedLeaseHooks = {
+  add({ storage }, { data, move }): LeasedOtp {
+    const otp = hashOf(data.required("otp"));
+    const row = {
+      ip: data.required("ip"),
+      username: data.required("username"),
+      role_name: data.text("role_name"),
+      move,
+    };
+    writeOtp(storage, otp, row);
+    return { otp };
+  },
+  remove: (storage, internal) => deleteOtp(storage, (internal as LeasedOtp).otp),
+};

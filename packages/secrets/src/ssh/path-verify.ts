@@ -1,5 +1,5 @@
 /** `verify`: a host redeems a one-time password. The password itself is the proof, so no token is needed. */
-import { definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, type PathDefinition, refused, requireCutOver } from "@strongroom/logical";
 import { deleteOtp, hashOf, readOtp } from "./otp-row.ts";
 
 /** With these a host's helper tests its configuration. */
@@ -12,12 +12,14 @@ export const pathVerify: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Redeem a one-time password.",
-      handler({ storage }, _request, given) {
+      handler(context, _request, given) {
+        const { storage } = context;
         const password = given.get("otp");
         if (password === ECHO.request) return { kind: "data", data: { message: ECHO.response } };
         const hash = hashOf(password);
         const otp = readOtp(storage, hash);
         if (otp === undefined) throw refused("OTP not found");
+        requireCutOver(context, otp.move, "redeems this password");
         deleteOtp(storage, hash);
         return { kind: "data", data: { ip: otp.ip, role_name: otp.role_name, username: otp.username } };
       },

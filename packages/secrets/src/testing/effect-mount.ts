@@ -12,9 +12,11 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NoEffectError,
+  parseJson,
+  VaultData,
 } from "@strongroom/logical";
 import { runDueJobs, testContext } from "@strongroom/logical/testing";
-import { present } from "@strongroom/runtime";
+import { present, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { TestMount } from "./test-mount.ts";
 
@@ -56,6 +58,15 @@ export class EffectMount extends TestMount {
 
   close(): void {
     this.backend.release?.();
+  }
+
+  /** Replaces the latest lease with the one that a move would bring if Vault had stored `data` for its credential. */
+  moveLease(data: object): TestLease {
+    const context = { ...testContext(), storage: this.storage, nowMs: this.nowMs };
+    const old = { data: new VaultData(parseJson(utf8(JSON.stringify(data))).object()), move: "m", holder: undefined };
+    const internal = present(this.backend.movedLeases, "the engine takes moved leases").add(context, old);
+    this.leases.set(this.lease.leaseId, { ...this.lease, internal });
+    return this.lease;
   }
 
   async renew(lease: HeldLease): Promise<void> {

@@ -24,7 +24,7 @@ const CANDIDATES_NAMED = 10;
 export async function resolveClient(review: Review, within: Namespace, given: string): Promise<Client> {
   if (given === "") throw invalid("the name of a client must be supplied");
   // Errors and warnings quote the name, and the audit trail has them in clear.
-  if (/^hv[sb]\./.test(given))
+  if (/^(?:hv[sb]\.|s\.[0-9A-Za-z]{24})/.test(given))
     throw invalid("a token is a secret: name it by its accessor, or by its id in the audit trail");
   const { namespace, path: name } = review.services.namespaces.tree(review.tx, "read").resolve(within, given);
   // An id wins over a name, so that no client can make it ambiguous by choosing it as a name.

@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { boundWarning, secondsUntil } from "@strongroom/core/identity";
 import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
-import { type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
+import { beforeCutOver, type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";
 
@@ -47,6 +47,12 @@ function pathOf(services: Services, pattern: string): SystemPath {
         handler: async (context, fields) => {
           const leaseId = leaseIdOf(fields.get("url_lease_id"), fields.get("lease_id"));
           const found = services.leases.manager.find(context.transaction, leaseId, "write");
+          if (
+            found?.entry.state === "live" &&
+            services.leases.manager.awaitsCutOver(context.transaction, found.entry)
+          ) {
+            throw refusal(beforeCutOver("renews this lease"));
+          }
           const renewable = checked(found, context.nowMs);
           const warnings = await renew(services, context, renewable, fields.get("increment"));
           return { kind: "empty", ...(warnings.length === 0 ? {} : { warnings }) };

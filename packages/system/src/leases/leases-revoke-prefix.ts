@@ -154,5 +154,5 @@ function order(
     if (hasCutoffs(transaction)) tokens.cutoffs.set(transaction, logins, nowMs);
     else warnings.push(BATCH_TOKENS_LIVE_ON);
   }
-  return { settled: revokePrefixes(services, transaction, covered, force), warnings };
+  return { settled: revokePrefixes(services, transaction, covered, { force }), warnings };
 }

@@ -17,10 +17,10 @@ export function revokePrefixes(
   { leases, dependencies }: Pick<CoreServices, "dependencies" | "leases">,
   transaction: Transaction,
   covered: readonly LeasePrefix[],
-  force: boolean,
+  options: { readonly force: boolean; readonly dropsDormant?: true },
 ): RevocationProgress {
   const keys = covered.map(({ mount, prefix }) => {
-    const task = { type: "revoke-prefix", mountUuid: mount.uuid, prefix, force } as const;
+    const task = { type: "revoke-prefix", mountUuid: mount.uuid, prefix, ...options } as const;
     return addLeaseTask(transaction, dependencies.barrier, task, dependencies.entropy);
   });
   const looks = covered.map((place) => new PrefixLook(leases, place));

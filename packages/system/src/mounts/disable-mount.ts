@@ -34,7 +34,7 @@ export async function disableMount(
   };
   const revoke = async (tx: Transaction) => {
     const leased = await withCredentials(services, tx, at);
-    return leased.length === 0 ? undefined : revokePrefixes(services, tx, leased, false);
+    return leased.length === 0 ? undefined : revokePrefixes(services, tx, leased, { force: false, dropsDormant: true });
   };
   const first = await revoke(transaction);
   if (first === undefined) disable(transaction);

@@ -13,6 +13,7 @@ export { fillLeases, fillLog } from "./fill-leases.ts";
 export { IdentityWorld, PLAIN_KDF } from "./identity-world.ts";
 export { leaseEngine, OutsideWorld } from "./lease-engine.ts";
 export { LeaseWorld } from "./lease-world.ts";
+export { longForm, MoveWorld, oldId } from "./move-world.ts";
 export { openPair, ROLES, type Role } from "./node-pair.ts";
 export { SealWorld } from "./seal-world.ts";
 export { SingleNodeGate } from "./single-node-gate.ts";

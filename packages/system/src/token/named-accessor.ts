@@ -10,7 +10,7 @@ import { resolveClient } from "../clients/resolve-client.ts";
 import { type ReviewServices, reviewOf } from "../policies/review.ts";
 
 const LIST_ACCESSORS = { path: "auth/token/accessors/", operation: "list", sudo: true } as const;
-const ACCESSOR = /^[0-9A-Za-z]{24}$/;
+const ACCESSOR = /^[0-9A-Za-z]{24}(?:\.[0-9A-Za-z]{5,6})?$/;
 
 interface Prepared {
   readonly accessor: string;

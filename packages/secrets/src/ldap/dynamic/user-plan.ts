@@ -58,7 +58,12 @@ export function planUser({ nowMs, entropy, mount }: RequestContext, role: RoleRo
   };
 }
 
-function renderLdif(role: RoleRow, name: keyof RoleRow & `${string}_ldif`, input: UsernameInput): string {
+/** Throws `LogicalError` unless the template gives valid LDIF. */
+export function renderLdif<N extends `${string}_ldif`>(
+  role: Readonly<Record<N, string>>,
+  name: N,
+  input: UsernameInput,
+): string {
   try {
     const ldif = renderTemplate(role[name], input, MAX_LDIF_LENGTH);
     if (parseLdif(ldif).length > 0) return ldif;

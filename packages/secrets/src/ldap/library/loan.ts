@@ -1,6 +1,13 @@
 /** The borrower and the lease of a check-out. */
 import { createHash } from "node:crypto";
-import { type LeaseGrant, type LogicalRequest, type RevokeContext, type RowReader, refused } from "@strongroom/logical";
+import {
+  type Caller,
+  type LeaseGrant,
+  type LogicalRequest,
+  type RevokeContext,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { ACCOUNTS, type Loan } from "../account-row.ts";
 import type { RootSource } from "../root-session.ts";
@@ -18,7 +25,13 @@ export type LoanLease = {
 };
 
 export function borrowerOf({ caller }: LogicalRequest): Pick<Loan, "entityId" | "tokenDigest"> {
-  const { entityId, tokenHash } = present(caller, "the library needs a token");
+  return borrowerWith(present(caller, "the library needs a token"));
+}
+
+export function borrowerWith({
+  entityId,
+  tokenHash,
+}: Pick<Caller, "entityId" | "tokenHash">): Pick<Loan, "entityId" | "tokenDigest"> {
   return { entityId, tokenDigest: createHash("sha256").update(tokenHash).digest("hex") };
 }
 

@@ -1,5 +1,5 @@
 /** `library/NAME/check-in` and `library/manage/NAME/check-in`: take accounts back by rotating their passwords. */
-import { definePath, type LogicalResponse, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, type LogicalResponse, type PathDefinition, refused, requireCutOver } from "@strongroom/logical";
 import type { Loan } from "../account-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
 import { rotate } from "../rotation.ts";
@@ -21,11 +21,14 @@ export function pathCheckIn({ forced }: { readonly forced: boolean }): PathDefin
     operations: {
       update: {
         summary: forced ? "Check in accounts of any borrower." : "Check in the client's accounts.",
-        handler: ({ storage }, request, fields) => {
+        handler: (context, request, fields) => {
+          const { storage } = context;
           const set = SETS.require(storage, nameOf(fields));
           const mayEnd = (loan: Loan): boolean =>
             forced || set.settings.disable_check_in_enforcement || isBorrower(request, loan);
-          return checkIn(select(membersOf(storage, set), fields.get("service_account_names") ?? [], mayEnd));
+          const members = select(membersOf(storage, set), fields.get("service_account_names") ?? [], mayEnd);
+          for (const { account } of members) requireCutOver(context, account.loan?.move, "checks this account in");
+          return checkIn(members);
         },
       },
     },

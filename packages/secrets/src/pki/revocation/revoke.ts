@@ -1,7 +1,13 @@
 /** Revokes certificates: stored ones, those that a client presents, and those of leases. */
-import { type HeldLease, type LogicalStorage, type RowReader, refused } from "@strongroom/logical";
+import {
+  type HeldLease,
+  type LogicalStorage,
+  type MovedLeaseHooks,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
-import { isIssuedBy, parseCertificate } from "@strongroom/x509";
+import { isIssuedBy, parseCertificate, parseSerial } from "@strongroom/x509";
 import {
   type CertificateFacts,
   readCertificate,
@@ -42,6 +48,15 @@ export function revokeLeased(storage: LogicalStorage, { internal }: HeldLease, n
   if (nowMs < facts.notAfterMs && readRevocation(storage, facts.serial) === undefined)
     recordRevocation({ storage, nowMs }, facts);
 }
+
+export const MOVED_CERTIFICATES: MovedLeaseHooks = {
+  add({ storage }, { data }) {
+    const serial = parseSerial(data.required("serial_number"));
+    const certificate = serial === undefined ? undefined : readCertificate(storage, serial);
+    if (certificate === undefined) throw refused("its certificate is not here");
+    return { serial: certificate.serial, authority: certificate.authority, notAfterMs: certificate.notAfterMs };
+  },
+};
 
 /** Finds the authority of a certificate. Throws `LogicalError` unless an issuer of the mount signed it. */
 export async function identify(storage: RowReader, der: Uint8Array): Promise<StoredCertificate> {

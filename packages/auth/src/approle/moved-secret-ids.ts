@@ -1,0 +1,73 @@
+/**
+ * The secret IDs that a complete move brings. Vault stores only their HMACs, under a key of each role. So their rows keep
+ * those names, and the role keeps that key.
+ */
+import { createHmac } from "node:crypto";
+import { type CredentialHandle, type LogicalStorage, type MovedSecretIdHooks, refused } from "@strongroom/logical";
+import { Networks } from "@strongroom/runtime";
+import { ROLES, type RoleRow } from "./role-row.ts";
+import {
+  deleteSecretId,
+  findByAccessor,
+  hashSecretId,
+  isAccessor,
+  readSecretId,
+  type SecretIdRow,
+  writeSecretId,
+} from "./secret-id-row.ts";
+import { isSettled } from "./settled-row.ts";
+
+type Handle = { readonly role: string; readonly number: string; readonly accessor: string };
+
+export const MOVED_SECRET_IDS: MovedSecretIdHooks = {
+  put(storage, { role: given, key, hmac, ...secretId }, move) {
+    const name = given.toLowerCase();
+    const role = ROLES.require(storage, name);
+    const { accessor, creationMs, lastUpdatedMs, expirationMs, ttlSeconds, numUses, metadata } = secretId;
+    const { cidrList, tokenBoundCidrs } = secretId;
+    if (key === "" || !/^[0-9a-f]{64}$/.test(hmac) || !isAccessor(accessor)) {
+      throw refused("its key, its HMAC or its accessor is none that Vault makes");
+    }
+    if (Networks.parse([...cidrList, ...tokenBoundCidrs]) === undefined) throw refused("its networks are invalid");
+    const handle: Handle = { role: name, number: role.number, accessor };
+    const found = findByAccessor(storage, role, accessor);
+    // The bridge has learned it.
+    if (found !== undefined && found.hash !== hmac) return handle;
+    if (found === undefined && isSettled(storage, role, accessor)) return undefined;
+    if (found === undefined && readSecretId(storage, role, hmac) !== undefined) {
+      throw refused("the same secret ID has another accessor here");
+    }
+    if (role.oldKey !== key) ROLES.write(storage, name, { ...role, oldKey: key });
+    const times = { creationMs, lastUpdatedMs, expirationMs, ttlSeconds };
+    const row = { accessor, ...times, numUses, metadata, cidrList, tokenBoundCidrs, origin: found?.row.origin, move };
+    writeSecretId(storage, role, hmac, row);
+    return handle;
+  },
+  exists: (storage, handle) => find(storage, handle) !== undefined,
+  remove(storage, handle) {
+    const found = find(storage, handle);
+    if (found !== undefined) deleteSecretId(storage, found.role, found.hash, found.row);
+  },
+};
+
+/** Finds a secret ID, whether it was made here or has moved. Without a `row`, the hash is the one that a new one gets. */
+export function locateSecretId(
+  storage: Pick<LogicalStorage, "decoded" | "get">,
+  role: RoleRow,
+  secretId: string,
+): { readonly hash: string; readonly row: SecretIdRow | undefined } {
+  const hash = hashSecretId(storage, role, secretId);
+  const own = { hash, row: readSecretId(storage, role, hash) };
+  if (own.row !== undefined || role.oldKey === undefined) return own;
+  const hmac = createHmac("sha256", role.oldKey).update(secretId).digest("hex");
+  const row = readSecretId(storage, role, hmac);
+  // It was destroyed or used up here before it moved.
+  return row === undefined || isSettled(storage, role, hash) ? own : { hash: hmac, row };
+}
+
+function find(storage: LogicalStorage, handle: CredentialHandle) {
+  const { role: name, number, accessor } = handle as Handle;
+  const role = ROLES.read(storage, name);
+  const found = role?.number === number ? findByAccessor(storage, role, accessor) : undefined;
+  return role && found && { role, ...found };
+}

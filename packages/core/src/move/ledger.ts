@@ -1,0 +1,170 @@
+/**
+ * The ledger of a complete move: one row for each token, cubbyhole value, lease, secret ID and alias that it has brought
+ * (ADR 84). A row is written in the command that brings the thing, and outlives a revocation here. So a repeated import
+ * sends only what has changed, finds what has ended at the old server, and cannot revive what has ended here.
+ */
+import { createHash } from "node:crypto";
+import { type BarrierView, InvalidPathError, type WalkedRow } from "@strongroom/barrier";
+import { JsonRow, LogicalError, refused } from "@strongroom/logical";
+import { fromHex } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import { inNamespace, type Namespace, namespaceOf, type Owned, ownedBy } from "../common/namespace.ts";
+import { SYSTEM_SCOPE } from "../common/system-scope.ts";
+import type { MovedToken, MoveScope, MoveServices, Presence } from "./moved-kind.ts";
+import { type ItemOf, type KindName, kindOf } from "./moved-kinds.ts";
+import type { TokenPlace } from "./moved-tokens.ts";
+
+/** The client chooses the name, which is unique within the kind, and a digest that changes with the item. */
+export interface Brought<Item> {
+  readonly name: string;
+  readonly digest: string;
+  readonly item: Item;
+}
+
+export type Outcome = "here" | "ended" | { readonly refusal: string };
+
+interface Entry extends Owned, Omit<Brought<unknown>, "item"> {
+  readonly place: unknown;
+}
+
+/** The index of the newest snapshot, by the ID of each move that has a ledger. */
+type Heads = Readonly<Record<string, number>>;
+
+const HEADS_PATH = "core/move-ledgers";
+const HEADS = new JsonRow<{ readonly moves: Heads }>("the ledgers of moves", { version: 1 });
+const ENTRY = new JsonRow<Entry>("an entry of a move's ledger", { version: 1 });
+
+/** Returns the IDs of the moves that have a ledger. */
+export function ledgersOf({ dependencies }: MoveServices, tx: Transaction): readonly string[] {
+  return Object.keys(headsOf(dependencies.barrier.view(tx, SYSTEM_SCOPE)));
+}
+
+/** The ledger of one move, within one transaction. */
+export class Ledger {
+  readonly #scope: MoveScope;
+  readonly #view: BarrierView;
+
+  constructor(services: MoveServices, tx: Transaction, { move, nowMs }: Pick<MoveScope, "move" | "nowMs">) {
+    this.#scope = { services, tx, move, nowMs, token: (name) => this.#token(name) };
+    this.#view = services.dependencies.barrier.view(tx, SYSTEM_SCOPE);
+  }
+
+  /** Call it before any change. Throws `LogicalError` for a snapshot that is older than an earlier one. */
+  advanceTo(snapshotIndex: number): void {
+    const heads = headsOf(this.#view);
+    const newest = heads[this.#scope.move];
+    if (newest !== undefined && snapshotIndex < newest) {
+      throw refused("a newer snapshot was imported already, and this one would bring back what has ended since");
+    }
+    if (snapshotIndex !== newest)
+      HEADS.write(this.#view, HEADS_PATH, { moves: { ...heads, [this.#scope.move]: snapshotIndex } });
+  }
+
+  /** Returns the rows of a kind in storage order. */
+  page(
+    kind: KindName,
+    page: { readonly after: Uint8Array | undefined; readonly limit: number },
+  ): Promise<readonly WalkedRow[]> {
+    return this.#view.walk(this.#folderOf(kind), page);
+  }
+
+  /**
+   * Describes a row of `page`. The digest is null if the thing has ended here, and "" if it is absent or its namespace is
+   * sealed.
+   */
+  describe(kind: KindName, row: WalkedRow): readonly [name: string, digest: string | null] {
+    const entry = ENTRY.decode(row.value());
+    const presence = this.#presence(kind, entry);
+    return [entry.name, presence === "here" ? entry.digest : presence === "ended" ? null : ""];
+  }
+
+  /** Brings or updates a thing in the transaction's namespace. */
+  put<K extends KindName>(kind: K, { name, digest, item }: Brought<ItemOf<K>>): Outcome {
+    const path = this.#pathOf(kind, name);
+    const earlier = ENTRY.read(this.#view, path);
+    const presence = earlier === undefined ? "absent" : this.#presence(kind, earlier);
+    const owner = ownedBy(namespaceOf(this.#scope.tx));
+    if (presence === "ended") return presence;
+    if (presence !== "absent" && earlier?.namespaceId !== owner.namespaceId) {
+      return { refusal: "its name belongs to another namespace" };
+    }
+    try {
+      const place = kindOf(kind).put(this.#scope, item, presence === "here" ? earlier?.place : undefined);
+      if (place === undefined) return "ended";
+      ENTRY.write(this.#view, path, { name, digest, place, ...owner });
+      return "here";
+    } catch (error) {
+      if (error instanceof LogicalError || error instanceof InvalidPathError) return { refusal: error.message };
+      throw error;
+    }
+  }
+
+  /** Takes a thing away that has ended at the old server, or is withheld. Returns false if its namespace is sealed. */
+  end(kind: KindName, name: string): boolean {
+    const path = this.#pathOf(kind, name);
+    const entry = ENTRY.read(this.#view, path);
+    if (entry === undefined) return true;
+    const hasEndedHere = this.#presence(kind, entry) === "ended";
+    if (!this.#remove(kind, entry)) return false;
+    if (!hasEndedHere) this.#view.delete(path);
+    return true;
+  }
+
+  /** Wakes or removes the thing at a `path` of `page`, and deletes its row. Returns false if that must wait for an unseal. */
+  settle(kind: KindName, path: string, { isCutOver }: { readonly isCutOver: boolean }): boolean {
+    const entry = ENTRY.read(this.#view, path);
+    if (entry === undefined) return true;
+    if (isCutOver) kindOf(kind).wake?.(this.#scope, entry.place);
+    else if (!this.#remove(kind, entry)) return false;
+    this.#view.delete(path);
+    return true;
+  }
+
+  /** Forgets a ledger without rows. */
+  close(): void {
+    const { [this.#scope.move]: _closed, ...moves } = headsOf(this.#view);
+    if (Object.keys(moves).length === 0) this.#view.delete(HEADS_PATH);
+    else HEADS.write(this.#view, HEADS_PATH, { moves });
+  }
+
+  #remove(kind: KindName, entry: Entry): boolean {
+    const home = this.#homeOf(entry);
+    if (home === "sealed") return false;
+    if (home !== undefined) inNamespace(this.#scope.tx, home, () => kindOf(kind).remove(this.#scope, entry.place));
+    return true;
+  }
+
+  #presence(kind: KindName, entry: Entry): Presence | "sealed" {
+    const home = this.#homeOf(entry);
+    if (home === undefined || home === "sealed") return home ?? kindOf(kind).withoutNamespace;
+    return inNamespace(this.#scope.tx, home, () => kindOf(kind).presence(this.#scope, entry.place));
+  }
+
+  #homeOf(entry: Entry): Namespace | "sealed" | undefined {
+    const { services, tx } = this.#scope;
+    const home = services.namespaces.tree(tx, "read").ownerOf(entry);
+    if (home === undefined || home.closing) return undefined;
+    return services.namespaceKeys.isOpen(home) ? home : "sealed";
+  }
+
+  #token(name: string): MovedToken | undefined {
+    const known = ENTRY.read(this.#view, this.#pathOf("tokens", name));
+    if (known === undefined) throw refused("the token that it depends on is not here");
+    const hash = fromHex((known.place as TokenPlace).hash);
+    const entry = this.#scope.services.tokens.store.lookup(this.#scope.tx, hash, "write");
+    return entry === undefined || entry.closing ? undefined : { hash, entry };
+  }
+
+  #folderOf(kind: KindName): string {
+    return `core/move-ledger/${this.#scope.move}/${kind}/`;
+  }
+
+  /** A name may contain slashes, and be longer than a row's. */
+  #pathOf(kind: KindName, name: string): string {
+    return this.#folderOf(kind) + createHash("sha256").update(name).digest("base64url");
+  }
+}
+
+function headsOf(view: BarrierView): Heads {
+  return HEADS.read(view, HEADS_PATH)?.moves ?? {};
+}

@@ -1,0 +1,64 @@
+/**
+ * Empties the ledger of a move that is no longer open. After a cut-over its leases enter the index of due leases. After an
+ * abandoned move all that it has brought is removed. Each row goes in the command that does its work, so the next leader
+ * continues where this one stopped.
+ */
+import type { BackgroundTask } from "../background/background-work.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
+import { stateOfMove } from "../common/move-row.ts";
+import { Ledger, ledgersOf } from "./ledger.ts";
+import type { MoveServices } from "./moved-kind.ts";
+import { KIND_NAMES, type KindName } from "./moved-kinds.ts";
+
+const ROWS_PER_COMMAND = 256;
+
+interface ClosedMove {
+  readonly move: string;
+  readonly isCutOver: boolean;
+}
+
+export class MoveSettler implements BackgroundTask {
+  readonly name = "move-settle";
+  readonly everyMs = 2_000;
+  readonly #services: MoveServices;
+
+  constructor(services: MoveServices) {
+    this.#services = services;
+  }
+
+  async run(store: LeaderStore): Promise<void> {
+    const { barrier } = this.#services.dependencies;
+    // A move has no way back from either end, so a local state that shows one is right.
+    const closed = await store.readLocally((tx) =>
+      ledgersOf(this.#services, tx).flatMap((move) => {
+        const state = stateOfMove(barrier, tx, move);
+        return state === "open" ? [] : [{ move, isCutOver: state === "cut-over" }];
+      }),
+    );
+    for (const each of closed) {
+      let isEmpty = true;
+      for (const kind of KIND_NAMES) if (!(await this.#settle(store, each, kind))) isEmpty = false;
+      if (isEmpty) await store.write((tx) => new Ledger(this.#services, tx, { ...each, nowMs: store.nowMs() }).close());
+    }
+  }
+
+  /** Returns false if rows are left. */
+  async #settle(store: LeaderStore, closed: ClosedMove, kind: KindName): Promise<boolean> {
+    const options = { move: closed.move, nowMs: store.nowMs() };
+    let isEmpty = true;
+    for (let after: Uint8Array | undefined; ; ) {
+      const page = await store.read((tx) =>
+        new Ledger(this.#services, tx, options).page(kind, { after, limit: ROWS_PER_COMMAND }),
+      );
+      if (page.length === 0) return isEmpty;
+      await store.write(async (tx) => {
+        const ledger = new Ledger(this.#services, tx, options);
+        for (const { path } of page) {
+          if (!ledger.settle(kind, path, closed)) isEmpty = false;
+          await tx.pacer.step();
+        }
+      });
+      after = page.at(-1)?.storageKey;
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * What logins at the old server have written to an entity: the metadata of its aliases, and its external groups. Policies
+ * of a moved token depend on both, and it makes no login here that would write them.
+ */
+import { refused } from "@strongroom/logical";
+import type { Entity } from "../identity/entity.ts";
+import type { MovedKind, MoveScope } from "./moved-kind.ts";
+
+export interface OldAliases {
+  readonly entityId: string;
+  /** The metadata by the accessor of each alias's mount. */
+  readonly metadata: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  /** All of its external groups. */
+  readonly groupIds: readonly string[];
+}
+
+type AliasesPlace = Pick<OldAliases, "entityId" | "groupIds">;
+
+export const ALIASES: MovedKind<OldAliases, AliasesPlace> = {
+  withoutNamespace: "absent",
+  /** A login here may have changed the groups since, and the old server's count until the cut-over. */
+  presence(scope, { entityId, groupIds }) {
+    const entity = scope.services.identities.entities.get(scope.tx, entityId);
+    const external = entity?.groupIds.filter((id) => isExternal(scope, id));
+    return external?.length === groupIds.length && groupIds.every((id) => external.includes(id)) ? "here" : "absent";
+  },
+  put(scope, { entityId, metadata, groupIds }) {
+    const before = scope.services.identities.entities.get(scope.tx, entityId);
+    if (before === undefined) throw refused("the entity is not here");
+    if (!groupIds.every((id) => isExternal(scope, id))) throw refused("one of its external groups is not here");
+    const external = [...new Set(groupIds)];
+    save(scope, before, {
+      aliases: before.aliases.map((alias) => ({
+        ...alias,
+        metadata: metadata.get(alias.mountAccessor) ?? alias.metadata,
+      })),
+      groupIds: [...before.groupIds.filter((id) => !isExternal(scope, id)), ...external],
+    });
+    return { entityId, groupIds: external };
+  },
+  remove(scope, { entityId, groupIds }) {
+    const before = scope.services.identities.entities.get(scope.tx, entityId);
+    if (before?.groupIds.some((id) => groupIds.includes(id))) {
+      save(scope, before, { groupIds: before.groupIds.filter((id) => !groupIds.includes(id)) });
+    }
+  },
+};
+
+function isExternal({ services, tx }: MoveScope, groupId: string): boolean {
+  return services.identities.groups.get(tx, groupId)?.type === "external";
+}
+
+function save({ services, tx }: MoveScope, before: Entity, changes: Partial<Entity>): void {
+  services.identities.entities.save(tx, before, { ...before, ...changes });
+}

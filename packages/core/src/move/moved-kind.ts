@@ -1,0 +1,75 @@
+/** The contract between the ledger and each kind of thing that a complete move brings. */
+import type { Barrier } from "@strongroom/barrier";
+import { refused } from "@strongroom/logical";
+import type { Entropy } from "@strongroom/runtime";
+import type { Transaction } from "@strongroom/storage";
+import type { Identities } from "../identity/identities.ts";
+import type { Leases } from "../lease/leases.ts";
+import type { Mount } from "../mounts/mount-table.ts";
+import { findMount, type Mounts } from "../mounts/mounts.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
+import type { PasswordPolicyStore } from "../policies/password-policy-store.ts";
+import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
+import type { TokenEntry } from "../token/token-entry.ts";
+import type { TokenServices } from "../token/token-services.ts";
+
+export interface MoveServices {
+  readonly dependencies: { readonly barrier: Barrier; readonly entropy: Entropy };
+  readonly identities: Identities;
+  readonly leaseQuotas: LeaseQuotas;
+  readonly leases: Leases;
+  readonly mounts: Mounts;
+  readonly namespaceKeys: NamespaceKeys;
+  readonly namespaces: NamespaceStore;
+  readonly passwordPolicies: PasswordPolicyStore;
+  readonly tokens: TokenServices;
+}
+
+/** The transaction is bound to the namespace of the thing. */
+export interface MoveScope {
+  readonly services: MoveServices;
+  readonly tx: Transaction;
+  /** The ID of the move. */
+  readonly move: string;
+  readonly nowMs: number;
+  /** Finds a token by its name in the ledger. Returns undefined if it has ended here. Throws `LogicalError` if it never came. */
+  token(name: string): MovedToken | undefined;
+}
+
+export interface MovedToken {
+  readonly hash: Uint8Array;
+  readonly entry: TokenEntry;
+}
+
+/** `ended`: it was revoked, destroyed or deleted here. `absent`: it is not here, and may come again. */
+export type Presence = "here" | "ended" | "absent";
+
+/** `Place` is plain JSON without a secret, by which the ledger finds the thing again. */
+export interface MovedKind<Item, Place> {
+  /** The presence of a thing whose namespace was deleted. */
+  readonly withoutNamespace: Presence;
+  presence(scope: MoveScope, place: Place): Presence;
+  /**
+   * Writes the thing, or updates the one at `earlier`. Returns undefined if it must count as ended here. Throws
+   * `LogicalError` before any write.
+   */
+  put(scope: MoveScope, item: Item, earlier: Place | undefined): Place | undefined;
+  /** Takes it away without any effect outside. It may be gone already. */
+  remove(scope: MoveScope, place: Place): void;
+  /** Runs after the cut-over, also in a sealed namespace. */
+  wake?(scope: MoveScope, place: Place): void;
+}
+
+/** Throws `LogicalError` unless a mount serves the path. */
+export function mountOf({ services, tx }: MoveScope, path: string): Mount {
+  const mount = findMount(services.mounts.table(tx, "read"), path);
+  if (mount === undefined) throw refused("its mount is not here");
+  services.mounts.guard(tx, mount.entry.uuid);
+  return mount;
+}
+
+/** Returns undefined if the mount was disabled. */
+export function enabledMount({ services: { mounts }, tx }: MoveScope, uuid: string): Mount | undefined {
+  return mounts.isEnabled(tx, uuid) ? mounts.table(tx, "read").byUuid.get(uuid) : undefined;
+}

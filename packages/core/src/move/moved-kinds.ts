@@ -1,0 +1,34 @@
+/** The kinds of the ledger, by the names of their endpoints. */
+import { ALIASES } from "./moved-aliases.ts";
+import { CUBBYHOLES } from "./moved-cubbyholes.ts";
+import type { MovedKind } from "./moved-kind.ts";
+import { LEASES } from "./moved-leases.ts";
+import { SECRET_IDS } from "./moved-secret-ids.ts";
+import { TOKENS } from "./moved-tokens.ts";
+
+interface Kinds {
+  readonly leases: typeof LEASES;
+  readonly cubbyholes: typeof CUBBYHOLES;
+  readonly tokens: typeof TOKENS;
+  readonly "secret-ids": typeof SECRET_IDS;
+  readonly aliases: typeof ALIASES;
+}
+
+export type KindName = keyof Kinds;
+export type ItemOf<K extends KindName> = Parameters<Kinds[K]["put"]>[1];
+
+/** A membership may restrict a token, so it is removed after the tokens. */
+const KINDS: Kinds = {
+  leases: LEASES,
+  cubbyholes: CUBBYHOLES,
+  tokens: TOKENS,
+  "secret-ids": SECRET_IDS,
+  aliases: ALIASES,
+};
+
+/** In the order in which a closed move is settled. */
+export const KIND_NAMES = Object.keys(KINDS) as readonly KindName[];
+
+export function kindOf(name: KindName): MovedKind<unknown, unknown> {
+  return KINDS[name];
+}

@@ -1,0 +1,34 @@
+/** The secret IDs that a complete move brings. Their auth method stores them. */
+import { type CredentialHandle, refused, type VaultSecretId } from "@strongroom/logical";
+import { enabledMount, type MovedKind, mountOf } from "./moved-kind.ts";
+
+export interface OldSecretId extends VaultSecretId {
+  /** The path of the auth method, such as `auth/approle/`. */
+  readonly mount: string;
+}
+
+interface SecretIdPlace {
+  readonly mountUuid: string;
+  readonly handle: CredentialHandle;
+}
+
+export const SECRET_IDS: MovedKind<OldSecretId, SecretIdPlace> = {
+  withoutNamespace: "ended",
+  presence(scope, { mountUuid, handle }) {
+    const mount = enabledMount(scope, mountUuid);
+    return mount?.backend.movedSecretIds?.exists(scope.services.mounts.storage(scope.tx, mount), handle)
+      ? "here"
+      : "ended";
+  },
+  put(scope, secretId) {
+    const mount = mountOf(scope, secretId.mount);
+    const hooks = mount.backend.movedSecretIds;
+    if (hooks === undefined) throw refused(`a mount of the type ${mount.entry.type} has no secret IDs`);
+    const handle = hooks.put(scope.services.mounts.storage(scope.tx, mount), secretId, scope.move);
+    return handle && { mountUuid: mount.entry.uuid, handle };
+  },
+  remove(scope, { mountUuid, handle }) {
+    const mount = enabledMount(scope, mountUuid);
+    mount?.backend.movedSecretIds?.remove(scope.services.mounts.storage(scope.tx, mount), handle);
+  },
+};

@@ -1,0 +1,114 @@
+/** What a backend gets of the logins, leases and credentials that a complete move brings from Vault (ADR 84). */
+import type { JsonNode } from "@strongroom/runtime/json";
+import { refused } from "./errors.ts";
+import type { Internal, TokenGrant } from "./grant.ts";
+import type { Caller, RequestContext } from "./request.ts";
+import type { LogicalStorage } from "./storage.ts";
+
+/** The `internal_data` that Vault's backend has stored with a lease. A member of another type counts as absent. */
+export class VaultData {
+  readonly #node: JsonNode | undefined;
+
+  constructor(node: JsonNode | undefined) {
+    this.#node = node;
+  }
+
+  /** Returns a text or the digits of a number, and "" for an absent member. */
+  text(...path: readonly string[]): string {
+    const value = this.#node?.at(...path);
+    return value?.asString() ?? value?.asNumberText() ?? "";
+  }
+
+  /** Works like `text`. Throws `LogicalError` in place of returning "". */
+  required(...path: readonly string[]): string {
+    const text = this.text(...path);
+    if (text === "") throw refused(`its internal data has no ${path.join(".")}`);
+    return text;
+  }
+
+  texts(name: string): string[] {
+    const value = this.#node?.at(name);
+    return (value?.kind === "array" ? value.elements() : value ? [value] : []).flatMap((each) => each.asString() || []);
+  }
+
+  flag(name: string): boolean {
+    return this.#node?.at(name)?.asBoolean() === true;
+  }
+}
+
+/** The token of a login at Vault. */
+export interface VaultLogin {
+  readonly metadata: ReadonlyMap<string, string>;
+  readonly data: VaultData;
+}
+
+export interface MovedLogin extends Pick<TokenGrant, "role" | "rolePath"> {
+  /** The data for `renewLogin`. Undefined if Vault has stored too little for a renewal here. */
+  readonly internal: Internal | undefined;
+}
+
+export interface VaultLease {
+  readonly data: VaultData;
+  /** The ID of the move, for `RequestContext.moveState`. */
+  readonly move: string;
+  /** The token that it belongs to, if that has moved. */
+  readonly holder: Pick<Caller, "entityId" | "tokenHash"> | undefined;
+}
+
+/** Neither hook calls another system. */
+export interface MovedLeaseHooks {
+  /**
+   * Returns the data for `renew` and `revoke`, and writes the rows that the lease stands for. Throws `LogicalError`, before
+   * any write, for a lease that the mount could not revoke.
+   */
+  add(context: RequestContext, lease: VaultLease): Internal;
+  /** Removes those rows, because the lease has ended at Vault or stays there. */
+  remove?(storage: LogicalStorage, internal: Internal): void;
+}
+
+/** Finds a moved credential in its mount. It contains no secret. */
+export type CredentialHandle = Internal;
+
+/** A secret ID as Vault stores it. Times are milliseconds since 1970. */
+export interface VaultSecretId {
+  readonly role: string;
+  /** The role's own key, and the HMAC-SHA-256 of the secret ID under it in hexadecimal. */
+  readonly key: string;
+  readonly hmac: string;
+  readonly accessor: string;
+  readonly creationMs: number;
+  readonly lastUpdatedMs: number;
+  /** 0: never. */
+  readonly expirationMs: number;
+  readonly ttlSeconds: number;
+  /** 0: unlimited. */
+  readonly numUses: number;
+  readonly metadata: Readonly<Record<string, string>>;
+  readonly cidrList: readonly string[];
+  readonly tokenBoundCidrs: readonly string[];
+}
+
+export interface MovedSecretIdHooks {
+  /** Stores or updates one. Returns undefined if it was destroyed here. Throws `LogicalError` before any write. */
+  put(storage: LogicalStorage, secretId: VaultSecretId, move: string): CredentialHandle | undefined;
+  exists(storage: LogicalStorage, handle: CredentialHandle): boolean;
+  remove(storage: LogicalStorage, handle: CredentialHandle): void;
+}
+
+/** Throws `LogicalError` if `move` has brought the thing, and the old server still spends or ends it. */
+export function requireCutOver(
+  context: Pick<RequestContext, "moveState">,
+  move: string | undefined,
+  what: string,
+): void {
+  if (awaitsCutOver(context, move)) throw refused(beforeCutOver(what));
+}
+
+export function awaitsCutOver({ moveState }: Pick<RequestContext, "moveState">, move: string | undefined): boolean {
+  return move !== undefined && moveState?.(move) !== "cut-over";
+}
+
+/** The reason for which a moved thing is refused. `what` says what the old server does, such as "renews this lease". */
+export function beforeCutOver(what: string): string {
+  return `only the old server ${what} until an operator runs \`strongroom cut-over\``;
+}
