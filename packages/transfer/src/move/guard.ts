@@ -25,11 +25,12 @@ export class Guard {
   readonly #deniesByTemplate: boolean;
 
   /** Judges the destination after policies, entities, groups and MFA have been copied. */
-  constructor(ends: Pick<Ends, "from" | "to">, copier: Copies) {
+  constructor(ends: Pick<Ends, "from" | "snapshot" | "to">, copier: Copies) {
     this.#ends = ends;
     this.#copier = copier;
     this.#source = new AccessModel(ends.from.items);
-    this.#target = new AccessModel(ends.to.items);
+    // A complete move gives the external groups the source's members after this judgement.
+    this.#target = new AccessModel(ends.snapshot === undefined ? ends.to.items : withoutLoginMembers(ends.to.items));
     this.#deniesByTemplate = this.#source
       .all(POLICY)
       .some(({ path }) =>
@@ -190,6 +191,11 @@ export class Guard {
     if (!this.#plainPolicies.has(path)) this.#plainPolicies.set(path, withoutTemplates(policy, String(body["policy"])));
     return [this.#plainPolicies.get(path) ?? []].flat();
   }
+}
+
+function withoutLoginMembers(items: ReadonlyMap<string, Item>): ReadonlyMap<string, Item> {
+  const without = (item: Item): Item => ({ ...item, body: { ...item.body, login_members: [] } });
+  return new Map([...items].map(([path, item]) => [path, item.kind === GROUPS ? without(item) : item]));
 }
 
 async function first(paths: Iterable<string>, test: (path: string) => Promise<boolean>): Promise<string | undefined> {
