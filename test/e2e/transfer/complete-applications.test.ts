@@ -82,7 +82,7 @@ describe.each(moveSources())("applications that move from %s", { timeout: 4 * SE
       for (const path of ["sys/namespaces/shop", "shop/sys/namespaces/north"]) await source.ask("POST", path, {});
     await there("sys/auth/approle", { type: "approle" });
     await there("sys/mounts/kv", { type: "kv", options: { version: "2" } });
-    for (const type of ["database", "transit", "pki"]) await there(`sys/mounts/${type}`, { type });
+    for (const type of ["database", "transit", "pki", "ssh"]) await there(`sys/mounts/${type}`, { type });
     await there("sys/policies/acl/app", { policy: POLICY });
     await there("auth/approle/role/app", { role_id: "app", token_policies: "app", token_ttl: "1h" });
     const username = `admin_${peer.toLowerCase().replace(/\W/g, "_")}`;
@@ -162,11 +162,17 @@ describe.each(moveSources())("applications that move from %s", { timeout: 4 * SE
     revoked.push(await credentials("first"));
     await revoked[0]?.end();
     revoked.push(await credentials("second"));
+    // Only this token combines a wildcard with its exception. Vault lacks the endpoints of SSH issuers.
+    await there("sys/policies/acl/wide", { policy: 'path "ssh/*" { capabilities = ["update"] }' });
+    await there("sys/policies/acl/but", { policy: 'path "ssh/config/*" { capabilities = ["deny"] }' });
+    const { client_token: token } = (await there("auth/token/create", { policies: ["wide", "but"] })).auth;
     const startMs = performance.now();
     const { code, out, err } = await importComplete(source, ours);
     const seconds = Math.ceil(Math.max(LEASE.leastSeconds, (LEASE.rehearsals * (performance.now() - startMs)) / 1000));
     expect(code, out + err).toBe(2);
     expect(await command("cut-over")).toMatchObject({ code: 3, err: expect.stringContaining("Cut off its clients") });
+    if (peer !== "OpenBao") expect(out).toContain("sys/policies/acl/wide: ssh/* also grants");
+    await there("auth/token/revoke", { token });
     await revoked[1]?.end();
 
     forgottenLease = await there("database/creds/app", {}, "GET");

@@ -13,7 +13,8 @@ import {
   type TemplateSelector,
   widestPattern,
 } from "@strongroom/policy";
-import { AccessModel, policiesOf } from "./access-model.ts";
+import { RowError } from "../snapshot/errors.ts";
+import { AccessModel, policiesOf, policyPath } from "./access-model.ts";
 import { subjectsOf } from "./compare-access.ts";
 import type { Copies, Ends } from "./copier.ts";
 import { FurtherEndpoints, type Mounted } from "./further-endpoints.ts";
@@ -76,7 +77,7 @@ const FINDERS: Readonly<Record<OtherEffect, (scope: Scope) => Found | Promise<Fo
 };
 
 export async function otherEffects(
-  ends: Pick<Ends, "catalogue" | "from" | "source" | "to">,
+  ends: Pick<Ends, "catalogue" | "from" | "snapshot" | "source" | "to">,
   copies: Copies,
 ): Promise<readonly Affected[]> {
   if (await ends.source.isStrongroom()) return [];
@@ -90,7 +91,8 @@ export async function otherEffects(
   const combined = subjectsOf(model, ends).map(({ login, principal }) =>
     [...(login ? [login] : []), ...model.withGroups(principal ? [principal] : [])].flatMap(policiesOf).toSorted(),
   );
-  const sets = new Map([...policies.map(({ path }) => [path]), ...combined].map((paths) => [paths.join(), paths]));
+  const all = [...policies.map(({ path }) => [path]), ...combined, ...setsOfTokens(ends)];
+  const sets = new Map(all.map((paths) => [paths.join(), paths]));
   const holders = [...sets.values()].map((paths) => ({ paths, acl: model.access(paths, []).acl }));
   const scope = { ends, copies, guard: new Guard(ends, copies), model, policies, methods, holders };
   const affected: Affected[] = [];
@@ -99,6 +101,26 @@ export async function otherEffects(
       affected.push({ effect: effect as OtherEffect, path, reason });
   }
   return affected;
+}
+
+/** A token that moves may combine policies that no role and no entity does. */
+function setsOfTokens({ snapshot }: Pick<Ends, "snapshot">): readonly (readonly string[])[] {
+  const sets = new Map<string, readonly string[]>();
+  for (const { namespace, rows } of snapshot?.mounts.filter(({ type }) => type === "auth/token") ?? []) {
+    for (const row of rows.folder("id/").all()) {
+      try {
+        const paths = row
+          .json()
+          .texts("policies")
+          .map((name) => policyPath(namespace.path, name));
+        sets.set(paths.join(), paths);
+      } catch (error) {
+        // Such a token does not move, and its carrier reports it.
+        if (!(error instanceof RowError)) throw error;
+      }
+    }
+  }
+  return [...sets.values()];
 }
 
 function asterisks(scope: Scope): Found {
