@@ -186,9 +186,9 @@ describe.each(moveSources())("applications that move from %s", { timeout: 4 * SE
   });
 
   it("takes no lease while the old server answers unsealed", async () => {
-    const addresses = { "https://strongroom:8200": ours.address, "https://old-vault:8200": source.address };
-    const script = exampleOf(GUIDE, { ...addresses, "…": "root", "-complete": "-complete -delete -yes" });
-    await runScript(script, { input: source.shares.slice(0, 2).join("\n") }).catch((error) => {
+    const script = exampleOf(GUIDE, { "https://old-vault:8200": `-delete -yes ${source.address}` });
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root", VAULT_REMOTE_TOKEN: "root" };
+    await runScript(script, { environment, input: source.shares.slice(0, 2).join("\n") }).catch((error) => {
       throw new Error(error.stdout + error.stderr);
     });
     expect(await command("cut-over")).toMatchObject({ code: 3, err: expect.stringContaining("answers unsealed") });
