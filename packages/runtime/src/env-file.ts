@@ -46,9 +46,18 @@ const PLAIN_DOUBTS: readonly (readonly [RegExp, string])[] = [
   [/(?:^|:)~/, "has a ~ that is kept, but that a shell replaces with a home directory"],
 ];
 
-/** True unless the text is empty or begins like JSON. */
+/** True unless the text is empty, begins like JSON, or has a JSON object before any variable. */
 export function looksLikeEnvFile(text: string): boolean {
-  return !/^(?:$|[{["]|(?:-?\d[\d.eE+-]*|true|false|null)$)/.test(text.trim());
+  return !/^(?:$|[{["]|(?:-?\d[\d.eE+-]*|true|false|null)$)/.test(text.trim()) && preambleOf(text) === undefined;
+}
+
+/** Returns the advice for a text that has a comment, a code fence or other words before a JSON object. */
+export function preambleOf(text: string): string | undefined {
+  if (/^[{["]/.test(text.trimStart())) return undefined;
+  const lines = text.split("\n").map((line) => line.trim());
+  const at = lines.findIndex((line) => !/^(?:#|\/\/)/.test(line) && /[={]/.test(line));
+  if (!/^(?:\{|\/\*[^={]*\{)/.test(lines[at] ?? "")) return undefined;
+  return `JSON has no comments or code fences: remove all that stands around the object, which begins in line ${at + 1}.`;
 }
 
 /**

@@ -121,6 +121,18 @@ describe("data arguments", () => {
     expect((await write(["n=1", "-json=m"])).err).toContain("needs exactly one value");
   });
 
+  it("name a comment or a code fence around a JSON object as such", async () => {
+    for (const above of ["// app\n", "# a=1\n\n", "```json\n", "/* app */ ", "/*\n * app\n */\n", "Settings:\r\n"]) {
+      const { code, err } = await write(["-"], { input: `${above}{\n  "url": "x?password=hunter2"\n}\n` });
+      expect([code, err]).toEqual([
+        1,
+        expect.stringMatching(/is not valid JSON\. JSON has no comments or code fences/),
+      ]);
+      expect(err).not.toContain("hunter2");
+    }
+    expect(await sent(["-"], { input: "# {\nA='\n{}'\n" })).toBe('{"A":"\\n{}"}');
+  });
+
   it("never quote a value in an error", async () => {
     const bad = file("bad.json", '{\n  "user": "app",\n  "password": hunter2\n}');
     const results = [

@@ -6,7 +6,7 @@
 
 import { readFileSync } from "node:fs";
 import { asError, parseExactly, utf8 } from "@strongroom/runtime";
-import { looksLikeEnvFile, parseEnvFile } from "@strongroom/runtime/env-file";
+import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/runtime/env-file";
 import { LocalError } from "../errors.ts";
 import type { Context } from "./context.ts";
 import { readInputSecret, readInputText, readText, textOf } from "./text-input.ts";
@@ -99,6 +99,8 @@ async function readObject(context: Context, argument: string): Promise<string> {
     return jsonOf(members);
   }
   if (text.trim() === "") throw new LocalError(`There is no data in ${source}.`);
+  const preamble = preambleOf(text);
+  if (preamble !== undefined) throw new LocalError(`The data in ${source} is not valid JSON. ${preamble}`);
   const bytes = utf8(text);
   const { DEFAULT_JSON_LIMITS, JsonError, scanJson } = await import("@strongroom/runtime/json");
   try {

@@ -1,5 +1,5 @@
 /** Imports a `.env` file into a secret, or into a folder. The file is read in the browser, by the parser of the commands. */
-import { looksLikeEnvFile, parseEnvFile } from "@strongroom/runtime/env-file";
+import { looksLikeEnvFile, parseEnvFile, preambleOf } from "@strongroom/runtime/env-file";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
@@ -126,6 +126,8 @@ export function Import({ entry }: { readonly entry: Entry }): ReactNode {
 /** Like `kv put PATH @FILE`, this also takes a JSON object. */
 function parsed(text: string): Parsed {
   if (text.trim() === "") return {};
+  const preamble = preambleOf(text);
+  if (preamble !== undefined) return { error: new Error(preamble) };
   try {
     const file = looksLikeEnvFile(text) ? parseEnvFile(text, "The file") : undefined;
     const data = file ? Object.fromEntries(file.members) : dataOfJson(text);
