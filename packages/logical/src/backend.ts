@@ -19,6 +19,7 @@ import type { MovedLeaseHooks, MovedLogin, MovedSecretIdHooks, VaultLogin } from
 import { type NamedMatch, type NamedPath, NamedRouter } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { type DeclaredEffect, faultOfEffects, type ObjectKind } from "./operation-effect.ts";
+import type { PasswordHooks } from "./password-hooks.ts";
 import type { PrepareContext } from "./prepare.ts";
 import type { JsonObject, LogicalRequest, MountInfo, MoveState, RequestContext } from "./request.ts";
 import type { LogicalResponse, NeedResponse } from "./response.ts";
@@ -99,6 +100,8 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
   readonly description: string;
   /** The members of its responses that are secrets, at any depth, besides those named like a secret field. The console masks them. */
   readonly returnsSecrets?: readonly string[];
+  /** Serves nothing, and only tells clients of a wrong path which one to use. A rule that matches only this route has no effect. */
+  readonly fallback?: true;
   /** Accepts any parameters, so unknown ones cause no warning. */
   readonly takesArbitraryInput?: boolean;
   /**
@@ -228,6 +231,8 @@ export interface Backend {
   readonly standing?: StandingHooks;
   /** Set by an auth method whose credentials are made by tokens. */
   readonly credentials?: CredentialHooks;
+  /** Set by an auth method whose `stored` users have passwords, and log in at `login/NAME`. */
+  readonly passwords?: PasswordHooks;
   /** Set by a backend whose credentials an import leaves at the old server. */
   readonly bridge?: BridgeHooks;
   /** True if an imported object has the key that its import lacked. For keys that arrive at another path than their object's. */

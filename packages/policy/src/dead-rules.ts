@@ -13,6 +13,10 @@ export function deadRuleWarnings({ rules }: Policy): readonly string[] {
   return more > 0 ? [...found.slice(0, MOST), `${more} more rules match no request`] : found;
 }
 
+export function isDeadRule(rule: PathRule): boolean {
+  return problemOf(rule) !== undefined;
+}
+
 function problemOf({ pattern }: PathRule): string | undefined {
   if (pattern.startsWith("v1/")) {
     return `matches no request, unless an engine is mounted at v1/: the API's prefix /v1/ is not part of a policy's path`;

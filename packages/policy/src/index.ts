@@ -6,7 +6,7 @@ export { CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
 export { type AclChange, aclChanges } from "./acl-changes.ts";
 export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in-policies.ts";
 export { commonPath, Patterns, widestPattern } from "./common-paths.ts";
-export { deadRuleWarnings } from "./dead-rules.ts";
+export { deadRuleWarnings, isDeadRule } from "./dead-rules.ts";
 export type {
   Acl,
   AclOperation,
@@ -26,7 +26,7 @@ export { LIST_FILTER_KEY } from "./list-filter.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
-export { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
+export { comparePatterns, matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
 export type {
   Capability,
   Factor,

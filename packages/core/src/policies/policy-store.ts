@@ -52,6 +52,7 @@ const ROW = new JsonRow<StoredPolicy>("a policy's row", {
   versionOf: ({ expiresMs }) => (expiresMs === undefined ? 1 : 2),
 });
 /** Limit for the cached sets of policies, and for the sets with template values, whatever clients do. Large ones count as several. */
+const NAMES_A_PAGE = 256;
 const CACHED_SETS = 1_000;
 const CACHED_ACLS = 2_000;
 /** With more policies, a write guards the one epoch of all policies of the namespace, until it has lost a conflict. */
@@ -219,6 +220,27 @@ export class PolicyStore {
     const stored = await this.#view(tx).list(`${DIRECTORY}/`);
     const names = new Set([DEFAULT_POLICY, ...stored.map(nameOfSegment)]);
     return [...[...names].sort(), ...(namespaceOf(tx) === ROOT_NAMESPACE ? ["root"] : [])];
+  }
+
+  /**
+   * Returns the stored names that begin with `prefix`, in order, or none if the namespace has more than `most` policies. It guards
+   * nothing, so a transaction that writes may use it for its warnings.
+   */
+  async namesBelow(tx: Transaction, prefix: string, most?: number): Promise<readonly string[]> {
+    const [view, folder] = [this.#view(tx), `${DIRECTORY}/`];
+    const names: string[] = [];
+    if (most !== undefined && (await view.walkUnopened(folder, { after: undefined, limit: most + 1 })).length > most)
+      return names;
+    let after: Uint8Array | undefined;
+    do {
+      const page = await view.walk(folder, { after, limit: NAMES_A_PAGE });
+      names.push(
+        ...page.map(({ path }) => nameOfSegment(path.slice(folder.length))).filter((name) => name.startsWith(prefix)),
+      );
+      after = page.length < NAMES_A_PAGE ? undefined : page.at(-1)?.storageKey;
+      await tx.pacer.step(page.length);
+    } while (after !== undefined);
+    return names.sort();
   }
 
   /**

@@ -17,6 +17,7 @@ const effect = { class: "none", rehearses: true } as const;
 
 export const pathUnversioned: PathDefinition = definePath({
   pattern: "*path",
+  fallback: true,
   effect,
   fields: { path: { type: "string", description: "Any path that is none of the others." } },
   operations: {

@@ -8,7 +8,6 @@ import {
   type AclChange,
   aclChanges,
   compileAcl,
-  deadRuleWarnings,
   isImmutablePolicy,
   type Policy,
   parsePolicy,
@@ -20,6 +19,7 @@ import type { Holder } from "./holders.ts";
 import { locatePath, policyTextOf } from "./policy-body.ts";
 import { pacerOfAcl, queuedReview, type Review, type ReviewServices } from "./review.ts";
 import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
+import { ruleWarnings } from "./rule-warnings.ts";
 import { usedChanges } from "./standing-holders.ts";
 
 type Templates = Pick<Holder, "templates" | "isShared">;
@@ -100,7 +100,8 @@ export async function addChangedHolders(
     return changes;
   };
 
-  for (const warning of deadRuleWarnings(proposed)) list.warn(warning);
+  for (const warning of await ruleWarnings({ services: review.services, systems, tx: review.tx }, proposed))
+    list.warn(warning);
   await list.addHolders(namespace, async (holder) => {
     if (holder.computesPolicies) list.warn(`logins with ${holder.id} compute their policies, and may get this one`);
     // The last set is the smallest one: a token role can issue the policy by itself.

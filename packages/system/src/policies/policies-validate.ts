@@ -1,40 +1,62 @@
 /** `sys/policies/validate`: checks a policy's text, for editors. */
 
-import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { JsonValue } from "@strongroom/logical";
-import { deadRuleWarnings, PolicyParseError, parsePolicy } from "@strongroom/policy";
+import { defineSystemPath, type SystemBackend, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
+import { canonicalPolicyName, type JsonValue } from "@strongroom/logical";
+import { type Policy, PolicyParseError, parsePolicy } from "@strongroom/policy";
+import { type RuleCheck, ruleWarnings } from "./rule-warnings.ts";
 
-export function policiesValidatePath(): SystemPath {
+export function policiesValidatePath(
+  services: RuleCheck["services"],
+  systems: () => readonly SystemBackend[],
+): SystemPath {
   return defineSystemPath({
     pattern: "policies/validate",
     effect: "none",
     access: "authenticated",
     run: "transaction",
     reply: "envelope",
-    fields: { policy: { type: "string", size: "medium", description: "The text in HCL or JSON.", default: "" } },
+    fields: {
+      policy: { type: "string", size: "medium", description: "The text in HCL or JSON.", default: "" },
+      name: {
+        type: "string",
+        meaning: "trimmed-lower-case",
+        description: "The name under which the text will be stored.",
+        default: "",
+      },
+    },
     operations: {
       update: {
         summary: "Check a policy's text.",
         handler: async (context, fields) => {
-          const text = fields.get("policy");
-          const { pacer } = context;
-          await pacer.step(text.length);
-          const data = verdictOn(text);
-          await pacer.step();
-          return { kind: "data", data };
+          const check = { services, systems: systems(), tx: context.transaction };
+          const name = canonicalPolicyName(fields.get("name")) || "validated";
+          return { kind: "data", data: await verdictOn(check, context, name, fields.get("policy")) };
         },
       },
     },
     synopsis: "The first error in a policy's text, or its warnings.",
-    description: "Nothing is read or written, so any token may ask.",
+    description:
+      "Any token may ask. Unless it may write the policy, the warnings cover only the mounts that it can see, and no shared folder.",
   });
 }
 
-function verdictOn(text: string): { readonly [name: string]: JsonValue } {
+async function verdictOn(
+  check: RuleCheck,
+  { pacer, token }: SystemContext,
+  name: string,
+  text: string,
+): Promise<{ readonly [name: string]: JsonValue }> {
+  await pacer.step(text.length);
+  let policy: Policy;
   try {
-    return { problem: null, warnings: deadRuleWarnings(parsePolicy("validated", text)) };
+    policy = parsePolicy(name, text);
   } catch (error) {
     if (!(error instanceof PolicyParseError)) throw error;
     return { problem: { line: error.at.line, column: error.at.column, message: error.problem }, warnings: [] };
   }
+  await pacer.step();
+  const acl = check.services.policies.aclOf(check.tx, token, "read");
+  const mayWrite = acl.capabilities(`sys/policies/acl/${name}`).some((each) => each === "root" || each === "update");
+  const shows = mayWrite ? undefined : (mountPath: string) => acl.reaches(mountPath);
+  return { problem: null, warnings: await ruleWarnings(check, policy, { shows }) };
 }

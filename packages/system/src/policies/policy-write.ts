@@ -3,13 +3,14 @@
 import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/core/endpoint";
 import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
-import { deadRuleWarnings, isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
+import { isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
 import { bypassWarnings } from "./bypass-warnings.ts";
 import { openRuleWarnings } from "./open-paths.ts";
 import { parameterWarnings } from "./parameter-warnings.ts";
 import { locatePath } from "./policy-body.ts";
 import { type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 import { type PolicyWrite, recordWrite } from "./policy-settings.ts";
+import { ruleWarnings } from "./rule-warnings.ts";
 
 const RESTRICTIONS_EXPIRE =
   "the deny rules and gates of this policy expire with it, and other policies may then allow those paths";
@@ -33,6 +34,7 @@ export async function putPolicy(
   };
   if (!isPlainPolicyName(name))
     await requireVersion(ANY_POLICY_NAME, "such names", "use letters, digits and _ . @ : ~ + = -");
+  const replaced = policies.textOf(transaction, name);
   const { expiresMs, warnings } = recordWrite(new VersionedPolicy(services, transaction, name, nowMs), context, write);
   const policy = policies.put(transaction, name, text, expiresMs);
   if (policy.rules.some((rule) => rule.subscribeEventTypes !== undefined))
@@ -51,7 +53,7 @@ export async function putPolicy(
   return withWarnings({ kind: "empty" }, [
     ...warnings,
     ...lifted,
-    ...deadRuleWarnings(policy),
+    ...(await ruleWarnings(search, policy, { replaced })),
     ...ineffective,
     ...bypassed,
   ]);

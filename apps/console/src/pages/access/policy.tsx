@@ -24,8 +24,14 @@ const CodeEditor = lazy(() => import("../../components/code-editor.tsx"), <Loadi
 const CRUMBS = [{ text: "Policies", href: "/access/policies" }];
 const IMMUTABLE = ["root", "response-wrapping"];
 const EXAMPLE = `# Each rule grants capabilities on a path of the API.
+# To give someone a folder of secrets, Share on its page is simpler.
 path "secret/data/app/*" {
   capabilities = ["read"]
+}
+
+# The names in a folder, and the versions of its secrets.
+path "secret/metadata/app/*" {
+  capabilities = ["list", "read"]
 }
 `;
 /** The text is validated when the user has paused for this long. */
@@ -105,7 +111,7 @@ function PolicyEditor({ name, policy, mayWrite }: PolicyEditorProps): ReactNode 
   const [draft, setDraft] = useDraft<Draft>(path);
   const [isReviewing, setReviewing] = useState(false);
   const { base, text } = draft ?? { base: stored, text: stored ?? EXAMPLE };
-  const { problem, warnings = [] } = useValidation(text) ?? {};
+  const { problem, warnings = [] } = useValidation(name, text) ?? {};
   const line = Number(useParameter("line"));
   const readUnchanged = async (): Promise<StoredPolicy | null> => {
     const current = await orMissing(read<StoredPolicy>(path));
@@ -215,14 +221,14 @@ interface Validation {
 }
 
 /** Returns the node's verdict on the text, or undefined while the user types. */
-function useValidation(text: string): Validation | undefined {
+function useValidation(name: string, text: string): Validation | undefined {
   const [settled, setSettled] = useState(text);
   useEffect(() => {
     const timer = setTimeout(() => setSettled(text), PAUSE_MS);
     return () => clearTimeout(timer);
   }, [text]);
-  const { data } = useLoad(["validation", settled], (signal) =>
-    write<Validation>("sys/policies/validate", { policy: settled }, { signal }),
+  const { data } = useLoad(["validation", name, settled], (signal) =>
+    write<Validation>("sys/policies/validate", { name, policy: settled }, { signal }),
   );
   return settled === text ? data : undefined;
 }
