@@ -1,6 +1,7 @@
+import { codeOf, fromBase32, periodAt } from "@strongroom/logical";
 import type { Locator, Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
-import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser.ts";
+import { browsers, button, confirm, inspect, link, logIn, pressByKeyboard, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const SHOP = 'path "secret/data/shop/*" { capabilities = ["read"] }';
@@ -330,5 +331,73 @@ describe("an incident", () => {
     await sees(page, "No reader in the records that were searched");
     await sees(page, "your token needs update and sudo on sys/policies/who-can");
     await inspect(page, "incident-incomplete");
+  });
+});
+
+describe("an invitation", () => {
+  it("leads from People to a login with a second factor, whose password its owner can change", async () => {
+    await api("POST", "sys/namespaces/guests", {});
+    const admin = await open("People", nodes.cluster.rootToken, "?namespace=guests");
+    const invite = async (name: string): Promise<string> => {
+      await pressByKeyboard(admin, button(admin, "Invite"));
+      await admin.getByLabel("Name", { exact: true }).fill(name);
+      await admin.keyboard.press("Enter");
+      const address = await admin.getByLabel("Link", { exact: true }).inputValue();
+      await confirm(admin, "Done");
+      return address;
+    };
+    const older = await invite("Zoe");
+    await api("POST", "guests/auth/userpass/users/quiet", { password: "pw" });
+    await invite("max");
+    await row(admin, /^quiet has a user at auth\/userpass/).waitFor();
+    await inspect(admin, "newcomers");
+    await button(row(admin, /^max invited/), "Withdraw").click();
+    await confirm(admin, "Withdraw");
+    await row(admin, /^max/).waitFor({ state: "detached" });
+    const address = await invite("zoe");
+    const { method_id: id } = (await api("POST", "guests/identity/mfa/method/totp", { issuer: "Shop" })).data;
+    const enforcement = { mfa_method_ids: [id], auth_method_types: ["userpass"] };
+    await api("POST", "guests/identity/mfa/login-enforcement/all", enforcement);
+
+    const page = await newPage();
+    const requested: string[] = [];
+    page.on("request", (request) => requested.push(request.url().split("#")[0] ?? ""));
+    await page.goto(older);
+    await sees(page, "This link is used, replaced");
+    await page.goto(address);
+    await page.getByLabel("Password", { exact: true }).waitFor();
+    await page.reload();
+    await page.getByLabel("Password", { exact: true }).fill("correct horse");
+    await button(page, "Show the key").click();
+    await inspect(page, "invitation");
+    const secret = fromBase32(await page.locator(".value code").innerText()) ?? new Uint8Array();
+    const settings = { secret, algorithm: "SHA1", digits: 6, periodSeconds: 30 } as const;
+    await page.getByLabel("Code for Shop").fill(codeOf(settings, periodAt(settings, Date.now())));
+    await page.keyboard.press("Enter");
+    await button(page, "Search everything").waitFor();
+    expect([page.url(), ...requested].join()).not.toContain(address.split("#")[1]);
+
+    await page.goto(url("token?namespace=guests"));
+    await button(page, "Change password").click();
+    await page.getByLabel("Old password").fill("correct horse");
+    await page.getByLabel("New password").fill("battery staple");
+    await page.getByLabel("End my other logins").check();
+    await confirm(page, "Change");
+    await sees(page, "Your password is changed.");
+    await api("POST", "guests/auth/userpass/login/zoe", { password: "battery staple" });
+    // The login page offers the last method also after a reload, and without a public mount.
+    await api("POST", "guests/sys/auth/userpass/tune", { listing_visibility: "hidden" });
+    await button(page, "Log out").click();
+    await page.getByRole("button", { name: "Password", pressed: true }).waitFor();
+  });
+});
+
+describe("the editor of policies", () => {
+  it("begins with an example that can be listed, and warns of a rule that can match nothing", async () => {
+    const page = await newPage();
+    await logIn(page, url("access/policies/draft"), nodes.cluster.rootToken);
+    await sees(page, "secret/metadata/app/*");
+    await page.getByLabel("Policy text").fill('path "secret/shop/*" { capabilities = ["read"] }');
+    await sees(page, 'use "secret/data/shop/*" for the secrets');
   });
 });

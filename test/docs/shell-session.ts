@@ -2,7 +2,8 @@
  * The shell session of a page: its blocks that begin with ```` ```console dev-server ````. A line that begins with `$ `
  * is a command, which goes on after a backslash and through a here-document. The lines below it are its output. There
  * `…` matches anything within a line, and a last line `[exit n]` is an exit code other than 0. A hidden prompt shows
- * what is typed as `‹text›`. The session has no terminal, so that text is piped in, and `-ask=KEY` becomes `KEY=-`.
+ * what is typed as `‹text›`. The session has no terminal, so those texts are piped in as lines, and `-ask=KEY` becomes `KEY=-`.
+ * `‹$NAME›` stands for the value of a variable.
  */
 
 import { execFile } from "node:child_process";
@@ -69,8 +70,11 @@ function parseStep(text: string): Step {
   const command = lines.splice(0, last + 1).join("\n");
   const [, exitCode] = /^\[exit (\d+)\]$/.exec(lines.at(-1) ?? "") ?? [];
   if (exitCode !== undefined) lines.pop();
-  const [, typed] = /\(will be hidden\): ‹([^']*)›$/.exec(lines[0] ?? "") ?? [];
-  if (typed === undefined) return { command, output: lines.join("\n"), exitCode: Number(exitCode ?? 0) };
-  const piped = `printf '${typed}' | ${command.replace(/ -ask=(\w+)(.*)/s, "$2 $1=-")}`;
-  return { command: piped, output: lines.slice(1).join("\n"), exitCode: Number(exitCode ?? 0) };
+  const typedAt = (line: string) => /\(will be hidden\): ‹([^']*)›$/.exec(line)?.[1];
+  const typed = lines.flatMap((line) => typedAt(line) ?? []);
+  const output = lines.filter((line) => typedAt(line) === undefined).join("\n");
+  if (typed.length === 0) return { command, output, exitCode: Number(exitCode ?? 0) };
+  const input = typed.map((text) => (/^\$[A-Z]+$/.test(text) ? `"${text}"` : `'${text}'`)).join("'\\n'");
+  const piped = `printf ${input} | ${command.replace(/ -ask=(\w+)(.*)/s, "$2 $1=-")}`;
+  return { command: piped, output, exitCode: Number(exitCode ?? 0) };
 }

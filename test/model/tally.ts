@@ -18,6 +18,8 @@ const CASES = [
   "a secret that was read from a follower is due",
   "a reader of a follower is found from the source",
   "the approvals webhook is notified",
+  "an invitation is accepted",
+  "an invitation ends with its inviter's authority",
 ] as const;
 
 export class Tally {

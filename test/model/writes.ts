@@ -35,6 +35,9 @@ export const WRITES = {
 export const OTHER_WRITES: readonly string[] = [
   "auth/approle/login",
   "auth/userpass/login/:username",
+  "identity/invitation/:name",
+  "identity/invitation/:name/accept",
+  "identity/password",
   "sys/approvals/run",
   "sys/batch-write",
   "sys/namespaces/*path",

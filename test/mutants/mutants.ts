@@ -8,6 +8,7 @@ import { CONTROLLER_MUTANTS } from "./controller-mutants.ts";
 import { CORE_MUTANTS } from "./core-mutants.ts";
 import { DELIVERY_MUTANTS } from "./delivery-mutants.ts";
 import { DRIVER_MUTANTS } from "./driver-mutants.ts";
+import { INVITATION_MUTANTS } from "./invitation-mutants.ts";
 import { KEY_FILTER_MUTANTS } from "./key-filter-mutants.ts";
 import { LOGIN_MUTANTS } from "./login-mutants.ts";
 import { MOVED_MUTANTS } from "./moved-mutants.ts";
@@ -35,6 +36,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BRIDGE_MUTANTS,
   ...MOVED_MUTANTS,
   ...LOGIN_MUTANTS,
+  ...INVITATION_MUTANTS,
   ...CONTROLLER_MUTANTS,
   ...DELIVERY_MUTANTS,
   ...CLIENT_MUTANTS,

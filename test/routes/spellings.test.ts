@@ -32,6 +32,8 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   /^azure\/roles\/|^gcp\/(roleset|(static|impersonated)-account)\//,
   // The sample's name is taken by a mount.
   /^sys\/namespaces\//,
+  // The sample's name is taken by an entity.
+  /^identity\/invitation\//,
   // This route only explains the paths of version 2.
   /^kv2\/\*path$/,
 ];

@@ -8,6 +8,7 @@ import { BRIDGE_COMMANDS } from "./commands/bridge/group.ts";
 import { KV_COMMANDS } from "./commands/kv/group.ts";
 import { NAMESPACE_COMMANDS } from "./commands/namespace/group.ts";
 import { RAFT_COMMANDS } from "./commands/operator/raft/group.ts";
+import { INVITE_COMMANDS } from "./commands/people/group.ts";
 import { POLICY_COMMANDS } from "./commands/policy/group.ts";
 import { ROLLOUT_COMMANDS } from "./commands/rollout/group.ts";
 
@@ -48,6 +49,10 @@ export const COMMANDS: Commands = {
   import: {
     summary: "Copy from Vault, OpenBao or a file",
     load: async () => (await import("./commands/transfer-command.ts")).transferCommand("import"),
+  },
+  invite: {
+    summary: "Invite a person with a one-time link",
+    load: async () => (await import("./commands/people/invite.ts")).invitePerson,
   },
   list: { summary: "List the names below a path", load: async () => (await import("./commands/list.ts")).list },
   login: {
@@ -196,6 +201,7 @@ export const COMMANDS: Commands = {
     summary: "Show a ceremony live",
     load: async () => (await import("./commands/ceremony/watch.ts")).ceremonyWatch,
   },
+  ...INVITE_COMMANDS,
   "kubernetes adopt": {
     summary: "Copy unmanaged Secrets into KV",
     load: async () => (await import("./commands/kubernetes/adopt.ts")).kubernetesAdopt,
@@ -310,6 +316,10 @@ export const COMMANDS: Commands = {
   "operator validate-config": {
     summary: "Check a server's configuration",
     load: async () => (await import("./commands/operator/validate-config.ts")).operatorValidateConfig,
+  },
+  "password change": {
+    summary: "Change your own password",
+    load: async () => (await import("./commands/people/password.ts")).passwordChange,
   },
   "pki health-check": {
     summary: "Check a PKI mount for problems",

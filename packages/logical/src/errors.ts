@@ -5,6 +5,7 @@ import { LogicalError } from "@strongroom/runtime";
 export type RefusalSubcode =
   | "approvals_missing"
   | "extension_not_allowed"
+  | "no_password_login"
   | "object_changed"
   | "older_cluster"
   | `request_${"done" | "refused" | "withdrawn"}`

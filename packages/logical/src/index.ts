@@ -151,6 +151,7 @@ export { creatorEntities } from "./origin.ts";
 export type { FailedOutcome } from "./outside-change.ts";
 export { OutsideChange } from "./outside-change.ts";
 export { flatMapPaced } from "./paced.ts";
+export type { PasswordHooks } from "./password-hooks.ts";
 export { asRefusal, readPemField } from "./pem-field.ts";
 export { canonicalPolicyName, MAX_POLICY_NAME_LENGTH, policyNameOf } from "./policy-name.ts";
 export type { PasswordHasher, PrepareContext } from "./prepare.ts";

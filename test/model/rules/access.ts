@@ -3,7 +3,7 @@
 import type { Access } from "../ways.ts";
 import { ancestorsOf, gatekeepersOf, hasLapsed, isSamePerson, policiesOf, rulesOf } from "./origin.ts";
 import { type Capability, denies, gates, grants } from "./policy.ts";
-import type { Entity, Notices, Parcel, Standing, State, Token } from "./state.ts";
+import type { Entity, Invitation, Notices, Parcel, Standing, State, Token } from "./state.ts";
 
 export const REASONS = [
   "the server is sealed",
@@ -119,6 +119,15 @@ export function isApprover({ groups }: State, approver: Token, requester: Token)
 export function endOfNotices(state: State, notices: Notices): Reason | undefined {
   if (notices.isCutOff) return "the owner's access was ended";
   return hasLapsed(state, notices) ? "the membership has ended" : undefined;
+}
+
+/** A link works while its inviter could still make it. */
+export function endOfInvitation(state: State, invitation: Invitation): string | undefined {
+  const { namespace, held } = limitsOfStanding(state, invitation);
+  const mayInvite = held.every((names) =>
+    grants(rulesOf(state, names), "update", invitation.path.slice(namespace.length)),
+  );
+  return endOfStanding(state, invitation) ?? (mayInvite ? undefined : "the inviter has lost the right");
 }
 
 function lackOfApproval(state: State, { approval }: Access, requester: Token): Reason | undefined {

@@ -81,6 +81,12 @@ export interface Standing extends Bound {
   isCutOff: boolean;
 }
 
+/** The link of a guest. Like standing access, it outlives the token that has made it. */
+export interface Invitation extends Standing {
+  readonly name: string;
+  readonly secret: string;
+}
+
 /** A wrapped response. Its access was decided when it was wrapped; from then on its wrapping token is the permission. */
 export interface Parcel extends Bound {
   readonly kind: "parcel";
@@ -156,6 +162,8 @@ export class State {
   /** The latest wrapped response. */
   parcel: Parcel | undefined;
   notices: Notices | undefined;
+  /** The latest invitation, until it is accepted or withdrawn. */
+  invitation: Invitation | undefined;
   readonly known: Knowledge[] = [];
   /** By path. */
   readonly standing = new Map<string, Standing>();

@@ -10,6 +10,7 @@ import { LOCK_STEPS, SEAL_STEPS } from "./closures.ts";
 import { CLUSTER_STEPS, WAIT } from "./cluster.ts";
 import { COPY_STEPS } from "./copies.ts";
 import { CREATION_STEPS } from "./created-tokens.ts";
+import { INVITATION_STEPS } from "./invitations.ts";
 import { LEASE_STEPS } from "./leases.ts";
 import { MEMBERSHIP_STEPS } from "./memberships.ts";
 import { MERGE_STEPS } from "./merges.ts";
@@ -47,6 +48,12 @@ const MORE_TIME: Group = [WAIT];
 const WITHDRAWALS = [POLICY_STEPS, PEOPLE_STEPS, REVOCATION_STEPS, LOCK_STEPS, SEAL_STEPS];
 const DELEGATIONS = [WEBHOOK_STEPS, REFERENCE_STEPS];
 
+/** The seeds that end in 8 take these in turn. */
+const INVITING: readonly (readonly Group[])[] = [
+  [INVITATION_STEPS, OFFBOARDING_STEPS, PEOPLE_STEPS, REVOCATION_STEPS, CREATION_STEPS],
+  [INVITATION_STEPS, MEMBERSHIP_STEPS, CREATION_STEPS, LEASE_STEPS, MORE_TIME],
+];
+
 const THEMES: Readonly<Record<string, readonly Group[]>> = {
   reads: [...WITHDRAWALS, READ_STEPS, COPY_STEPS, SNAPSHOT_STEPS, WRAPPING_STEPS, WATCH_STEPS],
   delegations: [...WITHDRAWALS, ...DELEGATIONS, LINK_STEPS, STANDING_STEPS, MORE_TIME],
@@ -61,6 +68,8 @@ const THEMES: Readonly<Record<string, readonly Group[]>> = {
 export function mixOf(seed: number): Mix {
   const random = new SeededRandom(seed);
   const themes = Object.values(THEMES);
+  const inviting = seed % 10 === 8 ? INVITING[Math.floor(seed / 10) % INVITING.length] : undefined;
+  if (inviting) return { theme: inviting, groups: inviting, kinds: [...ALWAYS, ...inviting.flat()] };
   const theme = themes[seed % themes.length] ?? [];
   const groups = [...new Set(themes.flat())].filter((group) => theme.includes(group) || random.chance(GUEST_PERCENT));
   const kinds = groups.flat().filter(({ withdraws }) => !withdraws || random.chance(WITHDRAWAL_PERCENT));

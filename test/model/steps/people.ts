@@ -123,6 +123,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
       const names = { path: "userpass" };
       await world.cluster.sweepDuring(administer(world, "auth method", { action: "delete", names }));
       endAccess(world, ({ user }) => user !== undefined);
+      world.state.invitation = undefined;
       for (const user of USERS) world.state.entities.delete(user);
       await administer(world, "auth method", { names, body: { type: "userpass" } });
       for (const user of USERS) await writeUser(world, user, ["p1"]);

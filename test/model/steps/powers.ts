@@ -16,7 +16,11 @@ const POWERS = {
   "any token": () => [{ pattern: "auth/token/create", capabilities: ["update", "sudo"] }],
   orphans: () => updating("orphan", ""),
   "token roles": () => updating("token of a role", "*"),
-  "secret IDs": () => updating("secret ID", "ci"),
+  "secret IDs and invitations": () => [
+    ...updating("secret ID", "ci"),
+    { pattern: "identity/invitation/*", capabilities: ["update"] },
+    { pattern: "auth/userpass/users/guest-*", capabilities: ["create", "update"] },
+  ],
   leases: (world) => [inPlace(world, "leased/creds/*", ["read"])],
   delegations: (world) => DELEGATIONS.map((each) => inPlace(world, each, ["create", "update", "sudo"])),
   notices: () => [{ pattern: "sys/approvals/webhook", capabilities: ["update", "sudo"] }],

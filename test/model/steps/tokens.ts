@@ -77,7 +77,7 @@ export function keep(
 /** Revokes the tokens that match, and cuts off the links, webhooks and references that any such token has written. */
 export function endAccess({ state }: World, matches: (token: Token) => boolean): void {
   for (const token of state.tokens) token.isRevoked ||= matches(token);
-  for (const standing of state.standing.values()) standing.isCutOff ||= matches(standing.owner);
+  for (const each of [...state.standing.values(), state.invitation]) if (each) each.isCutOff ||= matches(each.owner);
 }
 
 export function isLiveService(world: World, slot: string): boolean {
@@ -134,12 +134,12 @@ export const REVOCATION_STEPS: readonly StepKind[] = [
     args: { user: USER },
     applies: hasEntity,
     async run(world, { user }) {
-      const { entities, tokens, standing } = world.state;
+      const { entities, tokens, standing, invitation } = world.state;
       const entity = entities.get(user);
       await world.operate("update", `${world.home}auth/token/revoke-batch`, { entity_id: entity?.id });
       for (const token of tokens) token.isRevoked ||= token.entity === entity && token.type === "batch";
-      for (const each of standing.values())
-        each.isCutOff ||= ancestorsOf(each.owner).some((one) => one.entity === entity);
+      for (const each of [...standing.values(), invitation])
+        if (each) each.isCutOff ||= ancestorsOf(each.owner).some((one) => one.entity === entity);
     },
   }),
 ];

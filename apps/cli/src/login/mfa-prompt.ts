@@ -17,14 +17,25 @@ interface Requirement {
 
 const ATTEMPTS = 3;
 
-/** Returns the response with the token; `body` itself if the login is complete. Throws `LocalError` and `RemoteError`. */
-export async function completeLogin(context: Context, api: ServerApi, body: ApiBody): Promise<ApiBody> {
+/**
+ * Returns the response with the token; `body` itself if the login is complete. The first attempt uses the codes of `known`, by the
+ * ID of their method. Throws `LocalError` and `RemoteError`.
+ */
+export async function completeLogin(
+  context: Context,
+  api: ServerApi,
+  body: ApiBody,
+  known: ReadonlyMap<string, string> = new Map(),
+): Promise<ApiBody> {
   const requirement = body.auth?.["mfa_requirement"] as Requirement | null | undefined;
   if (requirement == null) return body;
   const { mfa_request_id: id, mfa_constraints: constraints } = requirement;
   const methods = new Map<string, Method>();
   for (const [name, { any }] of Object.entries(constraints)) {
-    const method = any.find((each) => methods.has(each.id)) ?? any.find((each) => each.uses_passcode) ?? any[0];
+    const method =
+      any.find((each) => methods.has(each.id) || known.has(each.id)) ??
+      any.find((each) => each.uses_passcode) ??
+      any[0];
     if (method === undefined) {
       throw new LocalError(`The login needs a method of ${name}, which has none.`);
     }
@@ -34,7 +45,10 @@ export async function completeLogin(context: Context, api: ServerApi, body: ApiB
   const hasOnlyCodes = [...methods.values()].every((method) => method.uses_passcode);
   for (let attempt = 1; ; attempt++) {
     const payload: Record<string, readonly string[]> = {};
-    for (const method of methods.values()) payload[method.id] = await codesFor(context, method);
+    for (const method of methods.values()) {
+      const code = attempt === 1 ? known.get(method.id) : undefined;
+      payload[method.id] = code === undefined ? await codesFor(context, method) : [code];
+    }
     const request = { mfa_request_id: id, mfa_payload: payload };
     try {
       return (await api.call({ method: "POST", path: "sys/mfa/validate", body: JSON.stringify(request) })).json ?? {};

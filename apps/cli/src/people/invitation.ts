@@ -34,6 +34,7 @@ export interface NewInvitation extends Invitation {
   readonly replaced: boolean;
   /** True if the auth method lets its users change their passwords. */
   readonly password_change: boolean;
+  readonly warnings: readonly string[] | null;
 }
 
 /** The parts of a link. */
@@ -66,7 +67,7 @@ export async function invite(api: Api, { name, address, ttl, ...wish }: Invitati
   });
   const { link_path: path, secret: _secret, ...data } = json?.data ?? {};
   const base = `${address.origin}${trimEnd(address.pathname, "/")}`;
-  return { ...(data as unknown as NewInvitation), link: base + String(path) };
+  return { ...(data as unknown as NewInvitation), link: base + String(path), warnings: json?.warnings ?? null };
 }
 
 /** Throws `LocalError` for a name that would lead to another route. */

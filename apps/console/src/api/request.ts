@@ -38,10 +38,13 @@ export class ApiError extends Error {
   readonly body: Json;
   /** The server's stable code. Empty if the node is of a release before 0.4.0, or did not answer. */
   readonly code: string;
+  /** Tells apart errors with one code. Empty for most. */
+  readonly subcode: string;
 
-  constructor(message: string, status: number, { operation, path }: Call, body: Json = null, code = "") {
+  constructor(message: string, status: number, { operation, path }: Call, body: Json = null, code = "", subcode = "") {
     super(message);
     this.code = code;
+    this.subcode = subcode;
     this.status = status;
     this.call = { operation, path };
     this.body = body;
@@ -122,6 +125,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
     call,
     parsed,
     response.headers.get("strongroom-code") ?? "",
+    response.headers.get("strongroom-subcode") ?? "",
   );
 }
 

@@ -3,7 +3,7 @@ import { currentNamespace } from "../api/location.ts";
 import { queries } from "../api/queries.ts";
 import { hasStatus, read, refusals, request } from "../api/request.ts";
 import { RULES_PATH } from "../api/rules.ts";
-import { type EndReason, type Session, sessions } from "./store.ts";
+import { type EndReason, type LoginWay, type Session, sessions } from "./store.ts";
 
 export const IDLE_MS: number = 15 * 60_000;
 /** Activity is passed to the other tabs at most this often. */
@@ -51,7 +51,7 @@ export interface Login {
 }
 
 /** Starts a session with a token that was pasted, or that `login` has issued. Throws `ApiError` if the node does not accept it, and `Error` if it would be used up. */
-export async function begin(token: string, login?: Login): Promise<void> {
+export async function begin(token: string, login?: Login, way?: LoginWay): Promise<void> {
   const namespace = currentNamespace();
   // A token without the default policy cannot look itself up.
   const facts = await read<TokenFacts>("auth/token/lookup-self", { token }).catch(() => undefined);
@@ -73,6 +73,7 @@ export async function begin(token: string, login?: Login): Promise<void> {
     identity: entityId || facts?.accessor || token,
     entityId,
     isOwned: login !== undefined,
+    way,
     activeAtMs: Date.now(),
     ...(lifetime ?? { expiresAtMs: null, renewAtMs: null }),
   });

@@ -4,6 +4,12 @@
  */
 import { useSyncExternalStore } from "react";
 
+/** The method of a login, and the path of its mount below `auth/`. */
+export interface LoginWay {
+  readonly method: string;
+  readonly mount: string;
+}
+
 export interface Session {
   readonly token: string;
   /** The token's own namespace, or that of the login if the token can read neither itself nor its rules. */
@@ -15,6 +21,7 @@ export interface Session {
   readonly entityId: string;
   /** True if the console obtained the token, and so ends its use at the end. */
   readonly isOwned: boolean;
+  readonly way?: LoginWay | undefined;
   readonly expiresAtMs: number | null;
   /** When the token should next be renewed; null if it cannot be. */
   readonly renewAtMs: number | null;
@@ -34,6 +41,8 @@ class SessionStore {
   current: Session | undefined = JSON.parse(sessionStorage.getItem(KEY) ?? "null") ?? undefined;
   /** Why the last session has ended. */
   ended: EndReason | undefined;
+  /** The way of the last session, which the login page offers first. */
+  lastWay: LoginWay | undefined;
 
   constructor() {
     this.#channel.onmessage = ({ data }: MessageEvent<Message>) => {
@@ -76,6 +85,7 @@ class SessionStore {
 
   #drop(reason: EndReason): void {
     sessionStorage.removeItem(KEY);
+    if (this.current !== undefined) this.lastWay = this.current.way;
     [this.current, this.ended] = [undefined, reason];
     for (const listener of this.#listeners) listener();
   }

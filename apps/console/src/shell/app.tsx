@@ -33,7 +33,7 @@ export function App(): ReactNode {
   const session = useSession();
   const namespace = useNamespace();
   const isOpen = status.data?.sealed === false;
-  const hasSidebar = isOpen && session !== undefined;
+  const hasSidebar = isOpen && session !== undefined && name !== "invitation";
   const main = useRef<HTMLElement>(null);
 
   const isServing = isOpen && !status.isError;
@@ -52,6 +52,7 @@ export function App(): ReactNode {
     if (status.data === undefined) return status.errorUpdateCount > 0 ? <Disconnected /> : <Loading />;
     if (name === "ceremony") return view;
     if (!isOpen) return name === "" ? <Redirect to="/ceremony" replace /> : <Closed status={status.data} />;
+    if (name === "invitation") return view;
     if (session === undefined || location.endsWith("/oidc/callback")) return <LoginPage />;
     // A start page without a namespace would show a tenant nothing.
     const home = namespace || session.namespace;
@@ -63,8 +64,8 @@ export function App(): ReactNode {
 
   // The ceremony room keeps new shares on screen while the node opens or a login ends, so its place in the tree is fixed.
   // The login page keeps a provider's error or a second factor while it returns to the address where the login began.
-  const key =
-    name === "ceremony" ? name : session === undefined ? "login" : JSON.stringify([name, session.token, namespace]);
+  const isFixed = name === "ceremony" || name === "invitation";
+  const key = isFixed ? name : session === undefined ? "login" : JSON.stringify([name, session.token, namespace]);
   return (
     <ApprovalOffer value={AskForApproval}>
       <div className={hasSidebar ? "shell" : "plain"}>

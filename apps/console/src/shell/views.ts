@@ -18,6 +18,7 @@ export const VIEWS: ReadonlyMap<string, View> = new Map([
   ["setup", lazy(() => import("../pages/setup/page.tsx"))],
   ["access", lazy(() => import("../pages/access/page.tsx"))],
   ["people", lazy(() => import("../pages/people/page.tsx"))],
+  ["invitation", lazy(() => import("../pages/invitation/page.tsx"))],
   ["incident", lazy(() => import("../pages/incident/page.tsx"))],
   ["audit", lazy(() => import("../pages/audit/page.tsx"))],
   ["ceremony", lazy(() => import("../pages/ceremony/page.tsx"))],

@@ -54,10 +54,13 @@ export class Lockout {
 
   /** Throws `LogicalError` permission_denied while the name is locked out, whatever the password. */
   check(): void {
-    if (this.#settings.disabled) return;
+    if (this.isLocked()) throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+  }
+
+  isLocked(): boolean {
+    if (this.#settings.disabled) return false;
     const failures = this.#failures();
-    if (failures === undefined || failures.count < this.#settings.thresholdCount) return;
-    throw new LogicalError("permission_denied", "permission denied", { fromState: true });
+    return failures !== undefined && failures.count >= this.#settings.thresholdCount;
   }
 
   /** Records a wrong password. */

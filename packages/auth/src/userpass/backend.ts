@@ -13,6 +13,7 @@ import { lockedNames, unlock } from "../common/lockout.ts";
 import { roleHooks } from "../common/login-roles.ts";
 import { grantOf, hasPolicies } from "../common/token-settings.ts";
 import { USERPASS_BRIDGE } from "./bridge.ts";
+import { USERPASS_PASSWORDS } from "./passwords.ts";
 import { pathLogin } from "./path-login.ts";
 import { pathUserPassword, pathUserPolicies } from "./path-user-password.ts";
 import { pathUsers, pathUsersList } from "./path-users.ts";
@@ -35,6 +36,7 @@ const userpass: Backend = defineBackend({
     const name = metadata.get("username")?.toLowerCase();
     return name ? { rolePath: `users/${name}`, internal: { name } } : { internal: undefined };
   },
+  passwords: USERPASS_PASSWORDS,
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),
   lockedNames,

@@ -9,6 +9,7 @@ import {
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
+  type NeedResponse,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
@@ -19,7 +20,7 @@ import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
 import { boundCidrs, grantOf } from "../common/token-settings.ts";
 import { type Verdict, verdictOfOldServer } from "./bridge.ts";
-import { USERS } from "./user-row.ts";
+import { USERS, type UserRow } from "./user-row.ts";
 
 const FIELDS = {
   username: { type: "string", description: "The user's name." },
@@ -27,7 +28,7 @@ const FIELDS = {
 } as const satisfies FieldSchemas;
 
 /** The hash that the password was compared with, and the result. */
-interface Compared {
+export interface Compared {
   readonly hash: string | undefined;
   readonly right: boolean;
   /** Replaces the result if the old server was asked. */
@@ -54,7 +55,7 @@ export const pathLogin: PathDefinition = definePath({
 });
 
 /** Wipes `password`. Throws `LogicalError` for a locked-out name before any hashing. */
-async function compare(
+export async function compare(
   context: PrepareContext,
   request: LogicalRequest,
   name: string,
@@ -71,8 +72,12 @@ async function compare(
   }
 }
 
-function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
-  const { hash, right, verdict } = context.prepared as Compared;
+/** Returns undefined for a wrong password, which it counts towards the lockout. */
+export function verifiedUser(
+  context: RequestContext,
+  name: string,
+  { hash, right, verdict }: Compared,
+): UserRow | NeedResponse | undefined {
   const user = USERS.read(context.storage, name);
   if (user?.passwordHash !== hash) return NEEDS_PREPARE;
   if (verdict !== undefined && bridgeTo(context, user?.imported?.from) === undefined) return NEEDS_PREPARE;
@@ -81,9 +86,17 @@ function login(context: RequestContext, { remoteAddress }: LogicalRequest, name:
   if (user !== undefined && verdict?.change) USERS.write(context.storage, name, { ...user, ...verdict.change });
   if (user === undefined || !(verdict?.right ?? right)) {
     lockout.failed(context.storage);
-    return { kind: "refusal", error: new LogicalError("invalid_request", "invalid username or password") };
+    return undefined;
   }
   lockout.succeeded(context.storage);
+  return user;
+}
+
+function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
+  const user = verifiedUser(context, name, context.prepared as Compared);
+  if (user === undefined)
+    return { kind: "refusal", error: new LogicalError("invalid_request", "invalid username or password") };
+  if ("kind" in user) return user;
   const metadata = new Map([["username", name]]);
   const grant = grantOf(user.token, { displayName: name, aliasName: name, metadata, internal: { name } });
   return {

@@ -7,6 +7,8 @@ export interface UserRow {
   /** argon2id in the PHC format, or bcrypt. Empty: the user cannot log in yet. */
   readonly passwordHash: string;
   readonly token: TokenSettings;
+  /** Present from an invitation until a password is set. */
+  readonly invited?: true;
   /** Present from an import until a password is set here. */
   readonly imported?: {
     readonly from: string;

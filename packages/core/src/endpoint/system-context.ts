@@ -93,7 +93,7 @@ export class SystemContext implements RequestContext {
   }
 
   /** The same context, where the router knows it only as an engine's. */
-  static of(context: RequestContext | PrepareContext): SystemContext {
+  static of<C extends RequestContext | PrepareContext>(context: C): SystemContext & C {
     assert(context instanceof SystemContext, "an endpoint of the server's own runs in its own context");
     return context;
   }

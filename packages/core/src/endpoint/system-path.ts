@@ -17,6 +17,7 @@ import {
   type OperationDefinition,
   type PathAccess,
   type PathDefinition,
+  type PrepareContext,
   type TouchContext,
 } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
@@ -105,6 +106,8 @@ export interface SystemPath extends SystemAccess {
 /** What a handler gets that runs without a transaction. */
 type EffectContext = Omit<SystemContext, "transaction">;
 
+type Preparing = Pick<PrepareContext, "deadlineMs" | "kdf" | "signal">;
+
 /** What the functions of a declared effect get. */
 export interface SystemTouchContext extends TouchContext {
   readonly transaction: Transaction;
@@ -120,7 +123,7 @@ export interface SystemOperation<S extends FieldSchemas, Context> {
   /** A list whose handler also serves scans; see `isScan`. */
   readonly scans?: true;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
-  prepare?(context: Context, fields: Fields<S>): Promise<unknown>;
+  prepare?(context: Context & Preparing, fields: Fields<S>, request: LogicalRequest): Promise<unknown>;
   /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`. */
   readonly preparesOnDemand?: true;
   /** `request` has the body and the query as they were sent, for the few endpoints whose fields do not describe them. */
@@ -201,7 +204,7 @@ function forRouter<S extends FieldSchemas>(operation: SystemOperation<S, SystemC
     ...(operation.writes && { writes: operation.writes }),
     ...(operation.preparesOnDemand && { preparesOnDemand: true }),
     ...(operation.prepare && {
-      prepare: async (context, _request, fields) => operation.prepare?.(SystemContext.of(context), fields),
+      prepare: async (context, request, fields) => operation.prepare?.(SystemContext.of(context), fields, request),
     }),
     handler: (context, request, fields) => operation.handler(SystemContext.of(context), fields, request),
   };

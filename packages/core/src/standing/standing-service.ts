@@ -2,7 +2,6 @@
 import { NamespaceSealedError } from "@strongroom/barrier";
 import {
   type Delegation,
-  type Mandate,
   type Operation,
   type Origin,
   refused,
@@ -22,8 +21,9 @@ import { findMount } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import { ORIGINS } from "../node/cluster-view.ts";
 import type { TokenEntry } from "../token/token-entry.ts";
+import type { Mode } from "../token/token-store.ts";
 import { delegate } from "./delegate.ts";
-import { type Bound, type MandateParts, mandateOf } from "./mandate.ts";
+import { type Bound, type BoundMandate, type MandateParts, mandateOf } from "./mandate.ts";
 import { CUT_OFF } from "./owner-check.ts";
 
 /** Stands for the grantor of a webhook that is stopped before it had one. */
@@ -91,8 +91,8 @@ export class StandingService {
     return this.#parts.clusterVersion.of(tx) < ORIGINS ? undefined : await delegate(this.#parts, tx, token, origin);
   }
 
-  mandateOf(tx: Transaction, delegation: Delegation | undefined): Mandate {
-    return mandateOf(this.#parts, tx, delegation, "read");
+  mandateOf(tx: Transaction, delegation: Delegation | undefined, mode: Mode = "read"): BoundMandate {
+    return mandateOf(this.#parts, tx, delegation, mode);
   }
 
   /** Stops a link or a webhook until a token adopts it. Returns false if there is none at `path`. Throws `LogicalError`. */

@@ -1,5 +1,8 @@
 /** The endpoints below `identity/`. */
 import type { CoreServices, SystemPath } from "@strongroom/core/endpoint";
+import { acceptInvitationPaths } from "../people/accept-invitation.ts";
+import { invitationPaths } from "../people/invitation.ts";
+import { ownPasswordPath } from "../people/own-password.ts";
 import { entityPaths } from "./entity.ts";
 import { entityAliasPaths } from "./entity-alias.ts";
 import { entityMergePath } from "./entity-merge.ts";
@@ -25,10 +28,13 @@ export function identityPaths(
     | "clusterVersion"
     | "dependencies"
     | "identities"
+    | "leases"
     | "mounts"
     | "namespaceKeys"
     | "namespaces"
     | "policies"
+    | "standing"
+    | "tokens"
   >,
 ): readonly SystemPath[] {
   const makers = [
@@ -38,6 +44,9 @@ export function identityPaths(
     groupPaths,
     groupAliasPaths,
     importIdentityPaths,
+    invitationPaths,
+    acceptInvitationPaths,
+    ownPasswordPath,
     membershipPath,
     mfaMethodPaths,
     mfaTotpPaths,

@@ -155,16 +155,24 @@ async function generate(
   }
   const secret = entropy.bytes(method.keyBytes);
   mfa.setSecret(transaction, method, entityId, secret);
-  const url = writeOtpauthUrl({ ...method, secret, accountName: labelOf(services, context, entityId) });
-  const barcode = method.qrPixels === 0 ? "" : (await qrImage(url, method.qrPixels)).toString("base64");
-  return { kind: "data", data: { barcode, url } };
+  return { kind: "data", data: await shownKey(method, secret, labelOf(services, context, entityId)) };
+}
+
+/** Returns a key as authenticator apps read it: the URL, and its QR code as a PNG image in base64. */
+export async function shownKey(
+  method: TotpMethod,
+  secret: Uint8Array,
+  label: string,
+): Promise<{ readonly barcode: string; readonly url: string }> {
+  const accountName = Array.from(label.toWellFormed()).slice(0, LABEL_CHARACTERS).join("");
+  const url = writeOtpauthUrl({ ...method, secret, accountName });
+  return { barcode: method.qrPixels === 0 ? "" : (await qrImage(url, method.qrPixels)).toString("base64"), url };
 }
 
 /** Returns the name under which an authenticator app lists the entity's codes. */
 function labelOf(services: Services, { transaction: tx, namespace }: SystemContext, entityId: string): string {
   const entity = services.identities.entities.get(tx, entityId);
-  const name = entity === undefined ? entityId : personOf(authMountsOf({ services, tx }, namespace), entity);
-  return Array.from(name.toWellFormed()).slice(0, LABEL_CHARACTERS).join("");
+  return entity === undefined ? entityId : personOf(authMountsOf({ services, tx }, namespace), entity);
 }
 
 /** The method may be that of an ancestor, whose enforcement applies here. Throws `LogicalError` if there is none. */

@@ -5,6 +5,7 @@ import { isEntityId, resolveClient } from "../clients/resolve-client.ts";
 import { unrecordedLeases } from "./held-leases.ts";
 import type { History } from "./history.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
+import { reportInvitations } from "./invitations.ts";
 import { reportCredentials } from "./issued-credentials.ts";
 import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
@@ -47,6 +48,8 @@ export async function reportRemains(
   for (const { kind, namespace, path, state } of holdings.standing) {
     if (state !== "stopped") report.problems.add(`the ${kind} ${report.pathOf(namespace, path)} is not stopped`);
   }
+  for (const path of await reportInvitations(run, history?.client ?? target.client, holdings.namespaces))
+    report.problems.add(`the link of ${path} still works: withdraw the invitation`);
   for (const secret of await secretsOf(run, history, holdings)) {
     const { path, isDue, rotatePath, obstacle } = secret;
     const detail = rotated?.has(path) ? "the rotation has not replaced these keys" : obstacle;

@@ -13,6 +13,7 @@ import { endHoldings, endLogins, heldBy } from "./end-access.ts";
 import { type HeldLease, strayLeases } from "./held-leases.ts";
 import { History } from "./history.ts";
 import { type Holdings, holdingsOf, ownerTest } from "./holdings.ts";
+import { reportInvitations } from "./invitations.ts";
 import { type CredentialWish, settleCredentials } from "./issued-credentials.ts";
 import type { Offboarding } from "./offboarding.ts";
 import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
@@ -53,6 +54,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
   if (isSelf) report.problems.add("the client has the token of this request");
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
+  await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
   return report.response(target, { isPlan: true });
 }

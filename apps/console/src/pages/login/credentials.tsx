@@ -8,6 +8,7 @@ import { Form, Segments, TextField } from "../../components/form.tsx";
 import { Failure } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
+import { type LoginWay, sessions } from "../../session/store.ts";
 import { type Auth, logInWithPassword, startOidc, type Wrapping, wrappingOf } from "./methods.ts";
 
 const METHODS = { token: "Token", userpass: "Password", ldap: "LDAP", oidc: "OIDC" };
@@ -15,25 +16,24 @@ type Method = keyof typeof METHODS;
 
 const isMethod = (name: string | undefined): name is Method => Object.hasOwn(METHODS, name ?? "");
 
-/** The method of this page's last login. */
-let lastMethod = "";
-
 interface CredentialsProps {
-  readonly accept: (auth: Auth) => Promise<void>;
+  readonly accept: (auth: Auth, way: LoginWay) => Promise<void>;
   readonly onWrapping: (wrapping: Wrapping) => void;
 }
 
 /** The first step of a login. It starts with the method of the parameter `with`, the last one, or the first public one. */
 export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode {
   const listed = useMounts().data?.logins ?? [];
-  const [chosen, setChosen] = useState<string>(useParameter("with") || lastMethod);
+  const [chosen, setChosen] = useState<string>(useParameter("with") || (sessions.lastWay?.method ?? ""));
   const method = [chosen, ...listed.map(({ type }) => type)].find(isMethod) ?? "token";
   const [typed, setTyped] = useState({ secret: "", username: "", role: "", mount: "", namespace: useNamespace() });
   const input = (name: keyof typeof typed) => ({
     value: typed[name],
     onChange: (value: string) => setTyped({ ...typed, [name]: value }),
   });
-  const usualMount = listed.find(({ type }) => type === method)?.path.slice("auth/".length, -1) ?? method;
+  const lastMount = sessions.lastWay?.method === method ? sessions.lastWay.mount : undefined;
+  const listedMount = listed.find(({ type }) => type === method)?.path.slice("auth/".length, -1);
+  const usualMount = lastMount ?? listedMount ?? method;
 
   const login = useMutation({
     mutationFn: async () => {
@@ -41,9 +41,9 @@ export function Credentials({ accept, onWrapping }: CredentialsProps): ReactNode
       query.set("namespace", typed.namespace.trim());
       goTo(`${location.pathname.slice(BASE.length)}?${query}`, { replace: true });
       const mount = typed.mount.split("/").filter(Boolean).join("/") || usualMount;
-      lastMethod = method;
       if (method === "token") await logInWithToken(typed.secret.trim(), onWrapping);
-      else if (method !== "oidc") await accept(await logInWithPassword({ ...typed, mount, password: typed.secret }));
+      else if (method !== "oidc")
+        await accept(await logInWithPassword({ ...typed, mount, password: typed.secret }), { method, mount });
       // Leaving the page would lose the drafts. The other tab passes its login to this one.
       else if (hasDrafts()) window.open(inNamespace(`${BASE}/login?with=oidc`), "_blank", "noopener");
       else await startOidc(mount, typed.role);
@@ -86,7 +86,7 @@ async function logInWithToken(token: string, onWrapping: CredentialsProps["onWra
   if (!/^[!-~]+$/.test(token)) throw invalid;
   const wrapping = await wrappingOf(token);
   if (wrapping !== undefined) return onWrapping(wrapping);
-  await begin(token).catch((error: unknown) => {
+  await begin(token, undefined, { method: "token", mount: "" }).catch((error: unknown) => {
     throw hasStatus(error, 403) ? invalid : error;
   });
 }

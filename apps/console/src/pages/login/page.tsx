@@ -7,7 +7,7 @@ import { lazy } from "../../components/lazy.tsx";
 import { Failure, Loading, Notice } from "../../components/states.tsx";
 import { hasDrafts } from "../../session/drafts.ts";
 import { begin } from "../../session/lifetime.ts";
-import { sessions } from "../../session/store.ts";
+import { type LoginWay, sessions } from "../../session/store.ts";
 import { offerAnswer } from "../setup/oidc-answer.ts";
 import { Credentials } from "./credentials.tsx";
 import { type Auth, finishOidc, type MfaRequirement, takeOidcLogin, type Wrapping } from "./methods.ts";
@@ -25,9 +25,11 @@ const ENDINGS = {
 export function LoginPage(): ReactNode {
   const [requirement, setRequirement] = useState<MfaRequirement>();
   const [wrapping, setWrapping] = useState<Wrapping>();
-  const accept = async (auth: Auth): Promise<void> => {
+  const [firstWay, setFirstWay] = useState<LoginWay>();
+  const accept = async (auth: Auth, way: LoginWay | undefined = firstWay): Promise<void> => {
+    setFirstWay(way);
     if (auth.mfa_requirement) setRequirement(auth.mfa_requirement);
-    else await begin(auth.client_token, auth);
+    else await begin(auth.client_token, auth, way);
   };
 
   const { mutate: returnFromProvider, ...oidc } = useMutation({
@@ -38,7 +40,7 @@ export function LoginPage(): ReactNode {
         offerAnswer(answer);
         throw new Error("This tab has not started that login. Log in again.");
       }
-      await accept(await finishOidc(login, answer));
+      await accept(await finishOidc(login, answer), { method: "oidc", mount: login.mount });
     },
   });
   useEffect(() => {

@@ -1,6 +1,6 @@
 /** The lists of people and of groups. */
 import type { UseQueryResult } from "@tanstack/react-query";
-import { type LucideIcon, Plus, User, Users } from "lucide-react";
+import { type LucideIcon, Plus, User, UserPlus, Users } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { goTo } from "../../api/location.ts";
 import {
@@ -26,6 +26,8 @@ import { matcher, NameList } from "../../components/name-list.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import { Empty, Loaded, Loading } from "../../components/states.tsx";
 import { type Closable, Opener } from "./dialogs.tsx";
+import { INVITATIONS, InviteDialog } from "./invite.tsx";
+import { Newcomers } from "./newcomers.tsx";
 import { create, createCommand, entityPath, groupPath, NAME_TAKEN } from "./records.ts";
 
 const GROUP_TYPES = { internal: "Chosen here", external: "From a directory" };
@@ -33,6 +35,7 @@ const GROUP_TYPES = { internal: "Chosen here", external: "From a directory" };
 export function PeopleList(): ReactNode {
   const [{ filter, limit }, setAsked] = useState({ filter: "", limit: PEOPLE_A_PAGE });
   const query = useFoundPeople(filter, { limit });
+  const { maySome } = useRules();
   const loadNames = async (name: string) =>
     (await findPeople(name, PEOPLE_A_PAGE)).items.map((each) => each.entityName);
   return (
@@ -47,15 +50,25 @@ export function PeopleList(): ReactNode {
         onMore={() => setAsked({ filter, limit: 2 * limit })}
         hrefOf={personHref}
         pathOf={entityPath}
-        none="A person appears here after the first login."
+        none="A person appears here with an invitation, or after the first login."
         detailOf={(person) => (
           <>
             <span className="muted small clipped grow">{otherLogins(person)}</span>
             {person.isDisabled && <Badge tone="warn">disabled</Badge>}
           </>
         )}
-        action={<Create kind="entity" loadNames={loadNames} />}
+        action={
+          <>
+            {maySome(`${INVITATIONS}{name}`, "update") && (
+              <Opener look="primary" icon={UserPlus} text="Invite">
+                {(onClose) => <InviteDialog onClose={onClose} />}
+              </Opener>
+            )}
+            <Create kind="entity" loadNames={loadNames} />
+          </>
+        }
       />
+      <Newcomers />
       <Command words={["list", PEOPLE_LIST]} />
     </>
   );
@@ -191,8 +204,9 @@ interface CreateProps {
 
 function Create(props: CreateProps): ReactNode {
   if (!useRules().may(`identity/${props.kind}`, "update")) return null;
+  const isGroup = props.kind === "group";
   return (
-    <Opener look="primary" icon={Plus} text={props.kind === "group" ? "New group" : "New person"}>
+    <Opener {...(isGroup && { look: "primary" })} icon={Plus} text={isGroup ? "New group" : "New person"}>
       {(onClose) => <CreateDialog {...props} onClose={onClose} />}
     </Opener>
   );

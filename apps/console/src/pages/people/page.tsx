@@ -38,7 +38,7 @@ export default function PeoplePage({ path }: SectionProps): ReactNode {
   const tabs = VIEWS.filter(({ lists }) => lists.some((list) => may(list, "list")));
   if (tabs[0] !== undefined && !tabs.includes(view)) return <Redirect to={tabs[0].href} replace />;
   return (
-    <Page title="People" lead="Each person or application that has logged in, with its groups and second factors.">
+    <Page title="People" lead="Each person or application, with its groups and second factors.">
       {tabs.length === 0 ? (
         <Empty icon={EyeOff} title="Your token cannot list people">
           It needs list on {PEOPLE_LIST}.

@@ -17,6 +17,7 @@ import { Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { Ago, Moment } from "../../components/time.tsx";
 import { extend, type TokenFacts } from "../../session/lifetime.ts";
 import { type Session, sessions, useSession } from "../../session/store.ts";
+import { OwnPassword } from "./password.tsx";
 
 const [LOOKUP, RENEW, REVOKE] = ["auth/token/lookup-self", "auth/token/renew-self", "auth/token/revoke-self"];
 
@@ -39,6 +40,7 @@ export default function TokenPage(): ReactNode {
         </Card>
       )}
       {!isBlind && may(LOOKUP, "read") && <Details session={session} />}
+      {session.entityId !== "" && <OwnPassword namespace={session.namespace} />}
       {isKnown && !isBlind && <Permissions namespace={session.namespace} />}
     </Page>
   );

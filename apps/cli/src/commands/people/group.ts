@@ -1,0 +1,16 @@
+import type { Commands } from "../../command.ts";
+
+export const INVITE_COMMANDS: Commands = {
+  "invite accept": {
+    summary: "Set your password with an invitation",
+    load: async () => (await import("./accept.ts")).inviteAccept,
+  },
+  "invite list": {
+    summary: "List the invitations not yet accepted",
+    load: async () => (await import("./invite.ts")).inviteList,
+  },
+  "invite withdraw": {
+    summary: "Withdraw an invitation",
+    load: async () => (await import("./invite.ts")).inviteWithdraw,
+  },
+};

@@ -1,0 +1,39 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { promptNewPassword } from "../../people/new-password.ts";
+
+const PATH = "identity/password";
+
+export const passwordChange: Command = defineCommand({
+  usage: "[options]",
+  description: `Changes the password with which you have logged in, and offers to end your other logins. It prompts for the old and the new password. From a pipe it reads them as two lines. A wrong old password counts towards the lockout.
+
+  strongroom password change`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    "end-other-logins": {
+      kind: "switch",
+      help: "Revoke your other logins, with the tokens and leases that they have created, and do not ask.",
+    },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const { terminal } = context;
+    const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
+    const { json } = await api.call({ method: "GET", path: PATH });
+    const count = Number(json?.data?.["other_logins"]);
+    const others = count === 1 ? "1 other login" : `${count} other logins`;
+    const old = await terminal.promptHidden("Old password (will be hidden): ");
+    const chosen = await promptNewPassword(terminal);
+    const question = `End your ${others}, and the tokens and leases created there? [y/N] `;
+    const ends =
+      flags["end-other-logins"] || (count > 0 && /^y(?:es)?$/i.test((await terminal.ask?.(question))?.trim() ?? ""));
+    const body = JSON.stringify({ old_password: old, new_password: chosen, end_other_logins: ends });
+    await api.call({ method: "POST", path: PATH, body });
+    const kept = count > 0 ? ` You still have ${others}, which -end-other-logins would end.` : "";
+    terminal.out(`Success! Your password is changed.${ends ? " Your other logins have ended." : kept}\n`);
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,118 @@
+/** Invites a person, and shows the link once. */
+import { type ReactNode, useState } from "react";
+import { useMounts } from "../../api/node.ts";
+import { useAction } from "../../api/queries.ts";
+import { ApiError, type Envelope, request, write } from "../../api/request.ts";
+import { Button } from "../../components/button.tsx";
+import { Command, CopyButton } from "../../components/copy.tsx";
+import { Dialog } from "../../components/dialog.tsx";
+import { Field, Form, SelectField, TextField } from "../../components/form.tsx";
+import { Failure, Notice } from "../../components/states.tsx";
+import { Moment } from "../../components/time.tsx";
+
+export const INVITATIONS = "identity/invitation/";
+
+export interface Invited {
+  readonly name: string;
+  readonly entity_id: string;
+  readonly expire_time: string;
+  readonly link_path: string;
+  readonly replaced: boolean;
+}
+
+interface InviteProps {
+  readonly name?: string;
+  /** The auth method of an invitation that gets a new link. */
+  readonly mount?: string;
+  readonly onInvited?: (invited: Invited) => void;
+  readonly onClose: () => void;
+}
+
+const LIFETIMES = { "1h": "1 hour", "72h": "3 days", "336h": "14 days" };
+const PASSWORD_LOGIN = {
+  type: "userpass",
+  options: { password_change: "true" },
+  config: { listing_visibility: "unauth" },
+} as const;
+
+export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): ReactNode {
+  const [name, setName] = useState(given.name ?? "");
+  const [ttl, setTtl] = useState<keyof typeof LIFETIMES>("72h");
+  const [chosen, setChosen] = useState(given.mount);
+  const logins = useMounts().data?.logins;
+  const mounts = (logins ?? []).flatMap(({ type, path }) =>
+    type === PASSWORD_LOGIN.type ? path.slice("auth/".length, -1) : [],
+  );
+  const mount = chosen ?? (mounts.length > 1 && !mounts.includes(PASSWORD_LOGIN.type) ? mounts[0] : undefined);
+  const action = useAction(
+    () => invite(name.trim(), { mount, ttl }),
+    ({ data }) => onInvited?.(data),
+  );
+  if (action.data !== undefined) return <LinkDialog response={action.data} onClose={onClose} />;
+  const flags = [...(mount ? [`-path=${mount}`] : []), ...(ttl === "72h" ? [] : [`-ttl=${ttl}`])];
+  return (
+    <Dialog title="Invite a person" onClose={onClose}>
+      <Form onSubmit={action.mutate}>
+        <p>
+          You get a link with which the person sets a password. It replaces an earlier link for the name.{" "}
+          {logins && mounts.length === 0 && "This also enables the login by password."}
+        </p>
+        <TextField label="Name" hint="The person logs in with it." required value={name} onChange={setName} />
+        <SelectField label="The link lasts" value={ttl} options={LIFETIMES} onChange={setTtl} />
+        {mounts.length > 1 && given.mount === undefined && (
+          <SelectField
+            label="Auth method"
+            value={mount ?? PASSWORD_LOGIN.type}
+            options={Object.fromEntries(mounts.map((each) => [each, each]))}
+            onChange={setChosen}
+          />
+        )}
+        <Command words={name.trim() ? ["invite", ...flags, name.trim()] : []} />
+        <Failure error={action.error} />
+        <div className="row end">
+          <Button onClick={onClose}>Cancel</Button>
+          <Button type="submit" look="primary" busy={action.isPending}>
+            Invite
+          </Button>
+        </div>
+      </Form>
+    </Dialog>
+  );
+}
+
+async function invite(name: string, body: object): Promise<Envelope<Invited>> {
+  if (name === "" || name.includes("/")) throw new Error("A name must not be empty or contain a slash.");
+  const send = () => request<Envelope<Invited>>({ operation: "update", path: INVITATIONS + name, body });
+  return await send().catch(async (error: unknown) => {
+    if (!(error instanceof ApiError) || error.subcode !== "no_password_login") throw error;
+    await write(`sys/auth/${PASSWORD_LOGIN.type}`, PASSWORD_LOGIN);
+    return await send();
+  });
+}
+
+function LinkDialog({ response, onClose }: { readonly response: Envelope<Invited>; onClose(): void }): ReactNode {
+  const { name, link_path: path, expire_time: end, replaced } = response.data;
+  const link = location.origin + path;
+  return (
+    <Dialog title={`Invitation for ${name}`} onClose={onClose}>
+      <p>
+        Send this link to {name} alone. It works once, until <Moment time={end} />, and is not shown again.{" "}
+        {replaced && "The earlier link no longer works."}
+      </p>
+      {response.warnings && <Notice tone="warn">{response.warnings.join(" ")}</Notice>}
+      <Field label="Link">
+        {(tied) => (
+          <div className="text-input">
+            <input {...tied} readOnly autoFocus value={link} onFocus={({ target }) => target.select()} />
+            <CopyButton text={link} name="the link" />
+          </div>
+        )}
+      </Field>
+      <div className="row end">
+        <Button look="primary" onClick={onClose}>
+          Done
+        </Button>
+      </div>
+    </Dialog>
+  );
+}

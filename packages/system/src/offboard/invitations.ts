@@ -1,0 +1,31 @@
+/** The invitations that a client has made. The cutoff of its offboarding ends them. */
+import { inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
+import { type Client, isCreatorOf } from "../clients/client.ts";
+import { findInvitation, INVITATION_PATH, invitedNames, stateOfInvitation } from "../people/invitation-row.ts";
+import type { Offboarding } from "./offboarding.ts";
+
+/** Lists those that have not expired, and returns the paths of those that are still open. */
+export function reportInvitations(
+  run: Offboarding,
+  client: Client,
+  namespaces: readonly Namespace[],
+): Promise<readonly string[]> {
+  return run.review(async ({ services, tx, nowMs }) => {
+    const open: string[] = [];
+    for (const namespace of namespaces.filter((each) => !isBehindSeal(each))) {
+      await tx.pacer.step();
+      for (const name of await invitedNames(inNamespace(tx, namespace, () => services.identities.rows.view(tx)))) {
+        await tx.pacer.step();
+        const found = inNamespace(tx, namespace, () => findInvitation(services, tx, name));
+        const { origin, grantor } = found?.row.delegation ?? {};
+        if (!found || !isCreatorOf(services, client, origin?.creator, ownerId(grantor ?? {}))) continue;
+        const { state } = inNamespace(tx, namespace, () => stateOfInvitation(services, tx, found, nowMs));
+        const path = run.report.pathOf(namespace, INVITATION_PATH + name);
+        if (state === "open") open.push(path);
+        if (state !== "expired")
+          run.report.grant({ kind: "invitation", name: path, state: state === "open" ? "live" : state, detail: "" });
+      }
+    }
+    return open;
+  });
+}
