@@ -29,6 +29,13 @@ export interface WatchEvent<Item> {
 /** An object, or a part of it such as `status`. */
 export type Target = ObjectName & { readonly subresource?: string };
 
+interface Deletion {
+  readonly uid?: string;
+  readonly resourceVersion?: string;
+  /** With 0, a pod is removed without a confirmation of its kubelet. */
+  readonly gracePeriodSeconds?: number;
+}
+
 const PAGE_ITEMS = 250;
 /** A page of the largest objects that etcd accepts. */
 const MAX_RESPONSE_BYTES = PAGE_ITEMS * 1536 * 1024;
@@ -63,17 +70,25 @@ export class KubeApi {
   }
 
   /** Applies a merge patch, in which null removes a member. */
-  patch<Item = KubeObject>(resource: Resource, target: Target, body: object): Promise<Item> {
-    return this.call({ method: "PATCH", path: pathOf(resource, target), body, isRepeatable: true });
+  patch<Item = KubeObject>(resource: Resource, target: Target, body: object, fieldManager?: string): Promise<Item> {
+    const query = fieldManager === undefined ? {} : { query: { fieldManager } };
+    return this.call({ method: "PATCH", path: pathOf(resource, target), ...query, body, isRepeatable: true });
   }
 
   /** Succeeds if the object is gone. With a `uid` or `resourceVersion`, only that object is deleted. */
   async delete(
     resource: Resource,
-    { uid, resourceVersion, ...target }: Target & { readonly uid?: string; readonly resourceVersion?: string },
+    { uid, resourceVersion, gracePeriodSeconds, ...target }: Target & Deletion,
   ): Promise<void> {
-    const body = { preconditions: { uid, resourceVersion } };
+    const body = { preconditions: { uid, resourceVersion }, gracePeriodSeconds };
     await this.call({ method: "DELETE", path: pathOf(resource, target), body }).catch(absent);
+  }
+
+  /** Returns all items of one consistent list. */
+  async list<Item = KubeObject>(resource: Resource, selection: Selection = {}): Promise<Item[]> {
+    const all: Item[] = [];
+    for await (const { items } of this.pages<Item>(resource, selection)) all.push(...items);
+    return all;
   }
 
   /** Yields the pages of one consistent list. */
@@ -144,7 +159,11 @@ function listCall(resource: Resource, selection: Selection, query: Readonly<Reco
   };
 }
 
-function pathOf({ apiVersion, kind, plural }: Resource, { namespace, name, subresource }: Partial<Target>): string[] {
+/** Returns the segments of an object's path. Throws `SetupError` for a name that is none. */
+export function pathOf(
+  { apiVersion, kind, plural }: Resource,
+  { namespace, name, subresource }: Partial<Target>,
+): string[] {
   // Tenants write names, and these would address the collection or its parent.
   if ([namespace, name].some((part) => part !== undefined && (/^\.{0,2}$/.test(part) || part.includes("/")))) {
     throw new SetupError(`"${name}" in the namespace "${namespace}" is not a valid name of a ${kind}`);

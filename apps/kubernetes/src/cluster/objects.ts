@@ -53,6 +53,7 @@ export interface ObjectName {
 }
 
 export const SECRETS: Resource = { apiVersion: "v1", kind: "Secret", plural: "secrets" };
+export const PODS: Resource = { apiVersion: "v1", kind: "Pod", plural: "pods" };
 
 /** Returns `NAMESPACE/NAME`, by which informers and queues know an object. */
 export function keyOf({ namespace = "", name }: ObjectName): string {

@@ -144,7 +144,7 @@ export class Connection {
           addresses: [server],
           namespace,
           headers,
-          ...(isSecure && this.#tls.ca !== "" && { caCert: () => this.#tls.ca }),
+          ...(isSecure && this.#caCert() !== "" && { caCert: () => this.#caCert() }),
           ...(isSecure &&
             this.#tls.cert !== "" && { clientCert: () => this.#tls.cert, clientKey: () => this.#tls.key }),
         },
@@ -178,8 +178,13 @@ export class Connection {
     return this.#delivery;
   }
 
+  /** The operator's CA for the server counts beside the store's own, and is read anew: a change of it cuts off no store. */
+  #caCert(): string {
+    return [this.#tls.ca, this.#parts.storeCas(this.#provider.server)].filter((pem) => pem !== "").join("\n");
+  }
+
   async #readTls(): Promise<void> {
-    const { server, caBundle = "", caProvider, tls, auth } = this.#provider;
+    const { caBundle = "", caProvider, tls, auth } = this.#provider;
     const [cert, key] = auth?.cert
       ? [auth.cert.clientCert, auth.cert.secretRef]
       : [tls?.certSecretRef, tls?.keySecretRef];
@@ -187,7 +192,7 @@ export class Connection {
     if ((cert === undefined) !== (key === undefined)) throw new SetupError("tls needs certSecretRef and keySecretRef");
     const texts = [caBundle, caProvider === undefined ? "" : await references.text(caProvider.type, caProvider)];
     this.#tls = {
-      ca: texts.flatMap((text) => (text === "" ? [] : pemOf(text))).join("\n") || this.#parts.storeCas(server),
+      ca: texts.flatMap((text) => (text === "" ? [] : pemOf(text))).join("\n"),
       cert: cert === undefined ? "" : await references.text("Secret", { ...cert, key: cert.key || "tls.crt" }),
       key: key === undefined ? "" : await references.text("Secret", { ...key, key: key.key || "tls.key" }),
     };

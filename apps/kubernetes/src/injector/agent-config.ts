@@ -33,7 +33,7 @@ export interface Variable {
 
 export interface AgentConfig {
   readonly config: object;
-  /** The CA to pass in a variable, unless the pod brings its own. */
+  /** The CA to pass on, unless the pod brings its own. */
   readonly caCert: string | undefined;
 }
 
@@ -86,14 +86,16 @@ export function readAgentConfig(annotations: Annotations, parts: ConfigParts): A
  * Returns the server's settings for an agent whose configuration is in a ConfigMap. Variables take precedence over that
  * file, so an empty `service` leaves the address and the CA to it. Throws `SetupError`.
  */
-export function readServerVariables(annotations: Annotations, server: ServerDefaults): Variable[] {
+export function readServerVariables(
+  annotations: Annotations,
+  server: ServerDefaults,
+): Pick<AgentConfig, "caCert"> & { readonly env: readonly Variable[] } {
   const given = readServer(annotations, server);
   const usesFile = annotations.raw("service") === "";
   const values = {
     VAULT_ADDR: usesFile ? undefined : given.address,
     VAULT_CACERT: given.ca_cert,
     VAULT_CAPATH: given.ca_path,
-    STRONGROOM_CACERT_BYTES: usesFile || (given.ca_cert ?? given.ca_path) !== undefined ? undefined : server.caCert,
     VAULT_CLIENT_CERT: given.client_cert,
     VAULT_CLIENT_KEY: given.client_key,
     VAULT_TLS_SERVER_NAME: given.tls_server_name,
@@ -102,7 +104,10 @@ export function readServerVariables(annotations: Annotations, server: ServerDefa
     VAULT_LOG_LEVEL: annotations.choice("log-level", LOG_LEVEL_NAMES),
     VAULT_LOG_FORMAT: annotations.choice("log-format", LOG_FORMATS),
   };
-  return Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : { name, value }));
+  return {
+    env: Object.entries(values).flatMap(([name, value]) => (value === undefined ? [] : { name, value })),
+    caCert: usesFile || (given.ca_cert ?? given.ca_path) !== undefined ? undefined : server.caCert,
+  };
 }
 
 function readServer(annotations: Annotations, server: ServerDefaults) {

@@ -2,9 +2,9 @@ import { silentLogger } from "@strongroom/runtime";
 import { nodeEntropy as entropy } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { expect, it } from "vitest";
+import { createIdentity } from "../cluster/identity.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
 import { CertificateKeeper } from "./certificate-keeper.ts";
-import { createIdentity } from "./serving-certificate.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -14,7 +14,10 @@ it.each([
 ])("%s", async (_, startHours, isServed) => {
   const clock = new VirtualTime();
   const notBeforeMs = clock.wallMs() + startHours * HOUR_MS;
-  const stored = createIdentity(["hook"], { notBeforeMs, notAfterMs: notBeforeMs + 9 * HOUR_MS }, entropy);
+  const stored = createIdentity(
+    { title: "Hook", hosts: ["hook"], validity: { notBeforeMs, notAfterMs: notBeforeMs + 9 * HOUR_MS } },
+    entropy,
+  );
   const objects: Record<string, object> = {
     Secret: { data: { "tls.crt": btoa(stored.cert), "tls.key": btoa(stored.key) } },
     MutatingWebhookConfiguration: { webhooks: [{ clientConfig: { url: "https://hook" } }] },

@@ -9,9 +9,9 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import { coversHost, dateProblem } from "@strongroom/network/listener-tls";
 import type { Clock, Entropy, Logger } from "@strongroom/runtime";
 import { SetupError } from "../cluster/errors.ts";
+import { createIdentity, type Identity } from "../cluster/identity.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
 import { type KubeObject, type KubeSecret, type ObjectName, type Resource, SECRETS } from "../cluster/objects.ts";
-import { createIdentity, type Identity } from "./serving-certificate.ts";
 
 export interface KeeperParts {
   readonly api: KubeApi;
@@ -83,11 +83,9 @@ export class CertificateKeeper {
     const found = { cert: decode(stored?.data?.["tls.crt"]), key: decode(stored?.data?.["tls.key"]) };
     const nowMs = clock.wallMs();
     if (nowMs < renewalMsOf(found, hosts, nowMs)) return found;
-    const identity = createIdentity(
-      hosts,
-      { notBeforeMs: nowMs - BACKDATE_MS, notAfterMs: nowMs + lifetimeMs },
-      entropy,
-    );
+    const validity = { notBeforeMs: nowMs - BACKDATE_MS, notAfterMs: nowMs + lifetimeMs };
+    // The API server trusts the certificate directly, so there is no CA key.
+    const identity = createIdentity({ title: "Strongroom injector", hosts, validity }, entropy);
     const data = { "tls.crt": btoa(identity.cert), "tls.key": btoa(identity.key) };
     if (stored === undefined) await api.create(SECRETS, { namespace: secret.namespace }, { metadata: secret, data });
     else await api.replace(SECRETS, secret, { ...stored, data });

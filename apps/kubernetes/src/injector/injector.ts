@@ -9,6 +9,7 @@ import { parseListenAddress } from "../cluster/health-listener.ts";
 import { KubeApi } from "../cluster/kube-api.ts";
 import { type Program, type ProgramOptions, runProgram } from "../cluster/program.ts";
 import { admissionHandler } from "./admission.ts";
+import { passTrustOn } from "./agent-trust.ts";
 import { CertificateKeeper } from "./certificate-keeper.ts";
 import { expiryGauge } from "./injector-metrics.ts";
 import type { InjectionSettings } from "./mutation.ts";
@@ -43,15 +44,19 @@ export function runInjector(options: InjectorOptions): Promise<void> {
     await once(server.listen(parseListenAddress(listenAddress)), "listening").catch((cause: unknown) => {
       throw new SetupError(`cannot listen on ${listenAddress}: ${asError(cause).message}`, { cause });
     });
+    const api = new KubeApi(access);
     const keeper = new CertificateKeeper({
       ...program,
-      api: new KubeApi(access),
+      api,
       webhook: name,
       secret: { namespace: options.namespace ?? access.namespace, name },
       lifetimeMs,
       serve: (identity) => server.setSecureContext(identity),
     });
-    await keepCertificate(keeper, Math.min(ROUND_MS.longest, lifetimeMs / 20), program);
+    await Promise.all([
+      keepCertificate(keeper, Math.min(ROUND_MS.longest, lifetimeMs / 20), program),
+      passTrustOn({ ...program, api, injector: name, readCa: () => readCa(options) }),
+    ]);
     const cancel = program.timers.after(GRACE_MS, () => server.closeAllConnections());
     await once(server.close(), "close");
     cancel();

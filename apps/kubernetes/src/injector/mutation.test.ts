@@ -4,6 +4,7 @@ import { type InjectionSettings, patchFor } from "./mutation.ts";
 import type { Container, Pod } from "./pod.ts";
 
 const SETTINGS = {
+  name: "injector",
   image: "strongroom:1",
   assignsUser: false,
   server: { address: "https://strongroom:8200", authPath: "auth/kubernetes", caCert: "THE CA" },
@@ -101,9 +102,16 @@ describe("patchFor", () => {
   });
 
   it("passes the injector's CA unless the pod has its own", () => {
-    expect(injected(podWith({})).variable("STRONGROOM_CACERT_BYTES")).toBe("THE CA");
+    const { patch, variable } = injected(podWith({}, {}, { app: "web" }));
+    expect(variable("STRONGROOM_CACERT")).toBe("/vault/injector/ca.crt");
+    expect(patch.get("/metadata/annotations")).toMatchObject({ "strongroom.io/ca": "THE CA" });
+    expect(patch.get("/metadata/labels")).toMatchObject({ app: "web", "strongroom.io/ca-from": expect.any(String) });
+    expect(patch.get("/spec/volumes")).toContainEqual({
+      name: "vault-injector",
+      downwardAPI: { items: [{ path: "ca.crt", fieldRef: { fieldPath: "metadata.annotations['strongroom.io/ca']" } }] },
+    });
     const own = injected(podWith({ "tls-secret": "tls", "ca-cert": "/vault/tls/ca.crt" }));
-    expect(own.variable("STRONGROOM_CACERT_BYTES")).toBeUndefined();
+    expect(own.variable("STRONGROOM_CACERT")).toBeUndefined();
     expect(own.patch.get("/spec/volumes")).toContainEqual({ name: "vault-tls-secrets", secret: { secretName: "tls" } });
   });
 
@@ -134,7 +142,10 @@ describe("patchFor", () => {
       const { agent } = injected(podWith({ "agent-configmap": "agent", ...annotations }));
       return Object.fromEntries(agent?.env?.slice(4).map(({ name, value }) => [name, value]) ?? []);
     };
-    expect(variables({})).toEqual({ VAULT_ADDR: "https://strongroom:8200", STRONGROOM_CACERT_BYTES: "THE CA" });
+    expect(variables({})).toEqual({
+      VAULT_ADDR: "https://strongroom:8200",
+      STRONGROOM_CACERT: "/vault/injector/ca.crt",
+    });
     expect(variables({ service: "" })).toEqual({});
     const tls = {
       "ca-cert": "/ca",

@@ -10,6 +10,7 @@ import {
   type Variable,
 } from "./agent-config.ts";
 import { awsIdentityOf, IMAGE_USER, readAttachments, readSecurityContext, sidecarProbe } from "./agent-container.ts";
+import { CA_ANNOTATION, CA_FILE, trustMetadata } from "./agent-trust.ts";
 import { ANNOTATION_PREFIX, Annotations, isUrl, refuse } from "./annotations.ts";
 import { type Container, containersOf, type Pod, type Volume, type VolumeMount } from "./pod.ts";
 import { checkSignalling, RELOAD_PREFIX, type ReloadParts } from "./reload.ts";
@@ -17,6 +18,8 @@ import { type ResourceDefaults, readResources } from "./resources.ts";
 import { defaultFolder, readSecretFiles } from "./secret-files.ts";
 
 export interface InjectionSettings {
+  /** The injector's name, by which it finds the pods that have its CA. */
+  readonly name: string;
   readonly image: string;
   readonly server: ServerDefaults;
   /** True if the platform gives each container its user and group, as OpenShift does. */
@@ -38,12 +41,16 @@ interface Setup {
   readonly env: readonly object[];
   readonly mounts: readonly VolumeMount[];
   readonly volumes: readonly Volume[];
-  readonly annotations?: Readonly<Record<string, string>>;
+  /** The CA that the agent gets from the injector. */
+  readonly caCert: string | undefined;
+  /** A further file of the agent's configuration. */
+  readonly moreConfig?: object;
   readonly sendsSignals?: boolean;
 }
 
 const INJECT_LABEL = "strongroom.io/inject";
 const CONFIG_ANNOTATION = "strongroom.io/agent-config";
+const FILES_FOLDER = "/vault/injector";
 /** The names of Vault's injector, which policies and dashboards know. */
 const NAMES = { sidecar: "vault-agent", init: "vault-agent-init" } as const;
 /** Linux starts no program with a variable above 128 KiB. */
@@ -87,6 +94,7 @@ export function patchFor(
     name: i === 0 ? "vault-secrets" : `vault-secrets-${i}`,
     mountPath,
   }));
+  const files = filesFor(setup, settings.name);
   const own = [{ name: "vault-home", mountPath: HOME }, ...shared];
   const agent = {
     name: isSidecar ? NAMES.sidecar : NAMES.init,
@@ -98,9 +106,10 @@ export function patchFor(
       ...POD_VARIABLES,
       ...(proxy ? [{ name: "HTTPS_PROXY", value: proxy }] : []),
       ...setup.env,
+      ...files.env,
       ...aws.env,
     ],
-    volumeMounts: withoutRepeats([...own, ...setup.mounts, ...aws.mounts, ...attached.mounts]),
+    volumeMounts: withoutRepeats([...own, ...setup.mounts, ...files.mounts, ...aws.mounts, ...attached.mounts]),
     resources: readResources(annotations, settings.resources),
     securityContext: readSecurityContext(annotations, pod, settings),
     terminationMessagePolicy: "FallbackToLogsOnError",
@@ -117,7 +126,7 @@ export function patchFor(
   }
   const { inits, containers } = withFolders(annotations, pod, shared);
   const inMemory = own.map(({ name }) => ({ name, emptyDir: { medium: "Memory" } }));
-  const volumes = [...inMemory, ...setup.volumes, ...attached.volumes];
+  const volumes = [...inMemory, ...setup.volumes, ...files.volumes, ...attached.volumes];
   const taken = volumes.find(({ name }) => pod.spec.volumes?.some((volume) => volume.name === name));
   if (taken !== undefined)
     throw new SetupError(`the agent needs the volume name ${taken.name}: rename the pod's volume`);
@@ -126,7 +135,8 @@ export function patchFor(
     "/spec/initContainers": annotations.boolean("agent-init-first") ? [agent, ...inits] : [...inits, agent],
     "/spec/containers": containers,
     "/spec/volumes": [...(pod.spec.volumes ?? []), ...volumes],
-    "/metadata/annotations": { ...pod.metadata?.annotations, ...setup.annotations, ...status },
+    "/metadata/annotations": { ...pod.metadata?.annotations, ...files.annotations, ...status },
+    ...(files.labels && { "/metadata/labels": { ...pod.metadata?.labels, ...files.labels } }),
     ...(sharesProcesses && { "/spec/shareProcessNamespace": true }),
   };
   for (const message of warningsOf(annotations, reloads)) warn?.(message);
@@ -180,13 +190,12 @@ function fromAnnotations(
   if (value.length > VARIABLE_BYTES_MAX) {
     throw new SetupError("the templates exceed 90 KiB: mount them as files, or use agent-configmap");
   }
-  const trust = caCert === undefined ? [] : [{ name: "STRONGROOM_CACERT_BYTES", value: caCert }];
-  const env = [{ name: "STRONGROOM_AGENT_CONFIG", value }, ...trust];
+  const env = [{ name: "STRONGROOM_AGENT_CONFIG", value }];
   const sendsSignals = files.templates.some(({ signal }) => signal !== undefined);
-  return { folders: files.folders, args: [], env, mounts: [], volumes: [], sendsSignals };
+  return { folders: files.folders, args: [], env, mounts: [], volumes: [], caCert, sendsSignals };
 }
 
-/** The agent reads either files or a variable, so a sidecar gets its `ready_file` as a second file, from an annotation. */
+/** The agent reads either files or a variable, so a sidecar gets its `ready_file` as a second file. */
 function fromConfigMap(
   annotations: Annotations,
   name: string,
@@ -195,18 +204,29 @@ function fromConfigMap(
   const setup = {
     folders: [defaultFolder(annotations)],
     args: [`-config=/vault/configs/${isSidecar ? "config.hcl" : "config-init.hcl"}`],
-    env: readServerVariables(annotations, server),
+    ...readServerVariables(annotations, server),
     mounts: [{ name: "vault-config", mountPath: "/vault/configs", readOnly: true }],
     volumes: [{ name: "vault-config", configMap: { name } }],
   };
   if (!isSidecar) return setup;
-  const items = [{ path: "ready.json", fieldRef: { fieldPath: `metadata.annotations['${CONFIG_ANNOTATION}']` } }];
+  const args = [...setup.args, `-config=${FILES_FOLDER}/ready.json`];
+  return { ...setup, args, moreConfig: { ready_file: READY_FILE } };
+}
+
+/** Gives the agent files from annotations of the pod. Unlike a variable, these follow a change while the pod runs. */
+function filesFor({ caCert, moreConfig }: Setup, injector: string) {
+  const trust = caCert === undefined ? undefined : trustMetadata(injector, caCert);
+  const items = [
+    ...(trust ? [{ path: CA_FILE, annotation: CA_ANNOTATION }] : []),
+    ...(moreConfig ? [{ path: "ready.json", annotation: CONFIG_ANNOTATION }] : []),
+  ].map(({ path, annotation }) => ({ path, fieldRef: { fieldPath: `metadata.annotations['${annotation}']` } }));
+  const name = "vault-injector";
   return {
-    ...setup,
-    args: [...setup.args, "-config=/vault/injector/ready.json"],
-    mounts: [...setup.mounts, { name: "vault-injector", mountPath: "/vault/injector", readOnly: true }],
-    volumes: [...setup.volumes, { name: "vault-injector", downwardAPI: { items } }],
-    annotations: { [CONFIG_ANNOTATION]: JSON.stringify({ ready_file: READY_FILE }) },
+    env: trust ? [{ name: "STRONGROOM_CACERT", value: `${FILES_FOLDER}/${CA_FILE}` }] : [],
+    mounts: items.length === 0 ? [] : [{ name, mountPath: FILES_FOLDER, readOnly: true }],
+    volumes: items.length === 0 ? [] : [{ name, downwardAPI: { items } }],
+    annotations: { ...trust?.annotations, ...(moreConfig && { [CONFIG_ANNOTATION]: JSON.stringify(moreConfig) }) },
+    labels: trust?.labels,
   };
 }
 

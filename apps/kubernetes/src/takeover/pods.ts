@@ -25,6 +25,7 @@ const AGENT_VOLUME =
   /^(?:home-(?:init|sidecar)|extra-secrets|vault-(?:home|config|injector|tls-secrets|secrets(?:-custom)?(?:-\d+)?))$/;
 const ACCOUNT_MOUNT = { name: "kube-api-access", mountPath: "/var/run/secrets/kubernetes.io/serviceaccount" };
 const SETTINGS: InjectionSettings = {
+  name: "strongroom-injector",
   image: "strongroom",
   server: { address: "https://strongroom:8200", authPath: "auth/kubernetes" },
   assignsUser: false,

@@ -29,7 +29,7 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
     "store-ca": {
       kind: "list",
       value: "URL=FILE",
-      help: "Trust the CA in FILE for stores that name the server URL and no CA. May be given more than once.",
+      help: "Trust the CA in FILE for stores that name the server URL, beside their own CA. May be given more than once.",
     },
     overlap: {
       kind: "string",

@@ -23,7 +23,11 @@ export const kubernetesInjector: Command = defineCommand({
 The injector never calls Strongroom: each agent logs in with the service account of its pod.`,
   flags: {
     address: { kind: "string", value: "URL", help: "The address at which agents reach Strongroom." },
-    "ca-cert": { kind: "string", value: "FILE", help: "PEM file with the CA of that address. Each agent gets a copy." },
+    "ca-cert": {
+      kind: "string",
+      value: "FILE",
+      help: "PEM file with the CA of that address. Agents follow its changes, if the injector may list and patch pods.",
+    },
     "auth-path": {
       kind: "string",
       value: "PATH",
