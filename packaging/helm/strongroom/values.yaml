@@ -28,8 +28,13 @@ server:
   imagePullSecrets: []
 
   ha:
-    # The number of nodes, an odd one. The cluster works while a majority of them is up.
+    # The number of nodes, an odd one. The cluster works while a majority of them is up. Change it with `strongroom
+    # kubernetes scale`, and then here. The chart refuses a number that drops a member, except 0, which stops all pods.
     replicas: 3
+    # Adds a ValidatingAdmissionPolicy that refuses fewer replicas also from `helm rollback`, `helm template` and `kubectl
+    # scale`. It needs Kubernetes 1.30, and an installer with rights in the whole cluster. With null it is added if
+    # server.authDelegator or the injector is on, which need such rights too.
+    admissionPolicy: null
     disruptionBudget:
       # Adds a PodDisruptionBudget, so that evictions leave a majority.
       enabled: true
@@ -73,11 +78,15 @@ server:
 
   tls:
     # A secret of the type kubernetes.io/tls, with ca.crt. The certificate must name `SERVICE.NAMESPACE.svc` and
-    # `*.SERVICE-internal.NAMESPACE.svc`. Pods reload it. Without a secret, the chart creates SERVICE-tls with a CA and
-    # a certificate. To replace these, delete the secret and upgrade the release.
+    # `*.SERVICE-internal.NAMESPACE.svc`. Pods reload it. Without a secret, the chart creates SERVICE-tls, and keeps the
+    # CA's key in SERVICE-tls-ca, which no pod mounts. `strongroom kubernetes renew-certificate` replaces either.
     secretName: ""
-    # The lifetime of the CA and the certificate that the chart creates.
+    # The lifetime of the certificate that the chart creates. An upgrade issues a new one under the same CA if the lifetime
+    # or the names have changed, or if less than a third is left. The CA lasts twice as long, and at least 20 years.
     days: 3650
+    # Lets an upgrade change the CA at once. Clients then fail until they have the new one, and pods that release 0.4.0
+    # has injected until they restart.
+    allowNewCA: false
     certManager:
       # Lets cert-manager issue and renew the certificate. Tools that run `helm template` need this or secretName,
       # because each run would create another CA.

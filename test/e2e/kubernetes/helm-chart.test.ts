@@ -2,7 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
@@ -91,7 +91,7 @@ const SECOND_SITE = `${SEAL}
 interface Manifest {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly metadata: { readonly name: string; readonly namespace?: string };
+  readonly metadata: { readonly name: string; readonly namespace?: string; readonly labels?: object };
   readonly rules?: readonly { readonly resources: readonly string[] }[];
   readonly spec?: Readonly<Record<string, unknown>>;
   readonly data?: Readonly<Record<string, string>>;
@@ -110,13 +110,25 @@ beforeAll(() => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 function render(values: string, ...flags: readonly string[]): readonly Manifest[] {
+  return renderAs(["vault", CHART, "--namespace=secrets", ...flags], values);
+}
+
+/** Kubernetes reads YAML 1.1, in which `y` and `no` are not strings. */
+function renderAs(args: readonly string[], values: string): readonly Manifest[] {
   const file = join(folder, "values.yaml");
   writeFileSync(file, values);
-  const text = execFileSync(helm, ["template", "vault", CHART, "--namespace", "secrets", "-f", file, ...flags], {
-    encoding: "utf8",
-    stdio: "pipe",
-  });
-  return parseAllDocuments(text).map((document) => document.toJS() as Manifest);
+  const text = execFileSync(helm, ["template", ...args, "-f", file], { encoding: "utf8", stdio: "pipe" });
+  const documents = parseAllDocuments(text, { version: "1.1" });
+  return documents.map((document) => document.toJS() as Manifest);
+}
+
+/** Returns a copy of the chart with other versions. */
+function chartOf(version: string): string {
+  const copy = join(folder, "chart");
+  cpSync(CHART, copy, { recursive: true });
+  const text = readFileSync(join(CHART, "Chart.yaml"), "utf8");
+  writeFileSync(join(copy, "Chart.yaml"), text.replaceAll(/^(version|appVersion): .*/gm, `$1: ${version}`));
+  return copy;
 }
 
 const specOf = (kind: string, values: string) => render(values).find((one) => one.kind === kind)?.spec;
@@ -192,7 +204,7 @@ describe("the Helm chart", () => {
   it("lets a minority of the pods be evicted", () => {
     const budget = (replicas: number) =>
       render(`server: { ha: { replicas: ${replicas} } }`).find(({ kind }) => kind === "PodDisruptionBudget")?.spec;
-    expect(budget(1)).toBeUndefined();
+    expect(budget(1)?.["maxUnavailable"]).toBe(1);
     expect(budget(3)?.["maxUnavailable"]).toBe(1);
     expect(budget(5)?.["maxUnavailable"]).toBe(2);
     const none = "server: { ha: { disruptionBudget: { maxUnavailable: 0 } } }";
@@ -230,6 +242,60 @@ describe("the Helm chart", () => {
     const before = pods("ha: { replicas: 3 }");
     expect(pods("ha: { replicas: 5, bootstrap: false }")).toEqual(before);
     expect(pods("extraConfig: 'log_level = \"debug\"'")).not.toEqual(before);
+  });
+
+  it("replaces no pod for a new version of the chart alone", () => {
+    const values = `${TUNED_PARTS}server: { image: { tag: pinned } }`;
+    const templates = (chart: string) =>
+      [[], ["--set=global.externalVaultAddr=,kms.enabled=false"]]
+        .flatMap((flags) => renderAs(["vault", chart, ...flags], values))
+        .flatMap(({ spec }) => spec?.["template"] ?? []);
+    const before = templates(CHART);
+    expect(before).toHaveLength(8);
+    expect(templates(chartOf("9.9.9"))).toEqual(before);
+  });
+
+  it.each([
+    ["y", "no", "0.4.0+1", "y"],
+    ["123", "456", `1.0.0-${"a".repeat(45)}.long`, ""],
+    ["a.b", "null", "0.4.0", ""],
+  ])("has valid names and labels for the release %s in the namespace %s", (release, namespace, version, name) => {
+    const values = `
+fullnameOverride: "${name}"
+serverTelemetry: { serviceMonitor: { enabled: true } }
+controller: { enabled: true, installCRDs: false, watchNamespace: "on", sealedSecrets: { enabled: true } }
+injector: { enabled: true }
+csi: { enabled: true, namespace: "off", requestTokens: true }
+server:
+  ha: { joinSecretName: "1" }
+  authDelegator: { enabled: true }
+  networkPolicy: { enabled: true }
+  priorityClassName: "2"
+  dataStorage: { storageClass: "true" }
+  backupStorage: { claimName: "3" }
+  extraEnvironmentVars: { "Y": a }
+  extraSecretEnvironmentVars: [{ envName: "NO", secretName: "4", secretKey: "5" }]
+  ingress: { enabled: true, ingressClassName: "6", hosts: [{ host: a }] }`;
+    const manifests = renderAs([release, chartOf(version), `--namespace=${namespace}`], values);
+    expect(manifests.flatMap(faultsOf)).toEqual([]);
+    for (const { kind, metadata } of manifests) {
+      for (const label of Object.values(metadata.labels ?? {}))
+        expect(label).toMatch(/^[a-z\d](?:[\w.-]{0,61}[a-z\d])?$/i);
+      if (kind === "Service") expect(metadata.name).toMatch(/^[a-z][a-z\d-]{0,62}$/);
+    }
+  });
+
+  it("keeps the CA's key from all pods, and a token that is stored in a pod off the disk", () => {
+    const manifests = render(PARTS);
+    const [served, authority] = ["-tls", "-tls-ca"].map(
+      (end) => manifests.find(({ metadata }) => metadata.name.endsWith(end))?.data,
+    );
+    expect(authority).toEqual({ "tls.crt": served?.["ca.crt"], "tls.key": expect.any(String) });
+    const pods = JSON.stringify(manifests.map(({ spec }) => spec?.["template"]));
+    expect(pods).not.toContain("-tls-ca");
+    expect(pods).toMatch(
+      /"HOME","value":"(\/home\/strongroom)".*"home","mountPath":"\1".*"home","emptyDir":\{"medium":"Memory"/,
+    );
   });
 
   it("can leave the machine and the user to the platform", () => {

@@ -2,17 +2,40 @@
 {{ .Values.fullnameOverride | default (include "strongroom.defaultName" .) }}
 {{- end -}}
 
+{{/* Unlike the name of a release, that of a Service has no dot and begins with a letter. */}}
 {{- define "strongroom.defaultName" -}}
-{{- if contains .Chart.Name .Release.Name -}}
-{{- .Release.Name | trunc 50 | trimSuffix "-" -}}
-{{- else -}}
-{{- printf "%s-%s" .Release.Name .Chart.Name | trunc 50 | trimSuffix "-" -}}
+{{- $name := .Release.Name | replace "." "-" -}}
+{{- if regexMatch "^[0-9]" $name -}}
+{{- $name = print .Chart.Name "-" $name -}}
+{{- else if not (contains .Chart.Name $name) -}}
+{{- $name = print $name "-" .Chart.Name -}}
 {{- end -}}
+{{- $name | trunc 50 | trimAll "-" -}}
+{{- end -}}
+
+{{/* Fits a text to the alphabet and the length of a label's value, and quotes it. */}}
+{{- define "strongroom.labelValue" -}}
+{{ regexReplaceAll "[^A-Za-z0-9_.-]" . "_" | trunc 63 | trimAll "_.-" | quote }}
+{{- end -}}
+
+{{/* The server's StatefulSet as it is in the cluster, in JSON. Empty for a new release, and for "helm template". */}}
+{{- define "strongroom.running" -}}
+{{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "strongroom.fullname" .) | toJson }}
+{{- end -}}
+
+{{/* A command of the operator for this release. Takes the root context and the command's name. */}}
+{{- define "strongroom.command" -}}
+strongroom kubernetes {{ .name }} -namespace={{ .root.Release.Namespace }} -release={{ .root.Release.Name }}
+{{- end -}}
+
+{{/* The pods that have a configuration and a name in the certificate. The spare ones let the cluster grow without Helm. */}}
+{{- define "strongroom.podsMax" -}}
+{{ max 9 (int .Values.server.ha.replicas) }}
 {{- end -}}
 
 {{- define "strongroom.selector" -}}
 app.kubernetes.io/name: {{ .Chart.Name }}
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end -}}
 
 {{- define "strongroom.labels" -}}
@@ -20,10 +43,11 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{ include "strongroom.releaseLabels" . }}
 {{- end -}}
 
+{{/* Not for the templates of pods: a new version of the chart would replace them. */}}
 {{- define "strongroom.releaseLabels" -}}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "strongroom.labelValue" .Chart.AppVersion }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
+helm.sh/chart: {{ include "strongroom.labelValue" (print .Chart.Name "-" .Chart.Version) }}
 {{- end -}}
 
 {{- define "strongroom.serviceAccount" -}}
@@ -48,11 +72,11 @@ helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
   spec:
     accessModes: [{{ .storage.accessMode }}]
     {{- with .storage.storageClass }}
-    storageClassName: {{ . }}
+    storageClassName: {{ quote . }}
     {{- end }}
     resources:
       requests:
-        storage: {{ .storage.size }}
+        storage: {{ quote .storage.size }}
 {{- end -}}
 
 {{- define "strongroom.listenerTls" -}}
@@ -84,8 +108,8 @@ httpGet:
 - "{{ $host }}.{{ $.Release.Namespace }}"
 {{- end }}
 - "{{ $fullname }}"
-{{- /* OpenSSL accepts no wildcard before a single label. The spare names let the cluster grow. */}}
-{{- range until (int (max 9 (int .Values.server.ha.replicas))) }}
+{{- /* OpenSSL accepts no wildcard before a single label. */}}
+{{- range until (int (include "strongroom.podsMax" .)) }}
 - "{{ $fullname }}-{{ . }}.{{ $fullname }}-internal"
 {{- end }}
 - localhost
@@ -104,7 +128,7 @@ httpGet:
 {{- end -}}
 
 {{- define "strongroom.image" -}}
-{{ .Values.server.image.repository }}:{{ .Values.server.image.tag | default .Chart.AppVersion }}
+{{ .Values.server.image.repository }}:{{ .Values.server.image.tag | default (replace "+" "_" .Chart.AppVersion) }}
 {{- end -}}
 
 {{- define "strongroom.containerSecurity" -}}

@@ -19,7 +19,7 @@ An upgrade with --reuse-values lacks the values that are newer than the release,
 {{/* The server's selectors match none of these pods. */}}
 {{- define "strongroom.part.selector" -}}
 app.kubernetes.io/name: {{ .root.Chart.Name }}-{{ .part }}
-app.kubernetes.io/instance: {{ .root.Release.Name }}
+app.kubernetes.io/instance: {{ quote .root.Release.Name }}
 {{- end -}}
 
 {{- define "strongroom.part.labels" -}}
@@ -29,7 +29,7 @@ app.kubernetes.io/instance: {{ .root.Release.Name }}
 
 {{- define "strongroom.part.metadata" -}}
 name: {{ include "strongroom.part.name" . }}
-namespace: {{ include "strongroom.part.namespace" . }}
+namespace: {{ include "strongroom.part.namespace" . | quote }}
 labels: {{ include "strongroom.part.labels" . | nindent 2 }}
 {{- end -}}
 
@@ -50,7 +50,7 @@ kind: {{ $object }}
 metadata:
   name: {{ $name }}
   {{- with $.namespace }}
-  namespace: {{ . }}
+  namespace: {{ quote . }}
   {{- end }}
   labels: {{ include "strongroom.part.labels" $ | nindent 4 }}
 {{- if eq $object $kind }}
@@ -60,7 +60,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: {{ $kind }}, name: {{ $nam
 subjects:
   - kind: ServiceAccount
     name: {{ include "strongroom.part.name" $ }}
-    namespace: {{ include "strongroom.part.namespace" $ }}
+    namespace: {{ include "strongroom.part.namespace" $ | quote }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -72,7 +72,7 @@ selector:
   matchLabels: {{ include "strongroom.part.selector" . | nindent 4 }}
 template:
   metadata:
-    labels: {{ merge (include "strongroom.part.labels" . | fromYaml) ($values.extraLabels | default dict) | toYaml | nindent 6 }}
+    labels: {{ merge (include "strongroom.part.selector" . | fromYaml) ($values.extraLabels | default dict) | toYaml | nindent 6 }}
     {{- with $values.annotations }}
     annotations: {{ toYaml . | nindent 6 }}
     {{- end }}

@@ -12,7 +12,7 @@
 {{- if and $ca (ne (include "strongroom.part.namespace" $part) .Release.Namespace) }}
 {{- /* A pod mounts only secrets of its own namespace, so the CA is copied there. */}}
 {{- $source := (lookup "v1" "Secret" .Release.Namespace $ca).data | default dict }}
-{{- if include "strongroom.createsCertificate" . }}{{ $source = include "strongroom.certificate" . | fromYaml }}{{ end }}
+{{- if include "strongroom.createsCertificate" . }}{{ $source = (include "strongroom.certificate" . | fromYaml).tls }}{{ end }}
 {{- $ca = print (include "strongroom.part.name" $part) "-ca" }}
 {{- with get $source "ca.crt" }}
 ---
@@ -20,7 +20,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $ca }}
-  namespace: {{ $values.namespace }}
+  namespace: {{ quote $values.namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
 data:
   ca.crt: {{ . }}

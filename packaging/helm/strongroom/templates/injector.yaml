@@ -20,7 +20,12 @@
 {{- $pod := merge (dict "args" $args "health" (print ":" $metricsPort)) $files $part }}
 {{- $rule := "- { apiGroups: [%q], resources: [%s], resourceNames: [%s], verbs: [get, update] }" }}
 {{ include "strongroom.part.account" $part }}
-{{ include "strongroom.part.grant" (merge (dict "rules" (printf $rule "admissionregistration.k8s.io" "mutatingwebhookconfigurations" $name)) $part) }}
+{{- $clusterRules := printf $rule "admissionregistration.k8s.io" "mutatingwebhookconfigurations" $name }}
+{{- if $files.volumes }}
+{{- /* The injector passes a new CA on to running agents, in an annotation of their pods. */}}
+{{- $clusterRules = print $clusterRules "\n- { apiGroups: [\"\"], resources: [pods], verbs: [list, patch] }" }}
+{{- end }}
+{{ include "strongroom.part.grant" (merge (dict "rules" $clusterRules) $part) }}
 {{ include "strongroom.part.grant" (merge (dict "namespace" .Release.Namespace "rules" (printf $rule "" "secrets" $name)) $part) }}
 ---
 # The injector keeps its certificate here. It need not be allowed to create secrets, since this one exists.
@@ -51,7 +56,7 @@ webhooks:
     sideEffects: None
     timeoutSeconds: 10
     clientConfig:
-      service: { name: {{ include "strongroom.part.name" $part }}, namespace: {{ $.Release.Namespace }}, port: 8443, path: /mutate }
+      service: { name: {{ include "strongroom.part.name" $part }}, namespace: {{ quote $.Release.Namespace }}, port: 8443, path: /mutate }
     rules:
       - { apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced }
     {{- with $values.namespaceSelector }}

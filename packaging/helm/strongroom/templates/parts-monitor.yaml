@@ -16,7 +16,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ print (include "strongroom.fullname" $ | trunc 44) "-" $name "-metrics" }}
-  namespace: {{ include "strongroom.part.namespace" $part }}
+  namespace: {{ include "strongroom.part.namespace" $part | quote }}
   labels:
     {{- include "strongroom.part.labels" $part | nindent 4 }}
     strongroom/service: metrics
@@ -42,7 +42,7 @@ spec:
     matchNames: {{ uniq $namespaces | toJson }}
   selector:
     matchLabels:
-      app.kubernetes.io/instance: {{ .Release.Name }}
+      app.kubernetes.io/instance: {{ quote .Release.Name }}
       strongroom/service: metrics
   endpoints:
     - port: metrics

@@ -62,10 +62,15 @@ storage "raft" {
   {{- end }}
   {{- /* The first of the list may found the cluster. With key shares, only that pod needs the list, to ask the others. */}}
   {{- if or $server.seal (and $isFirst $founds) }}
-  {{- range $i := untilStep (and $isFirst (not $founds) | ternary 1 0) (int $server.ha.replicas) 1 }}
+  {{- $addresses := list }}
+  {{- range $i := untilStep (and $isFirst (not $founds) | ternary 1 0) (max 1 (int $server.ha.replicas) | int) 1 }}
+  {{- $addresses = append $addresses (include "strongroom.apiAddress" (dict "root" $root "pod" (printf "%s-%d" $fullname $i))) }}
+  {{- end }}
+  {{- /* The Service also leads to the pods that the cluster has gained without Helm. */}}
+  {{- range append $addresses (include "strongroom.address" $root) }}
 
   retry_join {
-    leader_api_addr = "{{ include "strongroom.apiAddress" (dict "root" $root "pod" (printf "%s-%d" $fullname $i)) }}"
+    leader_api_addr = "{{ . }}"
     {{- if not $root.Values.global.tlsDisable }}
     leader_ca_cert_file = "/etc/strongroom-tls/ca.crt"
     {{- end }}

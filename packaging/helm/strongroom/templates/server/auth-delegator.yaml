@@ -11,8 +11,8 @@ roleRef:
   name: system:auth-delegator
 subjects:
   - kind: ServiceAccount
-    name: {{ include "strongroom.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "strongroom.serviceAccount" . | quote }}
+    namespace: {{ quote .Release.Namespace }}
 ---
 # A role with a namespace selector reads the labels of the client's namespace. A renewal checks that the client's
 # service account still exists.
@@ -37,7 +37,7 @@ roleRef:
   name: {{ .Release.Namespace }}-{{ include "strongroom.fullname" . }}-namespace-reader
 subjects:
   - kind: ServiceAccount
-    name: {{ include "strongroom.serviceAccount" . }}
-    namespace: {{ .Release.Namespace }}
+    name: {{ include "strongroom.serviceAccount" . | quote }}
+    namespace: {{ quote .Release.Namespace }}
 {{- end }}
 {{- end }}

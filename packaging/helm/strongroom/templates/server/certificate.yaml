@@ -5,6 +5,10 @@
 {{- $issuer := $tls.certManager.issuerRef }}
 {{- if not $issuer }}
 {{- $issuer = dict "kind" "Issuer" "name" (print $fullname "-ca") }}
+{{- /* A release that moves to cert-manager keeps the CA that its clients trust. */}}
+{{- $authority := include "strongroom.authoritySecret" . }}
+{{- if not (lookup "v1" "Secret" .Release.Namespace $authority) }}
+{{- $authority = $issuer.name }}
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -26,6 +30,7 @@ spec:
   # Clients that have the old certificate then still trust the renewed one.
   privateKey: { algorithm: ECDSA, size: 256, rotationPolicy: Never }
   issuerRef: { kind: Issuer, name: {{ $fullname }}-self-signed }
+{{- end }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Issuer
@@ -33,16 +38,16 @@ metadata:
   name: {{ $issuer.name }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
-  ca: { secretName: {{ $issuer.name }} }
+  ca: { secretName: {{ $authority }} }
 {{- end }}
 ---
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
-  name: {{ $fullname }}
+  name: {{ quote $fullname }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
-  secretName: {{ include "strongroom.tlsSecret" . }}
+  secretName: {{ include "strongroom.tlsSecret" . | quote }}
   dnsNames: {{ include "strongroom.certificateNames" . | trim | nindent 4 }}
   ipAddresses: [127.0.0.1]
   issuerRef: {{ toYaml $issuer | nindent 4 }}

@@ -14,7 +14,7 @@ metadata:
 data:
   strongroom.hcl: |
     {{- include "strongroom.config" . | nindent 4 }}
-  {{- range $i := until (int $server.ha.replicas) }}
+  {{- range $i := until (int (include "strongroom.podsMax" .)) }}
   {{- $pod := printf "%s-%d" (include "strongroom.fullname" $) $i }}
   {{ $pod }}.hcl: |
     {{- include "strongroom.podConfig" (dict "root" $ "pod" $pod) | nindent 4 }}

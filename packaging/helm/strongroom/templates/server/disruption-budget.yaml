@@ -1,13 +1,19 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- with .Values.server.ha }}
-{{- if and .disruptionBudget.enabled (gt (int .replicas) 1) }}
+{{- if .disruptionBudget.enabled }}
+{{- $isDefault := kindIs "invalid" .disruptionBudget.maxUnavailable }}
+{{- /* A single pod has no majority to protect, and must not block a drain. */}}
+{{- $spare := le (int .replicas) 1 | ternary 1 (div (sub (int .replicas) 1) 2) }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ include "strongroom.fullname" $ }}
+  name: {{ include "strongroom.fullname" $ | quote }}
   labels: {{ include "strongroom.labels" $ | nindent 4 }}
+  {{- if $isDefault }}
+  annotations: { strongroom.io/follows-replicas: "true" }
+  {{- end }}
 spec:
-  maxUnavailable: {{ kindIs "invalid" .disruptionBudget.maxUnavailable | ternary (div (sub (int .replicas) 1) 2) .disruptionBudget.maxUnavailable }}
+  maxUnavailable: {{ $isDefault | ternary $spare .disruptionBudget.maxUnavailable }}
   selector:
     matchLabels: {{ include "strongroom.selector" $ | nindent 6 }}
 {{- end }}

@@ -4,14 +4,14 @@
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
-  name: {{ include "strongroom.fullname" $ }}
+  name: {{ include "strongroom.fullname" $ | quote }}
   labels: {{ include "strongroom.labels" $ | nindent 4 }}
   {{- with .annotations }}
   annotations: {{ toYaml . | nindent 4 }}
   {{- end }}
 spec:
   {{- with .ingressClassName }}
-  ingressClassName: {{ . }}
+  ingressClassName: {{ quote . }}
   {{- end }}
   {{- with .tls }}
   tls: {{ toYaml . | nindent 4 }}
@@ -25,7 +25,7 @@ spec:
           - path: {{ quote . }}
             pathType: Prefix
             backend:
-              service: { name: {{ include "strongroom.fullname" $ }}, port: { name: https } }
+              service: { name: {{ include "strongroom.fullname" $ | quote }}, port: { name: https } }
           {{- end }}
     {{- end }}
 {{- end }}

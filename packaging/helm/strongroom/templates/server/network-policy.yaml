@@ -3,7 +3,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "strongroom.fullname" . }}
+  name: {{ include "strongroom.fullname" . | quote }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   podSelector:

@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "strongroom.serviceAccount" . }}
+  name: {{ include "strongroom.serviceAccount" . | quote }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
   {{- with .Values.server.serviceAccount.annotations }}
   annotations: {{ toYaml . | nindent 4 }}

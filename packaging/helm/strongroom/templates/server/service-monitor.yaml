@@ -4,7 +4,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ include "strongroom.fullname" $ }}
+  name: {{ include "strongroom.fullname" $ | quote }}
   labels:
     {{- include "strongroom.labels" $ | nindent 4 }}
     {{- with .selectors }}
@@ -30,7 +30,7 @@ spec:
       {{- if not $.Values.global.tlsDisable }}
       tlsConfig:
         ca:
-          secret: { name: {{ include "strongroom.tlsSecret" $ }}, key: ca.crt }
+          secret: { name: {{ include "strongroom.tlsSecret" $ | quote }}, key: ca.crt }
         serverName: {{ include "strongroom.fullname" $ }}.{{ $.Release.Namespace }}.svc
       {{- end }}
 {{- end }}

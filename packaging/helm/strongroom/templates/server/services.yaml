@@ -3,7 +3,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ include "strongroom.fullname" . }}
+  name: {{ include "strongroom.fullname" . | quote }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
   {{- with .Values.server.service.annotations }}
   annotations: {{ toYaml . | nindent 4 }}

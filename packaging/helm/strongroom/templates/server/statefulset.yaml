@@ -1,15 +1,17 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
-{{- $former := include "strongroom.defaultName" . }}
-{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace $former }}
-{{- if and (ne $former (include "strongroom.fullname" .)) (eq (dig "metadata" "labels" "app.kubernetes.io/instance" "" $running) .Release.Name) }}
-{{- fail (printf "fullnameOverride would replace the StatefulSet %s by one with empty volumes: remove the value" $former) }}
-{{- end }}
+{{- $running := include "strongroom.running" . | fromJson }}
+{{- include "strongroom.guardMembers" . }}
+{{- include "strongroom.guardTrust" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  name: {{ include "strongroom.fullname" . }}
+  name: {{ include "strongroom.fullname" . | quote }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
+  {{- /* "kubernetes init" then takes empty volumes for lost data, also if the cluster was initialized by hand. */}}
+  {{- if or (dig "status" "readyReplicas" 0 $running) (dig "metadata" "annotations" "strongroom.io/was-ready" "" $running) }}
+  annotations: { strongroom.io/was-ready: "true" }
+  {{- end }}
 spec:
   serviceName: {{ include "strongroom.fullname" . }}-internal
   replicas: {{ $server.ha.replicas }}
@@ -22,20 +24,20 @@ spec:
   template:
     metadata:
       labels:
-        {{- include "strongroom.labels" . | nindent 8 }}
+        {{- include "strongroom.selector" . | nindent 8 }}
         {{- with $server.extraLabels }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
-        checksum/config: {{ include "strongroom.config" . | sha256sum }}
+        checksum/config: {{ include "strongroom.config" . | sha256sum | quote }}
         {{- with $server.annotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
-      serviceAccountName: {{ include "strongroom.serviceAccount" . }}
+      serviceAccountName: {{ include "strongroom.serviceAccount" . | quote }}
       terminationGracePeriodSeconds: {{ $server.terminationGracePeriodSeconds }}
       {{- with $server.priorityClassName }}
-      priorityClassName: {{ . }}
+      priorityClassName: {{ quote . }}
       {{- end }}
       {{- with $server.imagePullSecrets }}
       imagePullSecrets: {{ toYaml . | nindent 8 }}
@@ -72,20 +74,19 @@ spec:
         - name: strongroom
           image: {{ include "strongroom.image" . | quote }}
           imagePullPolicy: {{ $server.image.pullPolicy }}
-          args:
-            - server
-            - -config=/etc/strongroom/strongroom.hcl
-            - -config=/etc/strongroom/$(POD_NAME).hcl
+          args: [server, -config=/etc/strongroom]
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: VAULT_RAFT_NODE_ID
               value: $(POD_NAME)
             - name: VAULT_API_ADDR
-              value: {{ include "strongroom.apiAddress" (dict "root" . "pod" "$(POD_NAME)") }}
+              value: {{ include "strongroom.apiAddress" (dict "root" . "pod" "$(POD_NAME)") | quote }}
             - name: VAULT_CLUSTER_ADDR
-              value: {{ $server.ha.clusterAddr | default (printf "%s:8201" (include "strongroom.host" (dict "root" . "pod" "$(POD_NAME)"))) }}
-            # For commands in the pod.
+              value: {{ $server.ha.clusterAddr | default (printf "%s:8201" (include "strongroom.host" (dict "root" . "pod" "$(POD_NAME)"))) | quote }}
+            # For commands in the pod. A token that one stores stays in memory.
+            - { name: HOME, value: /home/strongroom }
+            - { name: XDG_CACHE_HOME, value: /tmp/cache }
             - name: VAULT_ADDR
               value: {{ include "strongroom.scheme" . }}://127.0.0.1:8200
             {{- if not .Values.global.tlsDisable }}
@@ -96,12 +97,12 @@ spec:
               value: {{ include "strongroom.fullname" . }}.{{ .Release.Namespace }}.svc
             {{- end }}
             {{- range $name, $value := $server.extraEnvironmentVars }}
-            - name: {{ $name }}
+            - name: {{ quote $name }}
               value: {{ $value | quote }}
             {{- end }}
             {{- range $server.extraSecretEnvironmentVars }}
-            - name: {{ .envName }}
-              valueFrom: { secretKeyRef: { name: {{ .secretName }}, key: {{ .secretKey }} } }
+            - name: {{ quote .envName }}
+              valueFrom: { secretKeyRef: { name: {{ quote .secretName }}, key: {{ quote .secretKey }} } }
             {{- end }}
           ports:
             - { name: https, containerPort: 8200 }
@@ -138,8 +139,10 @@ spec:
             timeoutSeconds: 3
           volumeMounts:
             - { name: data, mountPath: /var/lib/strongroom }
-            - { name: config, mountPath: /etc/strongroom, readOnly: true }
+            - { name: config, mountPath: /etc/strongroom/strongroom.hcl, subPath: strongroom.hcl, readOnly: true }
+            - { name: config, mountPath: /etc/strongroom/pod.hcl, subPathExpr: $(POD_NAME).hcl, readOnly: true }
             - { name: join, mountPath: /etc/strongroom-join, readOnly: true }
+            - { name: home, mountPath: /home/strongroom }
             - { name: tmp, mountPath: /tmp }
             {{- if not .Values.global.tlsDisable }}
             - { name: tls, mountPath: /etc/strongroom-tls, readOnly: true }
@@ -157,16 +160,18 @@ spec:
         - name: config
           configMap: { name: {{ include "strongroom.fullname" . }}-config }
         - name: join
-          secret: { secretName: {{ $server.ha.joinSecretName }}, optional: true, defaultMode: 0440 }
+          secret: { secretName: {{ quote $server.ha.joinSecretName }}, optional: true, defaultMode: 0440 }
+        - name: home
+          emptyDir: { medium: Memory, sizeLimit: 1Mi }
         - name: tmp
           emptyDir: {}
         {{- if not .Values.global.tlsDisable }}
         - name: tls
-          secret: { secretName: {{ include "strongroom.tlsSecret" . }}, defaultMode: 0440 }
+          secret: { secretName: {{ include "strongroom.tlsSecret" . | quote }}, defaultMode: 0440 }
         {{- end }}
         {{- with $server.backupStorage.claimName }}
         - name: backups
-          persistentVolumeClaim: { claimName: {{ . }} }
+          persistentVolumeClaim: { claimName: {{ quote . }} }
         {{- end }}
         {{- with $server.volumes }}
         {{- toYaml . | nindent 8 }}
