@@ -226,6 +226,10 @@ export const COMMANDS: Commands = {
     summary: "Import the keys of Sealed Secrets",
     load: async () => (await import("./commands/kubernetes/import-sealing-keys.ts")).kubernetesImportSealingKeys,
   },
+  "kubernetes init": {
+    summary: "Set up the cluster of a Helm release",
+    load: async () => (await import("./commands/kubernetes/init.ts")).kubernetesInit,
+  },
   "kubernetes injector": {
     summary: "Add the agent to annotated pods",
     load: async () => (await import("./commands/kubernetes/injector.ts")).kubernetesInjector,
@@ -233,6 +237,26 @@ export const COMMANDS: Commands = {
   "kubernetes kms": {
     summary: "Encrypt etcd for the API server",
     load: async () => (await import("./commands/kubernetes/kms.ts")).kubernetesKms,
+  },
+  "kubernetes recover": {
+    summary: "Recover a release without a majority",
+    load: async () => (await import("./commands/kubernetes/recover.ts")).kubernetesRecover,
+  },
+  "kubernetes renew-certificate": {
+    summary: "Renew a release's certificate or CA",
+    load: async () => (await import("./commands/kubernetes/renew-certificate.ts")).kubernetesRenewCertificate,
+  },
+  "kubernetes replace": {
+    summary: "Give a pod a new node and volume",
+    load: async () => (await import("./commands/kubernetes/replace.ts")).kubernetesReplace,
+  },
+  "kubernetes scale": {
+    summary: "Grow or shrink a release",
+    load: async () => (await import("./commands/kubernetes/scale.ts")).kubernetesScale,
+  },
+  "kubernetes unseal": {
+    summary: "Unseal the pods of a release",
+    load: async () => (await import("./commands/kubernetes/unseal.ts")).kubernetesUnseal,
   },
   ...KV_COMMANDS,
   "leaks install-hook": {

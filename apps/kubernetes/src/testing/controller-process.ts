@@ -62,7 +62,7 @@ export async function installController(plane: ControlPlane): Promise<string> {
   return plane.kubeconfigOf(CONTROLLER_ACCOUNT);
 }
 
-type Job = "controller" | "csi" | "kms";
+type Job = "controller" | "csi" | "injector" | "kms";
 
 export class ControllerProcess {
   /** All that the process has printed. */

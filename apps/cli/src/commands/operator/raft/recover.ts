@@ -5,9 +5,9 @@ import { SWAP_WORK } from "@strongroom/cluster";
 import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
-import { display, print, table } from "../../../output/output.ts";
+import { display, print } from "../../../output/output.ts";
 import { fileSource } from "./snapshot-file.ts";
-import { coversEveryMajority, type Survey, type Survivor, surveySurvivors } from "./survivors.ts";
+import { surveyReport, surveySurvivors, surveyText } from "./survivors.ts";
 
 export const operatorRaftRecover: Command = defineCommand({
   usage: "[options] SURVIVOR...",
@@ -66,7 +66,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
           ? undefined
           : await restore({ dataDirectory, open: fileSource(best.file).open, acceptUnsigned: true, hold });
       const body = {
-        ...report(best, survey),
+        ...surveyReport(best, survey),
         ...(restored && { cluster_id: restored.clusterId, held: restored.held }),
         ...(restored?.oldDirectory && { old_directory: restored.oldDirectory }),
       };
@@ -78,8 +78,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
         restored === undefined
           ? "Nothing was created. Add -in-place or -data-dir=DIR to make a new cluster of it."
           : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. ${start} Keep clients away from the old nodes.`;
-      const text = () =>
-        `${survivorTable(body.survivors)}${problems}\nThe most advanced survivor is ${display(best.source)}.\n${body.loss}\n${next}\n`;
+      const text = () => `${surveyText(body, problems)}${next}\n`;
       return await print(context, format, { body, table: text });
     } finally {
       rmSync(work, { recursive: true, force: true });
@@ -103,35 +102,4 @@ function workDirectory(dataDirectory: string | undefined): string {
   } catch {
     return mkdtempSync(join(tmpdir(), "strongroom-recover-"));
   }
-}
-
-function report(best: Survivor, { survivors, unusable }: Survey) {
-  const isComplete = coversEveryMajority(best, survivors);
-  const { logTimeMs, metadata } = best.header;
-  const lost = isComplete
-    ? "No acknowledged write is lost: every majority of the voters includes a survivor."
-    : `Writes after index ${metadata.index} (${new Date(logTimeMs).toISOString()}) may be lost, including acknowledged revocations and rotations.`;
-  return {
-    best: best.source,
-    may_lose_writes: !isComplete,
-    loss: `${lost} The last entries may include writes whose clients got no response.`,
-    survivors: survivors.map(({ source, header, name }) => ({
-      source,
-      name: name ?? String(header.nodeId),
-      voter: header.metadata.confState.voters.includes(header.nodeId),
-      term: header.metadata.term,
-      index: header.metadata.index,
-      entries_behind: Math.max(0, metadata.index - header.metadata.index),
-      log_time: new Date(header.logTimeMs).toISOString(),
-    })),
-    unusable,
-  };
-}
-
-function survivorTable(survivors: readonly Readonly<Record<string, unknown>>[]): string {
-  const header = ["Survivor", "Node", "Voter", "Term", "Index", "Entries Behind", "Last Write"];
-  return table(
-    header,
-    survivors.map((survivor) => Object.values(survivor).map(display)),
-  );
 }

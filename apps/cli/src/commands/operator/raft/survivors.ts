@@ -6,6 +6,7 @@ import { asError, toHex } from "@strongroom/runtime";
 import { LocalError } from "../../../errors.ts";
 import { rereadable } from "../../../input/piped-file.ts";
 import type { Terminal } from "../../../input/terminal.ts";
+import { display, table } from "../../../output/output.ts";
 import { saveSnapshot, snapshotTarget } from "./snapshot-file.ts";
 
 type Inspected = Awaited<ReturnType<typeof inspectSnapshot>>;
@@ -61,11 +62,49 @@ async function readSurvivor(source: string, file: string): Promise<Survivor> {
  * True if the survivors include a member of every majority, so that each acknowledged write has reached one of them. A
  * signed snapshot comes from a running node, which may have acknowledged more afterwards.
  */
-export function coversEveryMajority(best: Survivor, survivors: readonly Survivor[]): boolean {
+function coversEveryMajority(best: Survivor, survivors: readonly Survivor[]): boolean {
   const { voters, votersOutgoing } = best.header.metadata.confState;
   const stopped = new Set(
     survivors.filter(({ trailer }) => trailer.mac.length === 0).map(({ header }) => header.nodeId),
   );
   const isCovered = (ids: typeof voters): boolean => 2 * ids.filter((id) => stopped.has(id)).length >= ids.length;
   return isCovered(voters) && isCovered(votersOutgoing);
+}
+
+export interface SurveyReport extends Pick<Survey, "unusable"> {
+  readonly best: string;
+  readonly may_lose_writes: boolean;
+  readonly loss: string;
+  readonly survivors: readonly Readonly<Record<string, unknown>>[];
+}
+
+/** Says how far each survivor has come, and what a recovery from `best` may lose. */
+export function surveyReport(best: Survivor, { survivors, unusable }: Survey): SurveyReport {
+  const isComplete = coversEveryMajority(best, survivors);
+  const { logTimeMs, metadata } = best.header;
+  const lost = isComplete
+    ? "No acknowledged write is lost: every majority of the voters includes a survivor."
+    : `Writes after index ${metadata.index} (${new Date(logTimeMs).toISOString()}) may be lost, including acknowledged revocations and rotations.`;
+  return {
+    best: best.source,
+    may_lose_writes: !isComplete,
+    loss: `${lost} The last entries may include writes whose clients got no response.`,
+    survivors: survivors.map(({ source, header, name }) => ({
+      source,
+      name: name ?? String(header.nodeId),
+      voter: header.metadata.confState.voters.includes(header.nodeId),
+      term: header.metadata.term,
+      index: header.metadata.index,
+      entries_behind: Math.max(0, metadata.index - header.metadata.index),
+      log_time: new Date(header.logTimeMs).toISOString(),
+    })),
+    unusable,
+  };
+}
+
+/** `problems` are lines about unusable survivors. */
+export function surveyText({ survivors, best, loss }: SurveyReport, problems = ""): string {
+  const header = ["Survivor", "Node", "Voter", "Term", "Index", "Entries Behind", "Last Write"];
+  const rows = survivors.map((survivor) => Object.values(survivor).map(display));
+  return `${table(header, rows)}${problems}\nThe most advanced survivor is ${display(best)}.\n${loss}\n`;
 }

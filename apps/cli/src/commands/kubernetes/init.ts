@@ -1,0 +1,56 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import { table } from "../../output/output.ts";
+import { Steps } from "../../output/steps.ts";
+import { releaseHost, setupPhaseOf } from "../../pods/release-host.ts";
+import { setUpCluster } from "../../setup/set-up-cluster.ts";
+import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "../common/setup-flags.ts";
+import { operatorToken, POD_FLAGS, withPods } from "./release-flags.ts";
+
+// As in kubectl, -n is the namespace here.
+const { n: _, t: __, ...FLAGS } = SETUP_FLAGS;
+const FORWARDED = "https://127.0.0.1:8200";
+
+export const kubernetesInit: Command = defineCommand({
+  usage: "[options]",
+  description: `Sets up the cluster of a new release of the Helm chart, from your own machine. It hands over the key shares, lets all pods join, and adds a KV mount, audit, scheduled backups and an administrator. No root token is left, and no token or share is stored in a pod.
+
+  strongroom kubernetes init -n secrets
+  strongroom kubernetes init -n secrets -pgp-keys=ana.asc,bo.asc,cy.asc -backups=s3://backups/strongroom
+
+Audit records go to the volume of server.auditStorage, or else to the pods' logs. Backups go to the claim of server.backupStorage, or else to the leader's own volume.
+
+A second run resumes. It never begins anew on a release that has had a cluster. The exit code is 3 if a critical condition is open at the end.`,
+  flags: {
+    ...POD_FLAGS,
+    ...FLAGS,
+    "public-address": {
+      kind: "string",
+      value: "URL",
+      help: "The address at which people reach the cluster, for -admin-invitation.",
+      default: FORWARDED,
+    },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const { terminal } = context;
+    const publicAddress = URL.parse(flags["public-address"] ?? FORWARDED);
+    if (publicAddress === null || !/^https?:$/.test(publicAddress.protocol))
+      throw new LocalError("-public-address needs a URL such as https://strongroom.example.com.");
+    return withPods(context, flags, (cluster) => {
+      const { release } = cluster;
+      const options = { publicAddress, token: operatorToken(context), memberUnseal: flags["member-unseal"] };
+      return setUpCluster(terminal, releaseHost(cluster, { ...options, steps: new Steps(terminal) }), async () => {
+        const audit = release.folderOf("audit");
+        const defaults = {
+          auditFile: audit === undefined ? "stdout" : `${audit}/audit.log`,
+          backups: release.folderOf("backups") ?? "/var/lib/strongroom/backups",
+          hasShares: (await setupPhaseOf(release)) === "handed-over",
+        };
+        const plan = await askSetupPlan(context, { ...flags, n: undefined, t: undefined }, defaults);
+        terminal.out(`${table(["Setting", "Value"], setupPlanRows(plan))}\n`);
+        return plan;
+      });
+    });
+  },
+});

@@ -1,0 +1,96 @@
+import { createReadStream, rmSync } from "node:fs";
+import { join } from "node:path";
+import { inspectSnapshot } from "@strongroom/cluster";
+import { asError } from "@strongroom/runtime";
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT, LocalError } from "../../errors.ts";
+import type { Terminal } from "../../input/terminal.ts";
+import { carryOut, confirm } from "../../pods/plan.ts";
+import { Recovery } from "../../pods/recovery.ts";
+import { saveSnapshot, snapshotTarget } from "../operator/raft/snapshot-file.ts";
+import { surveyReport, surveySurvivors, surveyText } from "../operator/raft/survivors.ts";
+import { LOGIN_FLAGS, PLAN_FLAGS, POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
+
+export const kubernetesRecover: Command = defineCommand({
+  usage: "[options]",
+  description: `Recovers a release of the Helm chart that has lost the majority of its voters for good. It stops all servers, saves the state of each survivor on this machine, and shows what may be lost. It then makes a new cluster of the best one, asks for the key shares, and lets the other pods join. Each volume keeps its old data directory.
+
+  strongroom kubernetes recover -n secrets -username=admin
+  strongroom kubernetes recover -n secrets -username=admin -lost=strongroom-1 -lost=strongroom-2
+  strongroom kubernetes recover -n secrets -username=admin -snapshot=backup.snap
+
+With -snapshot it restores that backup instead, on hold, and all later writes are lost. The shares and the administrator are then those of the backup. It prints its plan first, and a second run resumes. Without a terminal it needs -yes.`,
+  flags: {
+    ...POD_FLAGS,
+    ...LOGIN_FLAGS,
+    ...PLAN_FLAGS,
+    lost: {
+      kind: "list",
+      value: "POD",
+      help: "Give up a pod whose volume cannot be read. Its data claim is deleted at the end. May be given more than once.",
+    },
+    snapshot: { kind: "string", value: "FILE", help: "Restore this backup, in place of the survivors' state." },
+    "accept-unsigned": { kind: "switch", help: "Accept a snapshot without a signature, such as a survivor's." },
+    hold: {
+      kind: "switch",
+      help: "Hold revocations and scheduled jobs, and copy the audit records for `hold reconcile`.",
+    },
+    folder: {
+      kind: "string",
+      value: "DIR",
+      help: "The folder of this machine for the survivors' state and audit records.",
+      default: "strongroom-recovery",
+    },
+    abort: { kind: "switch", help: "End an interrupted recovery that has changed no volume, and start the old pods." },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const { terminal } = context;
+    const { snapshot, lost } = flags;
+    if (!flags.yes && !flags.plan && terminal.ask === undefined)
+      throw new LocalError("A recovery stops all servers, and may lose writes. Without a terminal, add -yes.");
+    if (snapshot !== undefined) await checkBackup(snapshot, flags["accept-unsigned"]);
+    const [folder, hold] = [flags.folder || "strongroom-recovery", flags.hold || snapshot !== undefined];
+    return withPods(context, flags, async (cluster) => {
+      if (flags.abort) return carryOut(terminal, await Recovery.planAbort(cluster), flags).then(() => EXIT.ok);
+      cluster.requireCredentials();
+      const plan = await Recovery.plan(cluster, {
+        ...{ snapshot, hold, lost, folder },
+        unsealer: unsealerOf(context, cluster),
+        save(stream, file) {
+          rmSync(`${file}.part`, { force: true });
+          return saveSnapshot(stream, snapshotTarget(file), async () => {});
+        },
+        choose: (files) => choose(terminal, files, { folder, asks: !flags.yes }),
+      });
+      if (!(await carryOut(terminal, plan, flags))) return EXIT.ok;
+      const reconcile = `strongroom operator raft hold reconcile ${join(folder, "audit", "*")}`;
+      terminal.out(`\nThe new cluster serves.${hold ? ` It is on hold. Next: ${reconcile}` : ""}\n`);
+      return EXIT.ok;
+    });
+  },
+});
+
+/** A file that is of no use must not stop the servers. */
+async function checkBackup(file: string, acceptsUnsigned: boolean): Promise<void> {
+  const { trailer } = await inspectSnapshot(createReadStream(file)).catch((cause: unknown) => {
+    throw new LocalError(`Cannot use ${file}: ${asError(cause).message}`, { cause });
+  });
+  if (trailer.mac.length === 0 && !acceptsUnsigned)
+    throw new LocalError(`${file} has no signature. Add -accept-unsigned if you trust where it comes from.`);
+}
+
+async function choose(
+  terminal: Terminal,
+  files: readonly string[],
+  { folder, asks }: { readonly folder: string; readonly asks: boolean },
+): Promise<string> {
+  const survey = await surveySurvivors(terminal, files, folder);
+  const [[best], [unusable]] = [survey.survivors, survey.unusable];
+  if (best === undefined || unusable !== undefined)
+    throw new LocalError(`${unusable?.source} is unusable: ${unusable?.problem}`);
+  const report = surveyReport(best, survey);
+  terminal.out(`\n${surveyText(report)}\n`);
+  if (report.may_lose_writes && asks) await confirm(terminal, "No volume was changed.");
+  return best.source;
+}

@@ -1,0 +1,58 @@
+import { planRenewal } from "@strongroom/kubernetes/release";
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT, LocalError } from "../../errors.ts";
+import { readPem } from "../../input/text-input.ts";
+import { carryOut } from "../../pods/plan.ts";
+import { openRelease, PLAN_FLAGS, RELEASE_FLAGS } from "./release-flags.ts";
+
+const DAYS_MAX = 36_500;
+
+export const kubernetesRenewCertificate: Command = defineCommand({
+  usage: "[options]",
+  description: `Gives the servers of a release of the Helm chart a new certificate under the same CA. No pod restarts, and no client notices.
+
+  strongroom kubernetes renew-certificate -n secrets
+  strongroom kubernetes renew-certificate -n secrets -new-ca -pause
+
+With -new-ca it changes the CA in three steps: all pods trust both, the servers present the new one, and the old one is dropped. It looks into each pod of the release and each agent before the second step. Pods that release 0.4.0 has injected cannot follow, so it lists them and waits for their restart. Clients outside Kubernetes need the new ca.crt between the first two steps: use -pause, and then run the command again.
+
+It needs no token of Strongroom, prints its plan first, and can be repeated.`,
+  flags: {
+    ...RELEASE_FLAGS,
+    ...PLAN_FLAGS,
+    "new-ca": { kind: "switch", help: "Change the CA too." },
+    pause: { kind: "switch", help: "End after the first step of a change of the CA." },
+    days: { kind: "integer", help: "The lifetime of the certificate.", default: "that of the present one" },
+    trust: {
+      kind: "string",
+      value: "FILE",
+      help: "Only let all pods trust the CA in FILE too, before a certificate from another source.",
+    },
+    skip: { kind: "list", value: "NAMESPACE/POD", help: "Do not wait for this pod. May be given more than once." },
+  },
+  positional: { min: 0, max: 0 },
+  async run(context, { flags }) {
+    const { days, pause: pauses, "new-ca": newCa } = flags;
+    if (days !== undefined && (days < 1 || days > DAYS_MAX))
+      throw new LocalError(`-days must be from 1 to ${DAYS_MAX}.`);
+    if (flags.trust !== undefined && (newCa || pauses || days !== undefined))
+      throw new LocalError("-trust changes no certificate, so it excludes -new-ca, -pause and -days.");
+    if (pauses && !newCa) throw new LocalError("-pause needs -new-ca.");
+    const trust = flags.trust === undefined ? undefined : readPem(flags.trust, "the CA certificate");
+    const release = await openRelease(context, flags);
+    const { steps, fixedPods, changesTrust } = await planRenewal(release, {
+      newCa,
+      days,
+      trust,
+      pauses,
+      skipped: flags.skip,
+    });
+    const restarts = `These pods have a fixed CA from release 0.4.0. Restart them while the first step waits:\n${fixedPods.map((pod) => `  ${pod}\n`).join("")}\n`;
+    const outside = `Clients outside Kubernetes need the new ca.crt of the secret ${release.secretOf("tls")}.`;
+    const notice = `${fixedPods.length > 0 ? restarts : ""}${changesTrust ? outside : ""}`;
+    if (!(await carryOut(context.terminal, { steps, notice }, flags))) return EXIT.ok;
+    if (pauses) context.terminal.out(`\n${outside} Then run: ${release.command("renew-certificate")}\n`);
+    if (days !== undefined) context.terminal.out(`\nSet server.tls.days=${days} in the values of the release.\n`);
+    return EXIT.ok;
+  },
+});

@@ -1,0 +1,110 @@
+/** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
+import { isReady } from "@strongroom/kubernetes/release";
+import { LocalError } from "../errors.ts";
+import type { ServerApi } from "../http/server-api.ts";
+import { joinToken, read, write } from "../setup/cluster-calls.ts";
+import type { PodCluster } from "./pod-cluster.ts";
+
+type Caller = Pick<ServerApi, "call">;
+
+export interface PodMember {
+  readonly name: string;
+  /** Unlike the name, it is never used again. */
+  readonly id: string;
+  readonly isVoter: boolean;
+  readonly isLeader: boolean;
+  readonly isOnline: boolean;
+}
+
+export async function membersIn(api: Caller): Promise<PodMember[]> {
+  const config = (await read(api, "sys/storage/raft/configuration"))?.["config"] as {
+    readonly servers: readonly Readonly<Record<string, unknown>>[];
+  };
+  return config.servers.map((server) => ({
+    name: String(server["node_id"]),
+    id: String(server["id"]),
+    isVoter: server["voter"] === true,
+    isLeader: server["leader"] === true,
+    isOnline: server["online"] === true,
+  }));
+}
+
+/** Sends a change of a member until `isDone` holds for it. A response may be lost, so the members decide. */
+export async function changeMember(
+  api: Caller,
+  { id }: PodMember,
+  change: "remove-peer" | "demote" | "promote" | "transfer-leader",
+): Promise<void> {
+  const isDone = (member: PodMember | undefined): boolean =>
+    ({
+      "remove-peer": member === undefined,
+      demote: member?.isVoter !== true,
+      promote: member?.isVoter === true,
+      "transfer-leader": member?.isLeader === true,
+    })[change];
+  await write(api, `sys/storage/raft/${change}`, { server_id: id }).catch(async (error: unknown) => {
+    if (!isDone((await membersIn(api)).find((member) => member.id === id))) throw error;
+  });
+}
+
+/** Resolves when `gone` are no members, and a majority of the voters has all that is committed by now. */
+export async function untilOthersHoldData(cluster: PodCluster, gone: readonly string[]): Promise<void> {
+  type Server = { readonly last_index: number; readonly node_status: string; readonly status: string };
+  let mark: number | undefined;
+  await cluster.release.until(async () => {
+    const state = await read(cluster, "sys/storage/raft/autopilot/state");
+    const servers = Object.entries((state?.["servers"] ?? {}) as Readonly<Record<string, Server>>);
+    mark ??= Math.max(0, ...servers.map(([, server]) => server.last_index));
+    const staying = servers.find(([name]) => gone.includes(name));
+    if (staying !== undefined) return `${staying[0]} to leave the cluster`;
+    const voters = servers.filter(([, { status }]) => status !== "non-voter");
+    const behind = voters.filter(
+      ([, { status, node_status, last_index }]) =>
+        status !== "leader" && (node_status !== "alive" || last_index < (mark ?? 0)),
+    );
+    if (2 * behind.length < voters.length) return undefined;
+    return `${behind.map(([name]) => name).join(", ")} to hold all data`;
+  });
+}
+
+/**
+ * Resolves when the pods are ready, and vote unless the release is a second site. With key shares each gets a join token
+ * that also unseals it. The token is for one use and one name, and leaves the Secret again.
+ */
+export async function joinPods(cluster: PodCluster, pods: readonly string[], api: Caller = cluster): Promise<void> {
+  const { release } = cluster;
+  const config = (await release.podConfig(`${release.name}-0`)) ?? "";
+  const [needsTokens, votes] = [config.includes("join_file"), !config.includes("retry_join_as_non_voter")];
+  const invited = new Set<string>();
+  const pendingOf = async (pod: string, members: readonly PodMember[]): Promise<string | undefined> => {
+    const { state, text } = await cluster.look(pod);
+    const member = members.find(({ name }) => name === pod);
+    const replace = release.command("replace", pod);
+    if (state === "removed") throw new LocalError(`${pod} has the data of a member that has left. Run: ${replace}`);
+    if (state === "empty" && member !== undefined && !invited.has(pod))
+      return `${pod}, whose name a member still has. If that has lost its volume: ${replace}`;
+    if (state === "empty" && needsTokens) {
+      if (!invited.has(pod)) await release.setJoinToken(pod, (await joinToken(api, { open: true, name: pod })).token);
+      invited.add(pod);
+      await release.nudge(release.named(pod));
+    }
+    if (state !== "serving" || member === undefined) return `${pod}, which ${text}`;
+    if (votes && !member.isVoter) return `${pod} to become a voter`;
+    return isReady(await release.pod(pod)) ? undefined : `${pod} to be ready`;
+  };
+  const waiting = new Set(pods);
+  try {
+    await release.until(async () => {
+      const members = await membersIn(api);
+      const reasons: string[] = [];
+      for (const pod of waiting) {
+        const reason = await pendingOf(pod, members);
+        if (reason === undefined) waiting.delete(pod);
+        else reasons.push(reason);
+      }
+      return reasons.join("; and for ") || undefined;
+    });
+  } finally {
+    if (needsTokens) for (const pod of pods) await release.setJoinToken(pod, null);
+  }
+}

@@ -1,0 +1,38 @@
+/** What a command is about to do to a release. */
+import { LocalError } from "../errors.ts";
+import type { Terminal } from "../input/terminal.ts";
+import { Steps } from "../output/steps.ts";
+
+export interface Step {
+  /** An imperative sentence. */
+  readonly title: string;
+  /** The step prompts or prints, so it gets no spinner. */
+  readonly talks?: true;
+  run(): Promise<unknown>;
+}
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** Text for the operator before the question. */
+  readonly notice?: string;
+}
+
+/** Prints the plan, asks on a terminal, and runs it. Returns false if it was only printed. Throws `LocalError` for a no. */
+export async function carryOut(
+  terminal: Terminal,
+  { steps, notice = "" }: Plan,
+  flags: { readonly plan: boolean; readonly yes: boolean },
+): Promise<boolean> {
+  const lines = steps.map(({ title }, i) => `  ${i + 1}. ${title}\n`).join("");
+  terminal.out(`${lines || "Nothing is left to do.\n"}${notice && `\n${notice}\n`}\n`);
+  if (flags.plan) return false;
+  if (steps.length > 0 && !flags.yes) await confirm(terminal, "Nothing was changed.");
+  const printer = new Steps(terminal);
+  for (const step of steps) await (step.talks ? step.run() : printer.run(step.title, () => step.run()));
+  return true;
+}
+
+/** Without a terminal the answer is yes. */
+export async function confirm(terminal: Terminal, refusal: string): Promise<void> {
+  if (((await terminal.ask?.('Go on? Type "yes": ')) ?? "yes").trim() !== "yes") throw new LocalError(refusal);
+}

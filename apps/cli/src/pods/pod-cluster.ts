@@ -1,0 +1,178 @@
+/** The servers of a release, as the operator's machine reaches them through the API server. */
+import { type Release, type Tunnel, whyNotRunning } from "@strongroom/kubernetes/release";
+import { asError } from "@strongroom/runtime";
+import { isTemporary, LocalError, RemoteError } from "../errors.ts";
+import type { Connection } from "../http/connection.ts";
+import { type ApiRequest, type ApiResponse, ServerApi } from "../http/server-api.ts";
+import { write } from "../setup/cluster-calls.ts";
+
+type PodState = "silent" | "empty" | "removed" | "damaged" | "sealed" | "leaderless" | "serving";
+
+export interface PodView {
+  readonly pod: string;
+  readonly state: PodState;
+  /** Completes a sentence that begins with the pod's name. */
+  readonly text: string;
+  readonly hasLeader: boolean;
+  readonly clusterId: string | undefined;
+}
+
+export interface Credentials {
+  /** Replaces the release's CA. */
+  readonly caCert: string | undefined;
+  readonly token: string | undefined;
+  /** A user of `auth/userpass`, in place of the token. */
+  readonly user: { readonly name: string; readonly password: string } | undefined;
+}
+
+const LOOK_MS = 15_000;
+const TEXTS: Readonly<Record<Exclude<PodState, "silent">, string>> = {
+  empty: "has no data",
+  removed: "was removed from the cluster",
+  damaged: "has damaged data",
+  sealed: "is sealed",
+  leaderless: "reaches no leader",
+  serving: "serves",
+};
+
+export class PodCluster {
+  readonly release: Release;
+  readonly #credentials: Credentials;
+  readonly #tunnels = new Map<string, Promise<Tunnel>>();
+  #caCerts: Promise<readonly string[]> | undefined;
+  #token: string | undefined;
+  /** The pod that has answered the last call. */
+  #server: ServerApi | undefined;
+
+  constructor(release: Release, credentials: Credentials) {
+    this.release = release;
+    this.#credentials = credentials;
+    this.#token = credentials.user ? undefined : credentials.token;
+  }
+
+  /** Returns a connection without a token. TLS ends in the pod, so the API server sees neither tokens nor shares. */
+  async connection(pod: string): Promise<Connection> {
+    const secret = this.release.secretOf("tls");
+    const tunnel = this.#tunnels.get(pod) ?? this.release.tunnel(pod);
+    this.#tunnels.set(pod, tunnel);
+    this.#caCerts ??= this.#readCa(secret);
+    return {
+      address: new URL(`${secret === undefined ? "http" : "https"}://127.0.0.1:${(await tunnel).port}`),
+      caCertificates: await this.#caCerts,
+      caFingerprint: undefined,
+      serverName: this.release.host,
+      skipVerify: false,
+      namespace: undefined,
+      token: undefined,
+      wrapTtl: undefined,
+      keepAlive: true,
+    };
+  }
+
+  /** Throws if the operator may not reach pods: that says nothing about the pod. */
+  async look(pod: string): Promise<PodView> {
+    const silent = (reason: string): PodView => {
+      return { pod, state: "silent", text: `does not answer (${reason})`, hasLeader: false, clusterId: undefined };
+    };
+    const reason = whyNotRunning(await this.release.pod(pod));
+    if (reason !== undefined) return silent(reason);
+    const api = new ServerApi({ ...(await this.connection(pod)), timeoutMs: LOOK_MS });
+    const query = { sealedcode: "200", uninitcode: "200", haunhealthycode: "200", removedcode: "200" };
+    try {
+      const { json = {} } = await api.call({ method: "GET", path: "sys/health", query });
+      const state = stateOf(json);
+      const clusterId = typeof json["cluster_id"] === "string" ? json["cluster_id"] : undefined;
+      const hasLeader = state !== "empty" && json["ha_connection_healthy"] === true;
+      return { pod, state, text: TEXTS[state], hasLeader, clusterId };
+    } catch (error) {
+      const refusal = (await this.#tunnels.get(pod))?.refusal();
+      if (refusal !== undefined) throw refusal;
+      return silent(asError(error).message.split("\n")[0] ?? "");
+    }
+  }
+
+  /** Looks at the pods that the StatefulSet wants. Throws `LocalError` if they belong to different clusters. */
+  async lookAtAll(): Promise<PodView[]> {
+    const pods = this.release.podNames((await this.release.statefulSet()).spec.replicas);
+    const views = await Promise.all(pods.map((pod) => this.look(pod)));
+    const serving = views.filter(({ state }) => state === "serving");
+    if (new Set(serving.map(({ clusterId }) => clusterId)).size > 1) {
+      const list = serving.map(({ pod, clusterId }) => `${pod} to ${clusterId}`).join(", ");
+      throw new LocalError(`The pods belong to different clusters: ${list}. Find out which has your data.`);
+    }
+    return views;
+  }
+
+  /** Sends a request with the operator's token to a pod that serves, and repeats it while none does. */
+  async call(request: ApiRequest, accepted?: readonly number[]): Promise<ApiResponse> {
+    let response: ApiResponse | undefined;
+    await this.release.until(async () => {
+      try {
+        this.#server ??= await this.#findServer();
+        response = await this.#server.call(request, accepted);
+        return undefined;
+      } catch (error) {
+        if (!isTemporary(error)) throw error;
+        this.#server = undefined;
+        return `the cluster: ${error.message}`;
+      }
+    });
+    return response as ApiResponse;
+  }
+
+  /** Throws `LocalError` if the operator has given neither a token nor a user. */
+  requireCredentials(): void {
+    if (this.#token === undefined && this.#credentials.user === undefined)
+      throw new LocalError("This command needs an administrator. Give -username=NAME, or log in first.");
+  }
+
+  /** Revokes the token of the command's own login, and closes the ports. */
+  async close(): Promise<void> {
+    // The token expires in any case.
+    if (this.#credentials.user && this.#server) await write(this.#server, "auth/token/revoke-self").catch(() => {});
+    for (const tunnel of this.#tunnels.values()) (await tunnel).close();
+  }
+
+  async #findServer(): Promise<ServerApi> {
+    const views = await this.lookAtAll();
+    const server = views.find(({ state }) => state === "serving");
+    if (server === undefined) throw new RemoteError(describe(views), 0);
+    const connection = await this.connection(server.pod);
+    const { user } = this.#credentials;
+    if (user !== undefined && this.#token === undefined) {
+      const path = `auth/userpass/login/${user.name}`;
+      const { auth } = await write(new ServerApi(connection), path, { password: user.password });
+      if (!auth?.["client_token"])
+        throw new LocalError("This login needs a second factor. Run strongroom login, and leave -username out.");
+      this.#token = String(auth["client_token"]);
+    }
+    return new ServerApi({ ...connection, token: this.#token });
+  }
+
+  async #readCa(secret: string | undefined): Promise<readonly string[]> {
+    const { caCert } = this.#credentials;
+    const pem = caCert ?? (secret && (await this.release.secret(secret))?.texts["ca.crt"]);
+    return pem ? [pem] : [];
+  }
+}
+
+export function describe(views: readonly PodView[]): string {
+  return views.map(({ pod, text }) => `${pod} ${text}`).join("; ") || "the release has no pods";
+}
+
+/** Throws `LocalError` with the remedy unless a pod serves. */
+export function requireServing({ release }: PodCluster, views: readonly PodView[]): void {
+  if (views.some(({ state }) => state === "serving")) return;
+  const remedy = views.some(({ state }) => state === "sealed")
+    ? `Unseal the cluster: ${release.command("unseal")}`
+    : `Start the pods. If a majority is lost for good: ${release.command("recover")}`;
+  throw new LocalError(`No pod serves: ${describe(views)}.\n${remedy}`);
+}
+
+function stateOf(health: Readonly<Record<string, unknown>>): keyof typeof TEXTS {
+  if (health["initialized"] === false) return "empty";
+  if (health["removed_from_cluster"] === true) return "removed";
+  if (health["data_damaged"] === true) return "damaged";
+  if (health["sealed"] !== false) return "sealed";
+  return health["ha_connection_healthy"] === true ? "serving" : "leaderless";
+}

@@ -1,0 +1,266 @@
+/**
+ * Makes a new cluster of the best survivor, or of a backup, while all servers are stopped. A note on the StatefulSet says how
+ * far it has come. It lets a second run resume, and makes the chart refuse upgrades that would start the pods.
+ */
+import { mkdir } from "node:fs/promises";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { DATA_DIRECTORY, deletePod, discardClaim, isReady, OfflinePod } from "@strongroom/kubernetes/release";
+import { asError } from "@strongroom/runtime";
+import { LocalError } from "../errors.ts";
+import { joinPods, untilOthersHoldData } from "./membership.ts";
+import type { Plan, Step } from "./plan.ts";
+import { describe, type PodCluster } from "./pod-cluster.ts";
+import type { Unsealer } from "./unseal.ts";
+
+export interface RecoveryOptions {
+  /** A backup on this machine, in place of the survivors. */
+  readonly snapshot: string | undefined;
+  readonly hold: boolean;
+  /** The pods whose volumes cannot be read. */
+  readonly lost: readonly string[];
+  /** The folder of this machine for the survivors' state and audit records. */
+  readonly folder: string;
+  readonly unsealer: Unsealer;
+  /** Stores and verifies a snapshot. */
+  save(stream: AsyncIterable<Uint8Array>, file: string): Promise<unknown>;
+  /** Shows what may be lost, and returns the file of the best survivor. */
+  choose(files: readonly string[]): Promise<string>;
+}
+
+interface Progress {
+  /** The number of pods to start again. */
+  readonly replicas: number;
+  /** The pods that had no cluster, or that the operator has given up. */
+  readonly empty: readonly string[];
+  readonly lost: readonly string[];
+  /** The first node of the new cluster. From here on, the old cluster cannot start again. */
+  readonly first?: string;
+  readonly isFromBackup?: boolean;
+  /** The volumes are ready for the start. */
+  readonly isPrepared?: true;
+}
+
+const NOTE = "recovery";
+
+export class Recovery {
+  readonly #cluster: PodCluster;
+  readonly #options: RecoveryOptions;
+  #progress: Progress;
+  #offline: readonly OfflinePod[] = [];
+
+  private constructor(cluster: PodCluster, options: RecoveryOptions, progress: Progress) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#progress = progress;
+  }
+
+  /** Looks at the release, and changes nothing. Throws `LocalError` if it needs no recovery. */
+  static async plan(cluster: PodCluster, options: RecoveryOptions): Promise<Plan> {
+    const { release } = cluster;
+    const noted = await progressOf(cluster);
+    const progress = noted ?? (await firstProgress(cluster, options));
+    const unknown = options.lost.find((pod) => release.ordinalOf(pod) === undefined);
+    if (unknown !== undefined) throw new LocalError(`-lost=${unknown} is no pod of this release.`);
+    if (progress.first !== undefined && options.lost.includes(progress.first))
+      throw new LocalError(`${progress.first} is the first node of the new cluster, so it cannot be given up.`);
+    if (progress.isFromBackup && !progress.isPrepared && options.snapshot === undefined)
+      throw new LocalError("The interrupted run restored a backup. Give it again with -snapshot=FILE.");
+    const recovery = new Recovery(cluster, options, { ...progress, lost: [...progress.lost, ...options.lost] });
+    const notice = noted
+      ? "This resumes an interrupted recovery."
+      : "No client is served until the new cluster is unsealed. Each volume keeps its old data directory.";
+    return { steps: recovery.#steps(), notice };
+  }
+
+  /** Plans the start of the old cluster. Throws `LocalError` if a volume may have been changed. */
+  static async planAbort(cluster: PodCluster): Promise<Plan> {
+    const { release } = cluster;
+    const progress = await progressOf(cluster);
+    if (progress === undefined) return { steps: [] };
+    if (progress.first !== undefined)
+      throw new LocalError(`The recovery has changed the volumes already. Finish it: ${release.command("recover")}`);
+    const run = async (): Promise<void> => {
+      await Promise.all((await release.podsWithClaims()).map((pod) => new OfflinePod(release, pod).stop()));
+      await release.resize(progress.replicas);
+      await release.setNote(NOTE, null);
+    };
+    return { steps: [{ title: `Start the ${progress.replicas} pods of the old cluster again`, run }] };
+  }
+
+  #steps(): Step[] {
+    const { snapshot, folder, hold } = this.#options;
+    const { first, isPrepared, lost } = this.#progress;
+    const source = snapshot ?? "the best survivor";
+    const offline: (Step | false)[] = [
+      { title: "Stop all servers", run: () => this.#stop() },
+      { title: "Start a pod on each claim", run: () => this.#mount() },
+      hold && { title: `Copy the audit records to ${folder}`, run: () => this.#copyAudit() },
+      snapshot === undefined &&
+        first === undefined && {
+          title: `Save the survivors' state in ${folder}, and compare it`,
+          talks: true,
+          run: () => this.#compare(),
+        },
+      { title: `Make a new cluster of ${source}`, run: () => this.#prepare() },
+    ];
+    const online: (Step | false)[] = [
+      { title: "Start the servers", run: () => this.#start() },
+      { title: "Unseal the first node", talks: true, run: () => this.#unseal() },
+      lost.length > 0 && { title: `Delete the data claim of ${lost.join(", ")}`, run: () => this.#discardLost() },
+      { title: "Let the other pods join", run: () => this.#join() },
+    ];
+    return [...(isPrepared ? [] : offline), ...online].filter((step) => step !== false);
+  }
+
+  async #stop(): Promise<void> {
+    const { release } = this.#cluster;
+    await this.#note({});
+    await release.resize(0);
+    await release.until(async () => {
+      const running: string[] = [];
+      for (const name of release.podNames(this.#progress.replicas)) {
+        const pod = await release.pod(name);
+        if (pod === undefined) continue;
+        await deletePod(release, pod, { mayForce: this.#progress.lost.includes(name) });
+        running.push(name);
+      }
+      if (running.length === 0) return undefined;
+      return `${running.join(", ")} to stop. If the machine of a pod is lost, add -lost=POD.`;
+    });
+  }
+
+  async #mount(): Promise<void> {
+    const { release } = this.#cluster;
+    const { replicas, lost } = this.#progress;
+    const claims = (await release.podsWithClaims()).filter((pod) => release.podNames(replicas).includes(pod));
+    await Promise.all(lost.map((pod) => new OfflinePod(release, pod).stop()));
+    this.#offline = claims.filter((pod) => !lost.includes(pod)).map((pod) => new OfflinePod(release, pod));
+    if (this.#offline.length === 0) throw new LocalError(`No claim is left to work on. ${this.#abortHint()}`);
+    await Promise.all(this.#offline.map((pod) => pod.start()));
+    await mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
+  }
+
+  /** `hold reconcile` needs the records of the nodes, and those of a device on the audit volume. */
+  async #copyAudit(): Promise<void> {
+    const device = this.#cluster.release.folderOf("audit");
+    for (const pod of this.#offline) {
+      await pod.download(`${DATA_DIRECTORY}/audit`, join(this.#options.folder, "audit", pod.server));
+      if (device !== undefined) await pod.download(device, join(this.#options.folder, "audit", `${pod.server}-device`));
+    }
+  }
+
+  async #compare(): Promise<void> {
+    const { release } = this.#cluster;
+    const files = new Map<string, string>();
+    for (const pod of this.#offline) {
+      if (this.#progress.empty.includes(pod.server) || !(await pod.hasLog())) continue;
+      const file = join(this.#options.folder, `${pod.server}.snap`);
+      const stream = pod.strongroom("operator", "raft", "snapshot", "save", `-data-dir=${DATA_DIRECTORY}`, "-");
+      await this.#options.save(stream, file).catch((cause: unknown) => {
+        throw new LocalError(
+          `${asError(cause).message}\n${pod.server} may be the best survivor. Remove the cause, or give it up with -lost=${pod.server}. ${this.#abortHint()}`,
+          { cause },
+        );
+      });
+      files.set(file, pod.server);
+    }
+    if (files.size === 0)
+      throw new LocalError(`No volume has data. Restore a backup: ${release.command("recover", "-snapshot=FILE")}`);
+    const best = await this.#options.choose([...files.keys()]).catch((cause: unknown) => {
+      throw new LocalError(`${asError(cause).message} ${this.#abortHint()}`, { cause });
+    });
+    await this.#note({ first: files.get(best) ?? "" });
+  }
+
+  /** The old nodes must never start again: two of them could elect a leader. */
+  async #prepare(): Promise<void> {
+    const { snapshot, hold } = this.#options;
+    const first = this.#offline.find(({ server }) => server === this.#progress.first) ?? this.#offline[0];
+    if (first === undefined || (snapshot === undefined && first.server !== this.#progress.first))
+      throw new LocalError(
+        `The claim of ${this.#progress.first} is gone. Restore its saved state with -snapshot=FILE.`,
+      );
+    const raft = (...args: readonly string[]): Promise<string> => text(first.strongroom("operator", "raft", ...args));
+    const holding = hold ? ["-hold"] : [];
+    if (snapshot === undefined) await raft("recover", "-in-place", ...holding, DATA_DIRECTORY);
+    else {
+      await first.withFile(snapshot, async (path) => {
+        await this.#note({ first: first.server, isFromBackup: true });
+        await first.setDataAside();
+        await raft("snapshot", "restore", "-accept-unsigned", ...holding, `-data-dir=${DATA_DIRECTORY}`, path);
+      });
+    }
+    for (const pod of this.#offline) if (pod !== first) await pod.setDataAside();
+    await Promise.all(this.#offline.map((pod) => pod.stop()));
+    await this.#note({ isPrepared: true });
+  }
+
+  async #start(): Promise<void> {
+    await this.#cluster.release.resize(this.#progress.replicas);
+    await this.#untilFirst(["sealed", "serving"]);
+  }
+
+  async #unseal(): Promise<void> {
+    await this.#options.unsealer.one(this.#progress.first ?? "");
+    await this.#untilFirst(["serving"]);
+  }
+
+  async #discardLost(): Promise<void> {
+    for (const pod of this.#progress.lost) {
+      await untilOthersHoldData(this.#cluster, [pod]);
+      await discardClaim(this.#cluster.release, pod);
+      await this.#note({ lost: this.#progress.lost.filter((other) => other !== pod) });
+    }
+  }
+
+  async #join(): Promise<void> {
+    const { release } = this.#cluster;
+    await joinPods(this.#cluster, release.podNames(this.#progress.replicas));
+    await release.setNote(NOTE, null);
+  }
+
+  #untilFirst(states: readonly string[]): Promise<void> {
+    return this.#cluster.release.until(async () => {
+      const view = await this.#cluster.look(this.#progress.first ?? "");
+      return states.includes(view.state) ? undefined : `the first node: ${describe([view])}`;
+    });
+  }
+
+  #note(changes: Partial<Progress>): Promise<void> {
+    this.#progress = { ...this.#progress, ...changes };
+    return this.#cluster.release.setNote(NOTE, JSON.stringify(this.#progress));
+  }
+
+  #abortHint(): string {
+    return `The servers stay stopped. To start them as they were: ${this.#cluster.release.command("recover", "-abort")}`;
+  }
+}
+
+async function progressOf({ release }: PodCluster): Promise<Progress | undefined> {
+  const noted = await release.note(NOTE);
+  return noted === undefined ? undefined : (JSON.parse(noted) as Progress);
+}
+
+async function firstProgress(cluster: PodCluster, { snapshot }: RecoveryOptions): Promise<Progress> {
+  const { release } = cluster;
+  const config = (await release.podConfig(`${release.name}-0`)) ?? "";
+  if (config.includes("restore {"))
+    throw new LocalError("Remove server.restore from the values first. With it, pod 0 would start a second cluster.");
+  const views = await Promise.all(
+    release.podNames((await release.statefulSet()).spec.replicas).map((pod) => cluster.look(pod)),
+  );
+  // A pod that this machine cannot reach may still serve its clients.
+  const working = [];
+  for (const { pod, state, hasLeader } of views)
+    if (hasLeader || (state === "silent" && isReady(await release.pod(pod)))) working.push(pod);
+  if (snapshot === undefined && working.length > 0) {
+    throw new LocalError(
+      `The cluster has a leader for ${working.join(", ")}, so it needs no recovery. Unseal it, or run: ${release.command("replace", "POD")}`,
+    );
+  }
+  const last = (await release.podsWithClaims()).at(-1);
+  const replicas = views.length || (last === undefined ? 0 : (release.ordinalOf(last) ?? 0) + 1);
+  if (replicas === 0) throw new LocalError("The release has neither pods nor claims. Raise server.ha.replicas first.");
+  return { replicas, empty: views.filter(({ state }) => state === "empty").map(({ pod }) => pod), lost: [] };
+}

@@ -1,0 +1,114 @@
+/** Changes the number of pods together with the members. */
+import { discardClaim } from "@strongroom/kubernetes/release";
+import { LocalError } from "../errors.ts";
+import { changeMember, joinPods, membersIn, type PodMember, untilOthersHoldData } from "./membership.ts";
+import type { Plan, Step } from "./plan.ts";
+import { describe, type PodCluster, requireServing } from "./pod-cluster.ts";
+import { setupPhaseOf } from "./release-host.ts";
+
+/** Looks at the release, and changes nothing. Throws `LocalError` if the cluster cannot get this size safely. */
+export async function planScale(cluster: PodCluster, replicas: number): Promise<Plan> {
+  const { release } = cluster;
+  const wanted = release.podNames(replicas);
+  const config = await release.podConfig(`${release.name}-${replicas - 1}`);
+  if (config === undefined) {
+    throw new LocalError(
+      `The chart has not prepared ${replicas} pods. Upgrade the release with server.ha.replicas=${replicas}, and run this command again.`,
+    );
+  }
+  const views = await cluster.lookAtAll();
+  const resize: Step = {
+    title: `Change the number of pods from ${views.length} to ${replicas}`,
+    run: () => release.resize(replicas).then(() => release.fitBudget(replicas)),
+  };
+  const isNew = views.length > 0 && views.every(({ state }) => state === "empty");
+  if (isNew && (await setupPhaseOf(release)) === undefined) return { steps: [resize] };
+  requireServing(cluster, views);
+  cluster.requireCredentials();
+
+  const members = await membersIn(cluster);
+  const isBeyond = (pod: string): boolean => (release.ordinalOf(pod) ?? -1) >= replicas;
+  const leaving = members.filter(({ name }) => isBeyond(name));
+  const staying = members.filter(({ name }) => wanted.includes(name));
+  const unwell = views.filter(({ pod, state }) => state !== "serving" && staying.some(({ name }) => name === pod));
+  if (unwell.length > 0) {
+    throw new LocalError(
+      `The members that stay must serve: ${describe(unwell)}.\nUnseal them, or run: ${release.command("replace", "POD")}`,
+    );
+  }
+  const joining = wanted.filter((pod) => !staying.some(({ name }) => name === pod));
+  const claims = await release.podsWithClaims();
+  // An earlier shrink by hand has left these. A pod that is empty, or is still starting, keeps its claim.
+  const stale = joining.filter((pod) => {
+    const { state = "stopped" } = views.find((view) => view.pod === pod) ?? {};
+    return claims.includes(pod) && state !== "empty" && state !== "silent" && state !== "serving";
+  });
+  const surplus = claims.filter(isBeyond);
+  // An interrupted shrink has demoted these.
+  const demoted = config.includes("retry_join_as_non_voter") ? [] : staying.filter(({ isVoter }) => !isVoter);
+  const awaited = wanted.filter((pod) => joining.includes(pod) || !views.some((view) => view.pod === pod));
+
+  const steps: (Step | false)[] = [
+    stale.length > 0 && discarding(cluster, stale),
+    views.length < replicas && resize,
+    demoted.length > 0 && {
+      title: `Let ${namesOf(demoted)} vote`,
+      async run() {
+        await release.until(async () => {
+          const offline = (await membersIn(cluster)).filter(({ name, isOnline }) => wanted.includes(name) && !isOnline);
+          return offline.length === 0 ? undefined : `${namesOf(offline)} to start`;
+        });
+        for (const member of demoted) await changeMember(cluster, member, "promote");
+      },
+    },
+    awaited.length > 0 && { title: `Let ${awaited.join(", ")} join`, run: () => joinPods(cluster, awaited) },
+    leaving.some(({ isVoter }) => isVoter) && {
+      title: `Take the vote from ${namesOf(leaving)}`,
+      run: () => demote(cluster, { leaving, wanted }),
+    },
+    views.length > replicas && resize,
+    leaving.length > 0 && { title: `Remove ${namesOf(leaving)} from the cluster`, run: () => remove(cluster, leaving) },
+    surplus.length > 0 && discarding(cluster, surplus),
+  ];
+  const notice = replicas % 2 === 0 ? `${replicas} nodes survive no more failures than ${replicas - 1}.` : "";
+  return { steps: steps.filter((step) => step !== false), notice };
+}
+
+function discarding(cluster: PodCluster, pods: readonly string[]): Step {
+  return {
+    title: `Delete the data claim of ${pods.join(", ")}`,
+    async run() {
+      await untilOthersHoldData(cluster, pods);
+      await Promise.all(pods.map((pod) => discardClaim(cluster.release, pod)));
+    },
+  };
+}
+
+/** The pods go on serving without a vote. Those that are offline go first, so that a majority is online after each change. */
+async function demote(
+  cluster: PodCluster,
+  { leaving, wanted }: { readonly leaving: readonly PodMember[]; readonly wanted: readonly string[] },
+): Promise<void> {
+  for (const member of leaving.toSorted((a, b) => Number(a.isOnline) - Number(b.isOnline))) {
+    const members = await membersIn(cluster);
+    const heir = members.find(({ name, isVoter }) => isVoter && wanted.includes(name));
+    const { isLeader, isVoter } = members.find(({ id }) => id === member.id) ?? {};
+    if (isLeader && heir !== undefined) await changeMember(cluster, heir, "transfer-leader");
+    if (isVoter) await changeMember(cluster, member, "demote");
+  }
+  await untilOthersHoldData(cluster, []);
+}
+
+/** A node that is removed while it runs would refuse the clients that are still connected to it. */
+async function remove(cluster: PodCluster, leaving: readonly PodMember[]): Promise<void> {
+  await cluster.release.until(async () => {
+    const members = await membersIn(cluster);
+    const running = members.filter(({ id, isOnline }) => isOnline && leaving.some((member) => member.id === id));
+    return running.length === 0 ? undefined : `${namesOf(running)} to stop`;
+  });
+  for (const member of leaving) await changeMember(cluster, member, "remove-peer");
+}
+
+function namesOf(members: readonly PodMember[]): string {
+  return members.map(({ name }) => name).join(", ");
+}

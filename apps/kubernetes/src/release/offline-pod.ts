@@ -1,0 +1,157 @@
+/** A pod on the claims of a stopped server, for work on its files. The image has no shell, so Node moves and copies them. */
+import { createReadStream, createWriteStream } from "node:fs";
+import { mkdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { text } from "node:stream/consumers";
+import { pipeline } from "node:stream/promises";
+import { SetupError } from "../cluster/errors.ts";
+import { PODS } from "../cluster/objects.ts";
+import { deletePod } from "./claims.ts";
+import { type Execution, execute } from "./pod-streams.ts";
+import { INSTANCE_LABEL, type Release } from "./release.ts";
+import { whyNotRunning } from "./workloads.ts";
+
+const VOLUME = "/var/lib/strongroom";
+export const DATA_DIRECTORY: string = `${VOLUME}/data`;
+
+/** The settings of the server's pods that decide where and as whom a pod may run. */
+const INHERITED = [
+  "serviceAccountName",
+  "securityContext",
+  "imagePullSecrets",
+  "nodeSelector",
+  "tolerations",
+  "priorityClassName",
+];
+
+/** Each gets its arguments as `a` and `b`. */
+const SCRIPTS = {
+  idle: `process.on("SIGTERM", () => process.exit()); setInterval(() => {}, 1e6);`,
+  remove: `fs.rmSync(a, { recursive: true, force: true });`,
+  exists: `console.log(fs.existsSync(a));`,
+  rename: `if (fs.existsSync(a)) { fs.renameSync(a, b); fs.fsyncSync(fs.openSync(path.dirname(a))); }`,
+  list: `console.log(JSON.stringify(fs.globSync("**", { cwd: a, exclude: ["lost+found"] }).filter((name) => fs.statSync(path.join(a, name)).isFile())));`,
+  read: `fs.createReadStream(a).pipe(process.stdout);`,
+  write: `const file = fs.openSync(a, "w", 0o600); let left = Number(b);
+    process.stdin.on("data", (bytes) => { fs.writeFileSync(file, bytes); if ((left -= bytes.length) <= 0) process.exit(); });
+    process.stdin.on("end", () => process.exit(1));`,
+} as const;
+
+/** The methods throw `SetupError` if a program in the pod fails. */
+export class OfflinePod {
+  /** The name of the server's pod. */
+  readonly server: string;
+  readonly #release: Release;
+  readonly #name: string;
+
+  constructor(release: Release, server: string) {
+    this.#release = release;
+    this.server = server;
+    this.#name = `${server}-offline`;
+  }
+
+  /** Replaces the pod of an interrupted run, whose programs may still be running. */
+  async start(): Promise<void> {
+    const release = this.#release;
+    await this.stop();
+    await release.api.create(PODS, { namespace: release.namespace }, await this.#manifest());
+    await release.until(async () => {
+      const reason = whyNotRunning(await release.pod(this.#name));
+      return (
+        reason && `a pod on the claim of ${this.server}: ${reason}\nIf its volume is lost, add -lost=${this.server}.`
+      );
+    });
+    // An interrupted snapshot leaves its copy of the state behind.
+    await text(this.#script("remove", [`${DATA_DIRECTORY}.work`]));
+  }
+
+  async stop(): Promise<void> {
+    await this.#release.until(async () => {
+      const pod = await this.#release.pod(this.#name);
+      if (pod !== undefined) await deletePod(this.#release, pod, { mayForce: true });
+      return pod && `the end of the pod ${this.#name}`;
+    });
+  }
+
+  /** Yields the output of a command of Strongroom. */
+  strongroom(...args: readonly string[]): AsyncIterable<Uint8Array> {
+    return this.#execute({ command: ["strongroom", ...args] });
+  }
+
+  /** False for a volume on which no server has ever had a log. */
+  async hasLog(): Promise<boolean> {
+    return (await text(this.#script("exists", [`${DATA_DIRECTORY}/wal`]))).trim() === "true";
+  }
+
+  /** Renames the data directory, if there is one. The server then starts as a new node. */
+  async setDataAside(): Promise<void> {
+    const time = new Date(this.#release.parts.clock.wallMs()).toISOString().replaceAll(/[-:.]/g, "");
+    await text(this.#script("rename", [DATA_DIRECTORY, `${DATA_DIRECTORY}.old-${time}`]));
+  }
+
+  /** Copies a file to the volume, passes its path there to `use`, and removes it. */
+  async withFile(file: string, use: (path: string) => Promise<unknown>): Promise<void> {
+    const path = `${VOLUME}/upload`;
+    await text(this.#script("write", [path, `${(await stat(file)).size}`], createReadStream(file)));
+    await use(path);
+    await text(this.#script("remove", [path]));
+  }
+
+  /** Copies the files below a folder of the pod to a folder of this machine. Returns their number. */
+  async download(folder: string, target: string): Promise<number> {
+    const names = JSON.parse(await text(this.#script("list", [folder]))) as readonly string[];
+    for (const name of names) {
+      const path = join(target, name);
+      if (!path.startsWith(join(target, "/"))) throw new SetupError(`${this.#name} names a file outside ${folder}`);
+      await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+      await pipeline(this.#script("read", [`${folder}/${name}`]), createWriteStream(path, { mode: 0o600 }));
+    }
+    return names.length;
+  }
+
+  #script(name: keyof typeof SCRIPTS, args: readonly string[], input?: Execution["input"]): AsyncIterable<Uint8Array> {
+    return this.#execute({ command: [...commandOf(name), ...args], ...(input && { input }) });
+  }
+
+  #execute(execution: Omit<Execution, "container">): AsyncIterable<Uint8Array> {
+    const release = this.#release;
+    return execute(release.parts.access, release.named(this.#name), { ...execution, container: "strongroom" });
+  }
+
+  /** Neither the Services nor the StatefulSet select the pod. */
+  async #manifest(): Promise<object> {
+    const release = this.#release;
+    const { template } = release;
+    const { image, imagePullPolicy, securityContext, resources } = template.containers[0] ?? { name: "" };
+    const auditFolder = (await release.claim(this.server, "audit")) && release.folderOf("audit");
+    const claims = Object.entries({ data: VOLUME, ...(auditFolder && { audit: auditFolder }) });
+    const { uid } = (await release.statefulSet()).metadata;
+    return {
+      metadata: {
+        name: this.#name,
+        labels: { "app.kubernetes.io/name": "strongroom-offline", [INSTANCE_LABEL]: release.instance },
+        ownerReferences: [{ apiVersion: "apps/v1", kind: "StatefulSet", name: release.name, uid }],
+      },
+      spec: {
+        ...Object.fromEntries(INHERITED.map((setting) => [setting, template[setting]])),
+        automountServiceAccountToken: false,
+        containers: [
+          {
+            name: "strongroom",
+            command: commandOf("idle"),
+            ...{ image, imagePullPolicy, securityContext, resources },
+            volumeMounts: [...claims, ["tmp", "/tmp"]].map(([name, mountPath]) => ({ name, mountPath })),
+          },
+        ],
+        volumes: [
+          ...claims.map(([name]) => ({ name, persistentVolumeClaim: { claimName: `${name}-${this.server}` } })),
+          { name: "tmp", emptyDir: {} },
+        ],
+      },
+    };
+  }
+}
+
+function commandOf(script: keyof typeof SCRIPTS): string[] {
+  return ["node", "-e", `const [a, b] = process.argv.slice(1); ${SCRIPTS[script]}`];
+}

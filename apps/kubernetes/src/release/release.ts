@@ -1,0 +1,251 @@
+/** The objects of one release of the Helm chart: its StatefulSet, pods, claims, configuration and join tokens. */
+import { NetworkError } from "@strongroom/network";
+import { asError, type Clock, type Entropy, sleep, type Timers } from "@strongroom/runtime";
+import type { Access } from "../cluster/access.ts";
+import { SetupError, statusOf } from "../cluster/errors.ts";
+import { KubeApi } from "../cluster/kube-api.ts";
+import {
+  type KubeObject,
+  type KubeSecret,
+  memberOf,
+  type ObjectName,
+  PODS,
+  type Resource,
+  SECRETS,
+  type TextMap,
+} from "../cluster/objects.ts";
+import { forwardPort, type Tunnel } from "./pod-streams.ts";
+import { CLAIMS, type Claim, type LivePod, type PodSpec, STATEFUL_SETS, type StatefulSet } from "./workloads.ts";
+
+export interface ReleaseParts {
+  readonly access: Access;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly entropy: Entropy;
+  /** The limit of each wait. */
+  readonly timeoutMs: number;
+  /** Gets the reason of a wait that lasts. */
+  readonly onWait: (reason: string) => void;
+}
+
+interface Managed extends KubeObject {
+  readonly metadata: KubeObject["metadata"] & { readonly managedFields?: readonly { readonly manager: string }[] };
+}
+
+export const API_PORT = 8200;
+export const INSTANCE_LABEL = "app.kubernetes.io/instance";
+const CONFIG_MAPS: Resource = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
+const BUDGETS: Resource = { apiVersion: "policy/v1", kind: "PodDisruptionBudget", plural: "poddisruptionbudgets" };
+const MANAGER = "strongroom-operator";
+const POLL_MS = 1000;
+/** A wait is reported once its reason has lasted this long. */
+const QUIET_MS = 20_000;
+const NUDGE_MS = 5000;
+
+/** The methods throw the errors of `KubeApi`, and `SetupError`. */
+export class Release {
+  readonly api: KubeApi;
+  readonly parts: ReleaseParts;
+  readonly namespace: string;
+  /** The name of the StatefulSet and of the Service. */
+  readonly name: string;
+  /** The name that Helm knows. */
+  readonly instance: string;
+  /** The template of the pods, as it was when the release was found. */
+  readonly template: PodSpec;
+  readonly #nudgedMs = new Map<string, number>();
+
+  private constructor(parts: ReleaseParts, api: KubeApi, { metadata, spec }: StatefulSet) {
+    this.parts = parts;
+    this.api = api;
+    this.namespace = metadata.namespace ?? "";
+    this.name = metadata.name;
+    this.instance = metadata.labels?.[INSTANCE_LABEL] ?? "";
+    this.template = spec.template.spec;
+  }
+
+  /** Finds the only release with a server in the namespace, or the one of that name. */
+  static async find(
+    wanted: { readonly namespace?: string | undefined; readonly instance?: string | undefined },
+    parts: ReleaseParts,
+  ): Promise<Release> {
+    const { namespace = parts.access.namespace, instance } = wanted;
+    const api = new KubeApi(parts.access);
+    const labelSelector = "app.kubernetes.io/name=strongroom";
+    const all = await api.list<StatefulSet>(STATEFUL_SETS, { namespace, labelSelector });
+    const releases = all.map((statefulSet) => new Release(parts, api, statefulSet));
+    const [found, other] = releases.filter((release) => instance === undefined || release.instance === instance);
+    if (found !== undefined && other === undefined) return found;
+    throw new SetupError(
+      releases.length === 0
+        ? `The namespace ${namespace} has no release of Strongroom with a server. Name its namespace with -namespace.`
+        : `Give -release with a release of the namespace ${namespace}: ${releases.map((one) => one.instance).join(", ")}.`,
+    );
+  }
+
+  /** The name that the servers' certificate must have. */
+  get host(): string {
+    return `${this.name}.${this.namespace}.svc`;
+  }
+
+  /** Returns one of the operator's commands for this release, to be printed. */
+  command(name: string, ...rest: readonly string[]): string {
+    return [`strongroom kubernetes ${name} -namespace=${this.namespace} -release=${this.instance}`, ...rest].join(" ");
+  }
+
+  named(name: string): ObjectName {
+    return { namespace: this.namespace, name };
+  }
+
+  /** Returns the names of the pods from 0 up to `count`. */
+  podNames(count: number): string[] {
+    return Array.from({ length: count }, (_, ordinal) => `${this.name}-${ordinal}`);
+  }
+
+  /** Returns undefined for a name that no pod of this release can have. */
+  ordinalOf(pod: string): number | undefined {
+    const rest = pod.slice(this.name.length);
+    return pod.startsWith(this.name) && /^-(?:0|[1-9]\d{0,3})$/.test(rest) ? Number(rest.slice(1)) : undefined;
+  }
+
+  /** Returns the name of the Secret behind a volume of the pods. */
+  secretOf(volume: "tls" | "join"): string | undefined {
+    return this.template.volumes?.find(({ name }) => name === volume)?.secret?.secretName;
+  }
+
+  /** Returns the folder at which the server mounts a volume. */
+  folderOf(volume: "audit" | "backups"): string | undefined {
+    return this.template.containers[0]?.volumeMounts?.find(({ name }) => name === volume)?.mountPath;
+  }
+
+  async statefulSet(): Promise<StatefulSet> {
+    const found = await this.api.get<StatefulSet>(STATEFUL_SETS, this.named(this.name));
+    if (found === undefined) throw new SetupError(`The StatefulSet ${this.name} no longer exists.`);
+    return found;
+  }
+
+  /** Returns a note of the commands, which is kept in an annotation of the StatefulSet. */
+  async note(name: string): Promise<string | undefined> {
+    return memberOf((await this.statefulSet()).metadata.annotations, `strongroom.io/${name}`);
+  }
+
+  /** With null, the note is removed. */
+  async setNote(name: string, value: string | null): Promise<void> {
+    const annotations = { [`strongroom.io/${name}`]: value };
+    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations } });
+  }
+
+  pod(name: string): Promise<LivePod | undefined> {
+    return this.api.get<LivePod>(PODS, this.named(name));
+  }
+
+  claim(pod: string, volume: "data" | "audit" = "data"): Promise<Claim | undefined> {
+    return this.api.get<Claim>(CLAIMS, this.named(`${volume}-${pod}`));
+  }
+
+  /** Returns the pods that have a data claim, in their order. */
+  async podsWithClaims(): Promise<string[]> {
+    const claims = await this.api.list(CLAIMS, { namespace: this.namespace, metadataOnly: true });
+    const ordinals = claims.flatMap(({ metadata: { name } }) =>
+      name.startsWith("data-") ? (this.ordinalOf(name.slice("data-".length)) ?? []) : [],
+    );
+    return ordinals.sort((a, b) => a - b).map((ordinal) => `${this.name}-${ordinal}`);
+  }
+
+  /** Returns the part of the configuration that says how a pod finds its cluster. Undefined if the chart wrote none. */
+  async podConfig(pod: string): Promise<string | undefined> {
+    const found = await this.api.get<{ readonly data?: TextMap }>(CONFIG_MAPS, this.named(`${this.name}-config`));
+    return memberOf(found?.data, `${pod}.hcl`);
+  }
+
+  /** Returns the text of each key of a Secret. */
+  async secret(name: string): Promise<(KubeSecret & { readonly texts: TextMap }) | undefined> {
+    const secret = await this.api.get<KubeSecret>(SECRETS, this.named(name));
+    const texts = Object.entries(secret?.data ?? {}).map(([key, data]) => [
+      key,
+      Buffer.from(data, "base64").toString(),
+    ]);
+    return secret && { ...secret, texts: Object.fromEntries(texts) };
+  }
+
+  /** Sets the number of pods, and the disruption budget that follows from it. The members must be ready for that. */
+  async resize(replicas: number): Promise<void> {
+    // The chart's admission policy lets this annotation through.
+    const annotations = { "strongroom.io/shrink-to": `${replicas}` };
+    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations }, spec: { replicas } });
+    await this.setNote("shrink-to", null);
+  }
+
+  /** Lets evictions take as many pods as a cluster of this size can lose, unless the values name a number. */
+  async fitBudget(replicas: number): Promise<void> {
+    const budget = await this.api.get(BUDGETS, this.named(this.name));
+    if (budget?.metadata.annotations?.["strongroom.io/follows-replicas"] === undefined) return;
+    const maxUnavailable = replicas <= 1 ? 1 : Math.floor((replicas - 1) / 2);
+    await this.change(BUDGETS, this.named(this.name), { spec: { maxUnavailable } });
+  }
+
+  /** Puts a pod's join token into the Secret that the pods mount, or with null takes it out. An empty Secret is deleted. */
+  async setJoinToken(pod: string, token: string | null): Promise<void> {
+    const name = this.secretOf("join") ?? "";
+    const data = { [pod]: token && Buffer.from(token).toString("base64") };
+    if ((await this.secret(name)) === undefined) {
+      if (token !== null) await this.api.create(SECRETS, { namespace: this.namespace }, { metadata: { name }, data });
+      return;
+    }
+    const { data: left = {}, metadata } = await this.api.patch<KubeSecret>(SECRETS, this.named(name), { data });
+    if (Object.keys(left).length === 0) await this.api.delete(SECRETS, { ...this.named(name), uid: metadata.uid });
+  }
+
+  /** Patches an object of Helm's. The fields are left without an owner, or Helm's next server-side apply would conflict. */
+  async change(resource: Resource, target: ObjectName, patch: object): Promise<void> {
+    let object: Managed | undefined = await this.api.patch<Managed>(resource, target, patch, MANAGER);
+    while (object !== undefined) {
+      const { managedFields: all = [], resourceVersion } = object.metadata;
+      const managedFields = all.filter(({ manager }) => manager !== MANAGER);
+      if (managedFields.length === all.length || managedFields.length === 0) return;
+      try {
+        return void (await this.api.patch(resource, target, { metadata: { managedFields, resourceVersion } }));
+      } catch (error) {
+        if (statusOf(error) !== 409) throw error;
+        object = await this.api.get<Managed>(resource, target);
+      }
+    }
+  }
+
+  /** Changes an annotation of a pod. Its kubelet then refreshes the mounted Secrets at once, and not within a minute. */
+  async nudge(pod: ObjectName): Promise<void> {
+    const [key, nowMs] = [`${pod.namespace}/${pod.name}`, this.parts.clock.wallMs()];
+    if (nowMs - (this.#nudgedMs.get(key) ?? 0) < NUDGE_MS) return;
+    this.#nudgedMs.set(key, nowMs);
+    const annotations = { "strongroom.io/refreshed": new Date(nowMs).toISOString() };
+    // Without it the wait is only longer.
+    await this.api.patch(PODS, pod, { metadata: { annotations } }).catch(() => {});
+  }
+
+  /** Opens a port on loopback that leads to the API of a pod. The caller closes it. */
+  tunnel(pod: string): Promise<Tunnel> {
+    return forwardPort(this.parts.access, this.named(pod), API_PORT);
+  }
+
+  /** Polls `pending` until it returns no reason to wait. An API server that is away counts as such a reason. */
+  async until(pending: () => Promise<string | undefined>, pollMs: number = POLL_MS): Promise<void> {
+    const { clock, timers, timeoutMs, onWait } = this.parts;
+    const startMs = clock.monotonicMs();
+    let [reported, reportedMs] = ["", startMs];
+    for (;;) {
+      const reason = await pending().catch((error: unknown) => {
+        if (!(error instanceof NetworkError || (statusOf(error) ?? 0) >= 500)) throw error;
+        return `the API server: ${asError(error).message}`;
+      });
+      if (reason === undefined) return;
+      const nowMs = clock.monotonicMs();
+      if (nowMs - startMs > timeoutMs)
+        throw new SetupError(`Timed out waiting for ${reason}\nRemove the cause, and run the command again.`);
+      if (reason !== reported && nowMs - reportedMs > QUIET_MS) {
+        [reported, reportedMs] = [reason, nowMs];
+        onWait(reason);
+      }
+      await sleep(timers, pollMs);
+    }
+  }
+}

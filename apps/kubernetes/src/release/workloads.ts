@@ -1,0 +1,63 @@
+/** The parts of pods, claims and StatefulSets that the operator's commands read. */
+import type { KubeObject, Resource } from "../cluster/objects.ts";
+import type { Container, Volume } from "../injector/pod.ts";
+
+export const STATEFUL_SETS: Resource = { apiVersion: "apps/v1", kind: "StatefulSet", plural: "statefulsets" };
+export const CLAIMS: Resource = { apiVersion: "v1", kind: "PersistentVolumeClaim", plural: "persistentvolumeclaims" };
+
+export interface PodSpec {
+  readonly containers: readonly PodContainer[];
+  readonly initContainers?: readonly PodContainer[];
+  readonly volumes?: readonly (Volume & { readonly secret?: { readonly secretName: string } })[];
+  readonly nodeName?: string;
+  readonly [setting: string]: unknown;
+}
+
+export interface PodContainer extends Container {
+  readonly args?: readonly string[];
+  readonly [setting: string]: unknown;
+}
+
+export interface LivePod extends KubeObject {
+  readonly spec: PodSpec;
+  readonly status?: {
+    readonly phase?: string;
+    readonly conditions?: readonly { readonly type: string; readonly status: string; readonly message?: string }[];
+    readonly containerStatuses?: readonly ContainerStatus[];
+    readonly initContainerStatuses?: readonly ContainerStatus[];
+  };
+}
+
+interface ContainerStatus {
+  readonly name: string;
+  readonly state?: { readonly running?: object; readonly waiting?: { readonly reason?: string } };
+}
+
+export interface Claim extends KubeObject {
+  readonly status?: { readonly phase?: string };
+}
+
+export interface StatefulSet extends KubeObject {
+  readonly spec: {
+    readonly replicas: number;
+    readonly updateStrategy: { readonly type: string };
+    readonly template: { readonly spec: PodSpec };
+  };
+  readonly status: { readonly observedGeneration?: number; readonly updatedReplicas?: number };
+}
+
+export function isReady(pod: LivePod | undefined): boolean {
+  const isTrue = pod?.status?.conditions?.some(({ type, status }) => type === "Ready" && status === "True");
+  return isTrue === true && pod?.metadata.deletionTimestamp === undefined;
+}
+
+/** Returns the reason why a container of the pod does not run, or undefined if it does. */
+export function whyNotRunning(pod: LivePod | undefined, container = "strongroom"): string | undefined {
+  if (pod === undefined) return "it does not exist";
+  if (pod.metadata.deletionTimestamp !== undefined) return "it is being deleted";
+  const { conditions = [], containerStatuses = [], initContainerStatuses = [], phase = "Pending" } = pod.status ?? {};
+  const { state } = [...containerStatuses, ...initContainerStatuses].find(({ name }) => name === container) ?? {};
+  if (state?.running !== undefined) return undefined;
+  const unscheduled = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
+  return unscheduled?.message ?? state?.waiting?.reason ?? phase;
+}
