@@ -1,6 +1,6 @@
 /**
  * The two halves of the tests. `npm test` needs nothing but Node, git and a shell. `npm run test:services` has the files
- * below, and installs what they need. Without `TEST_SUITE`, vitest runs any file.
+ * below, and installs what they need. `npm run check:pods` has those that need a kubelet. Without `TEST_SUITE`, vitest runs any file.
  */
 
 const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "packaging/src/*.test.ts", "test/**/*.test.ts"];
@@ -37,8 +37,11 @@ const LONG = [
   "test/simulation/{campaign,replica-simulation}.test.ts",
 ];
 
+const ON_PODS = "test/pods/*.test.ts";
+
 /** Returns the patterns of the files of a suite. */
 export function filesOf(suite: string | undefined): { include: string[]; exclude: string[] } {
   const services = [...WITH_SERVICES, ...LONG];
-  return { include: suite === "services" ? services : ALL, exclude: suite === "quick" ? services : [] };
+  if (suite === "pods") return { include: [ON_PODS], exclude: [] };
+  return { include: suite === "services" ? services : ALL, exclude: suite === "quick" ? [...services, ON_PODS] : [] };
 }

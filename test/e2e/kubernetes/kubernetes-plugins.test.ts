@@ -181,7 +181,8 @@ describe("the CSI provider", () => {
     await vault.write("secret/data/shop/api", { data: { key: "k" } });
     await vault.write("database/roles/shop", { db_name: "main", creation_statements: CREATION });
     const { texts, modes } = await (await newPod("guide"))(objects, parameters);
-    expect([texts["api-key"], modes]).toEqual(["k", [0o644, 0o644, 0o600]]);
+    // The driver writes as root, so only these modes let another user read the files.
+    expect([texts["api-key"], modes]).toEqual(["k", [0o644, 0o644, 0o644]]);
     const login = { user: texts["db-user"] ?? "", password: texts["db-password"] ?? "" };
     expect(await postgres.query("SELECT 1", login)).toEqual([1]);
     await vault.write("sys/leases/revoke-prefix/database/creds/shop", { sync: true });

@@ -3,19 +3,17 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { freePort } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
 import { Moto } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { blocksOf } from "../../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
-import { NAMESPACE } from "./helm-release.ts";
+import { CHART, NAMESPACE } from "./installed-chart.ts";
 import { runKubeseal } from "./kubernetes-clients.ts";
 import { adoptTests } from "./move/adopt.ts";
 import { addSynced, deployment, oldChart, VAULT_WEBHOOK } from "./move/old-tools.ts";
-import { CHART, World } from "./move/world.ts";
-import type { Pod } from "./pod-processes.ts";
+import { World } from "./move/world.ts";
 
 const API = "external-secrets.io/v1";
 const LOGIN = { kubernetes: { role: "web", serviceAccountRef: { name: "web" } } };
@@ -61,7 +59,6 @@ function addExternalSecret(
 
 beforeAll(async () => {
   world = await World.start(await basePort());
-  await world.install();
   for (const name of ["external-secrets", "sealed-secrets"] as const) charts[name] = oldChart(world.plane.folder, name);
   await world.shell(`helm install external-secrets ${charts["external-secrets"]} -n external-secrets --create-namespace
     helm install sealed-secrets ${charts["sealed-secrets"]} -n kube-system`);
@@ -193,8 +190,7 @@ describe("the move from Sealed Secrets", () => {
     expect([before.code, before.out]).toEqual([2, expect.stringContaining("import-sealing-keys")]);
 
     expect(await type("From Sealed Secrets")).toMatch(/bank\/sealed .* created\nshop\/sealed .* unchanged/);
-    const args = ["-jwt-file=/var/run/secrets/kubernetes.io/serviceaccount/token"];
-    const roll = async () => world.roll("controller", { listen: `127.0.0.1:${await freePort()}`, args });
+    const roll = () => world.roll("controller");
     await roll();
     expect((await world.taken("sealed"))?.data).toEqual({ password: btoa("a") });
     expect(await world.secret("sealed", "bank")).toBeUndefined();
@@ -210,9 +206,9 @@ describe("the move from Sealed Secrets", () => {
 describe("the move from Vault's injector", () => {
   it("gives our agent to the pods of a labelled namespace only", async () => {
     const agents = async () => {
-      const { spec } = await world.release.object<{ spec: { template: Pod } }>("deployment/web", "-n", "shop");
-      const body = { ...spec.template, metadata: { ...spec.template.metadata, generateName: "web-" } };
-      const pod = await world.plane.api.call<Pod>({
+      const template = JSON.parse(await field("deployment/web", ".spec.template"));
+      const body = { ...template, metadata: { ...template.metadata, generateName: "web-" } };
+      const pod = await world.plane.api.call<{ spec: { initContainers?: object[] } }>({
         method: "POST",
         path: ["api", "v1", "namespaces", "shop", "pods"],
         body,
@@ -221,12 +217,7 @@ describe("the move from Vault's injector", () => {
     };
     await world.apply(VAULT_WEBHOOK);
     await type("From Vault's injector", 0);
-    const { spec } = await world.release.object<{ spec: { clusterIP: string } }>(
-      "service/strongroom-injector",
-      "-n",
-      NAMESPACE,
-    );
-    await world.roll("injector", { listen: `${spec.clusterIP}:8443` });
+    await world.roll("injector");
     expect(await agents()).toBe(0);
     expect(await type("From Vault's injector", 1)).toMatch(/Pod +shop\/web-\w+ +served/);
     await expect.poll(agents).toBe(1);

@@ -18,7 +18,7 @@ import { argumentsOf, blocksOf, exampleOf } from "../../docs/guide.ts";
 import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 import { commandAt } from "../three-nodes.ts";
-import { NAMESPACE, Release } from "./helm-release.ts";
+import { installChart, NAMESPACE, podOf } from "./installed-chart.ts";
 import { leaveExternalSecret, leaveSealedSecret, now, RESTART, setStatus } from "./takeover/left-behind.ts";
 
 const POLICY = `
@@ -89,11 +89,7 @@ beforeAll(async () => {
   await cluster.up();
   [vault, plane] = [vaultOf(cluster), await starting];
   await plane.kubectl(["create", "namespace", NAMESPACE]);
-  const release = new Release(plane, 0);
-  await release.helm("install", [
-    "controller.enabled=true",
-    ...SWITCHES.map((name) => `controller.${name}.enabled=true`),
-  ]);
+  await installChart(plane, ["controller.enabled=true", ...SWITCHES.map((name) => `controller.${name}.enabled=true`)]);
   await plane.kubectl(["wait", "--for=condition=Established", "crd", "--all"]);
   await trustCluster(vault, plane, POLICY);
   await vault.write("sys/mounts/transit", { type: "transit" });
@@ -102,12 +98,9 @@ beforeAll(async () => {
   const jwt = join(plane.folder, "jwt");
   writeFileSync(jwt, await plane.tokenOf({ namespace: "shop", name: "app" }));
 
-  type Deployment = { spec: { template: { spec: { serviceAccountName: string; containers: { args: string[] }[] } } } };
-  const pod = (await release.object<Deployment>(`-n${NAMESPACE}`, "deployment/strongroom-controller")).spec.template
-    .spec;
-  const kubeconfig = await plane.kubeconfigOf({ namespace: NAMESPACE, name: pod.serviceAccountName });
+  const { args, kubeconfig } = await podOf(plane, "controller");
   // The other flags of the chart name addresses and files in the pod.
-  const flags = pod.containers[0]?.args.filter((flag) => /^-(?:name=|sealing-key=|[\w-]+$)/.test(flag)) ?? [];
+  const flags = args.filter((flag) => /^-(?:name=|sealing-key=|[\w-]+$)/.test(flag));
   const login = [`-address=${vault.address}`, `-ca-cert=${cluster.caCertificateFile}`, "-role=app", `-jwt-file=${jwt}`];
   startController = async () => {
     controller = await ControllerProcess.start(kubeconfig, [...flags, ...login]);

@@ -1,57 +1,57 @@
-/** A cluster with a release of one server, in which an operator types the commands of the manual. */
-import { join, resolve } from "node:path";
+/**
+ * A control plane with a release of the chart, in which an operator types the commands of the manual. It has no kubelet, so a
+ * node on loopback stands for the release's server, and the parts run as processes.
+ */
+import { writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import type { LocalCluster } from "@strongroom/cli";
 import { type Result, run } from "@strongroom/cli/testing";
-import { ControlPlane, type KubeSecret, SECRETS } from "@strongroom/kubernetes/testing";
-import { present } from "@strongroom/runtime";
+import { ControllerProcess, ControlPlane, type KubeSecret, SECRETS, vaultOf } from "@strongroom/kubernetes/testing";
+import { freePort } from "@strongroom/network/testing";
 import { until } from "@strongroom/runtime/testing";
-import { STRONGROOM } from "../../../guarantees/server-process.ts";
-import { NAMESPACE, Release } from "../helm-release.ts";
+import { runScript } from "../../../docs/guide.ts";
+import { createCluster } from "../../local-cluster.ts";
+import { CHART, installChart, NAMESPACE, podOf } from "../installed-chart.ts";
 import { tool } from "../kubernetes-clients.ts";
-import type { Pod, PodProcess } from "../pod-processes.ts";
 
-const root = resolve(import.meta.dirname, "../../../..");
-export const CHART = join(root, "packaging/helm/strongroom");
+const SERVICE = "https://strongroom.secrets.svc:8200";
 
 export class World {
   readonly plane: ControlPlane;
-  readonly release: Release;
-  readonly #parts = new Map<string, PodProcess>();
+  readonly #cluster: LocalCluster;
+  readonly #parts = new Map<string, ControllerProcess>();
 
-  private constructor(plane: ControlPlane, basePort: number) {
+  private constructor(plane: ControlPlane, cluster: LocalCluster) {
     this.plane = plane;
-    this.release = new Release(plane, basePort);
+    this.#cluster = cluster;
   }
 
   static async start(basePort: number): Promise<World> {
-    const controllers = ["statefulset", "serviceaccount", "garbagecollector", "clusterrole-aggregation"];
-    return new World(await ControlPlane.start({ controllers }), basePort);
+    const plane = await ControlPlane.start({
+      controllers: ["serviceaccount", "garbagecollector", "clusterrole-aggregation"],
+    });
+    const cluster = await createCluster({ directory: join(plane.folder, "cluster"), nodes: 1, workers: 1, basePort });
+    const world = new World(plane, cluster);
+    await cluster.up();
+    await world.apply(
+      ...[NAMESPACE, "shop", "bank"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
+    );
+    await installChart(plane, ["server.authDelegator.enabled=true"]);
+    return world;
   }
 
   /** The address of the release, as stores name it. */
   get address(): string {
-    return this.release.moveAddresses("https://strongroom.secrets.svc:8200");
+    return vaultOf(this.#cluster).address;
   }
 
   get environment(): Record<string, string> {
-    const server = present(this.release.servers[0], "the server runs");
     return {
       VAULT_ADDR: this.address,
-      VAULT_CACERT: server.path("/etc/strongroom-tls/ca.crt"),
-      VAULT_TOKEN: this.release.rootToken,
+      VAULT_CACERT: this.#cluster.caCertificateFile,
+      VAULT_TOKEN: this.#cluster.rootToken,
       KUBECONFIG: this.plane.kubeconfig,
     };
-  }
-
-  /** Installs the server, and follows the chart's notes. */
-  async install(): Promise<void> {
-    await this.apply(
-      ...[NAMESPACE, "shop", "bank"].map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
-    );
-    const values = ["server.workers=1", "server.ha.replicas=1", "server.authDelegator.enabled=true"];
-    const [, notes = ""] = (await this.release.helm("install", values)).split("NOTES:");
-    const server = await this.release.startServer(0);
-    await until(() => server.passes("livenessProbe"), { explain: () => server.log });
-    await this.release.shell(notes.match(/^ {2}.*$/gm)?.join("\n") ?? "false");
   }
 
   /** Objects without a namespace go to `shop`. */
@@ -76,27 +76,31 @@ export class World {
 
   /** Runs commands in a shell. Unlike `set -e`, this also fails for a chain with `&&` that breaks off. */
   async shell(commands: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
-    const exported = Object.entries({ ...this.environment, CHART, ...variables }).map(
-      ([key, value]) => `${key}='${value}'`,
-    );
-    const functions = `helm() { '${await tool("helm")}' "$@"; }; strongroom() { '${process.execPath}' '${STRONGROOM}' "$@"; }`;
-    return this.release.shell(
-      `export ${exported.join(" ")}\n${functions}\n${this.release.moveAddresses(commands)}\nexit $?`,
-    );
+    const folders = (await Promise.all(["helm", "kubectl"].map(tool))).map(dirname).join(":");
+    const script = `PATH='${folders}':$PATH\n${commands.replaceAll(SERVICE, this.address)}\nexit $?`;
+    return runScript(script, { environment: { ...this.environment, CHART, ...variables }, folder: this.plane.folder });
   }
 
-  /** Replaces the process of a part by one with the present template of its Deployment, and under its account. */
-  async roll(part: "controller" | "injector", options: Parameters<Release["startPart"]>[1] = {}): Promise<PodProcess> {
-    await this.#parts.get(part)?.end("SIGTERM");
-    const name = `strongroom-${part}`;
-    const { spec } = await this.release.object<{ spec: { template: Pod } }>(`deployment/${name}`, "-n", NAMESPACE);
-    const pods = { apiVersion: "v1", kind: "Pod", plural: "pods" };
-    await this.plane.api.delete(pods, { namespace: NAMESPACE, name });
-    const pod = { ...spec.template, metadata: { ...spec.template.metadata, name } };
-    await this.plane.api.create(pods, { namespace: NAMESPACE }, pod);
-    const started = await this.release.startPart(part, options);
+  /** Replaces the process of a part by one with the present flags of its Deployment, and under its account. */
+  async roll(part: "controller" | "injector"): Promise<ControllerProcess> {
+    await this.#parts.get(part)?.stop();
+    const { args, kubeconfig } = await podOf(this.plane, part);
+    const jwt = join(this.plane.folder, "jwt");
+    writeFileSync(jwt, await this.plane.tokenOf({ namespace: NAMESPACE, name: `strongroom-${part}` }));
+    // The API server reaches a Service on loopback.
+    const service = ["get", "-n", NAMESPACE, "service/strongroom-injector", "-o=jsonpath={.spec.clusterIP}:8443"];
+    const listen = part === "injector" ? await this.plane.kubectl(service) : `127.0.0.1:${await freePort()}`;
+    const flags = args
+      .filter((flag) => !flag.startsWith("-health-address"))
+      .map((flag) =>
+        flag
+          .replace(SERVICE, this.address)
+          .replace("/etc/strongroom-ca/ca.crt", this.#cluster.caCertificateFile)
+          .replace(/=:\d+$/, `=${listen}`),
+      );
+    const login = flags.includes("-method=kubernetes") ? [`-jwt-file=${jwt}`] : [];
+    const started = await ControllerProcess.startJob(part, [...flags, ...login], { kubeconfig });
     this.#parts.set(part, started);
-    await until(() => started.passes("readinessProbe"), { explain: () => started.log });
     return started;
   }
 
@@ -112,7 +116,8 @@ export class World {
   }
 
   async stop(): Promise<void> {
-    await this.release.stop();
+    await Promise.all([...this.#parts.values()].map((part) => part.stop("SIGKILL")));
+    await this.#cluster.close();
     await this.plane.stop();
   }
 }
