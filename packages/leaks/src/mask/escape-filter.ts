@@ -5,6 +5,7 @@
  */
 import { RUN_MIN } from "../text/decoded-views.ts";
 import { ESCAPINGS, type Escaping, SEQUENCE_MAX } from "../text/escapings.ts";
+import { wordsOf } from "./text-words.ts";
 import type { Span } from "./word-filter.ts";
 
 const GRAM_BYTES = 4;
@@ -14,7 +15,6 @@ const SPREAD = 0x9e3779b1;
 const [UNKNOWN, LITERAL, NESTED] = [0, 1, 2];
 const MARKERS = ESCAPINGS.map(({ marker }) => marker);
 const QUOTE = 0x22;
-const OTHER_BACKSLASH = /\\(?!")/g;
 const IS_MARKER = tableOf((character) => MARKERS.includes(character));
 const IN_RUN = tableOf((character) => /[A-Za-z\d+/\r\n]/.test(character));
 const IN_ESCAPED_RUN = tableOf((character) => /[A-Za-z\d+/\r\n\\%&#;]/.test(character));
@@ -46,14 +46,12 @@ export class EscapeFilter {
     const ends = new Map<number, number>();
     for (const { escaping, meanings } of KNOWN) {
       const { marker } = escaping;
-      // JSON in JSON has many escaped quotes, which an expression passes faster than this loop.
-      const skipsQuotes = marker === "\\" && this.#hasByte[QUOTE] === 0;
+      // JSON in JSON has many escaped quotes, which would each take a turn of the loop.
+      const skipsQuotes = marker === "\\" && this.#hasByte[QUOTE] === 0 && text.includes('\\"');
+      const words = skipsQuotes ? wordsOf(text) : undefined;
       for (let at = text.indexOf(marker); at >= 0; at = text.indexOf(marker, at + 1)) {
-        if (skipsQuotes) {
-          OTHER_BACKSLASH.lastIndex = at;
-          if (!OTHER_BACKSLASH.test(text)) break;
-          at = OTHER_BACKSLASH.lastIndex - 1;
-        }
+        if (words !== undefined) at = text.indexOf(marker, pastEscapedQuotes(words, at));
+        if (at < 0) break;
         const pair = at + 2 < text.length ? (text.charCodeAt(at + 1) << 8) | text.charCodeAt(at + 2) : -1;
         let meaning = pair < 0 ? UNKNOWN : (meanings[pair] as number);
         if (meaning === UNKNOWN) {
@@ -103,6 +101,23 @@ export class EscapeFilter {
   #has(slot: number): boolean {
     return (((this.#grams[slot >>> 5] as number) >>> slot) & 1) === 1;
   }
+}
+
+/** Returns an offset up to which a quote follows each backslash. */
+function pastEscapedQuotes(words: DataView, from: number): number {
+  const last = words.byteLength - 5;
+  let at = from;
+  for (; at <= last; at += 4) {
+    const backslashes = zeroBytesOf(words.getInt32(at, true) ^ 0x5c5c5c5c);
+    const quotes = zeroBytesOf(words.getInt32(at + 1, true) ^ 0x22222222);
+    if ((backslashes & ~quotes) !== 0) break;
+  }
+  return at;
+}
+
+/** Returns a word with the top bit of each byte that is zero. */
+function zeroBytesOf(word: number): number {
+  return ~(((word & 0x7f7f7f7f) + 0x7f7f7f7f) | word | 0x7f7f7f7f);
 }
 
 /** `text` begins with the marker of the escaping. */

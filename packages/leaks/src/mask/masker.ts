@@ -5,18 +5,19 @@
 import type { MaskedValues } from "./masked-values.ts";
 import { type StreamState, searchStream } from "./stream-search.ts";
 
-const MARK = "***";
+const MARK = Buffer.from("***");
+const EMPTY = Buffer.alloc(0);
 /** Base64 of gzip is decoded from its start with each chunk, up to this length. */
 const TAIL_BYTES_MAX = 1024 * 1024;
 
 export class Masker {
   readonly #values: MaskedValues;
-  /** The end of the stream, which is searched again with the next chunk. */
-  #tail = "";
-  /** The number of bytes of `#tail` that have been passed on or masked already. */
+  /** Begins with the tail: the end of the stream, which is searched again with the next chunk. */
+  #bytes = EMPTY;
+  #tailBytes = 0;
+  /** The number of bytes of the tail that have been passed on or masked already. */
   #done = 0;
   #endsInMark = false;
-  #joined = Buffer.alloc(0);
 
   constructor(values: MaskedValues) {
     this.#values = values;
@@ -24,33 +25,33 @@ export class Masker {
 
   /** Returns the output that is certain after this chunk. It keeps no reference to the chunk. */
   push(chunk: Buffer): Buffer {
-    // Joining the bytes gives a flat string, which is searched faster than a joined one.
-    const length = this.#tail.length + chunk.length;
-    if (length > this.#joined.length) this.#joined = Buffer.allocUnsafeSlow(2 * length);
-    chunk.copy(this.#joined, this.#joined.write(this.#tail, "latin1"));
-    return this.#advance(this.#joined.toString("latin1", 0, length), "flowing");
+    const length = this.#tailBytes + chunk.length;
+    if (length > this.#bytes.length) this.#bytes = Buffer.concat([this.#bytes], 2 * length);
+    this.#tailBytes += chunk.copy(this.#bytes, this.#tailBytes);
+    return this.#advance("flowing");
   }
 
   /** Returns the held text if it is very short. Call it when the stream pauses. The rest of a value is still masked. */
   release(): Buffer {
-    return this.#done === this.#tail.length ? Buffer.alloc(0) : this.#advance(this.#tail, "paused");
+    return this.#done === this.#tailBytes ? EMPTY : this.#advance("paused");
   }
 
   /** Returns the rest of the output. */
   end(): Buffer {
-    return this.#advance(this.#tail, "ended");
+    return this.#advance("ended");
   }
 
   /** Passes on the text that is not held back, and masks to the end of each value that has begun there. */
-  #advance(text: string, state: StreamState): Buffer {
+  #advance(state: StreamState): Buffer {
+    const text = this.#bytes.toString("latin1", 0, this.#tailBytes);
     const { spans, heldFrom, neededFrom } = searchStream(this.#values, text, state);
     const keepFrom = state === "paused" ? 0 : Math.max(neededFrom, text.length - TAIL_BYTES_MAX);
     const until = Math.max(heldFrom, keepFrom);
-    let output = "";
+    const parts: Buffer[] = [];
     let at = this.#done;
     const passTo = (end: number): void => {
       if (end <= at) return;
-      output += text.slice(at, end);
+      parts.push(this.#bytes.subarray(at, end));
       at = end;
       this.#endsInMark = false;
     };
@@ -58,13 +59,14 @@ export class Masker {
       if (start > Math.max(at, until)) break;
       if (end <= at) continue;
       passTo(start);
-      if (!this.#endsInMark) output += MARK;
+      if (!this.#endsInMark) parts.push(MARK);
       this.#endsInMark = true;
       at = end;
     }
     passTo(until);
-    this.#tail = text.slice(keepFrom);
+    const output = Buffer.concat(parts);
+    this.#tailBytes = this.#bytes.copy(this.#bytes, 0, keepFrom, text.length);
     this.#done = at - keepFrom;
-    return Buffer.from(output, "latin1");
+    return output;
   }
 }

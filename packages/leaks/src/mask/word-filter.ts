@@ -2,6 +2,7 @@
  * Narrows a search to the regions in which a needle may lie. It looks at words that lie a stride apart, so wherever a needle
  * begins, it meets one within the needle's first stride. A Bloom filter holds those words, together with the next one if it fits.
  */
+import { wordsOf } from "./text-words.ts";
 
 export type Span = readonly [start: number, end: number];
 
@@ -10,8 +11,6 @@ const WORD_BYTES = 4;
 const STRIDE_MAX = 8;
 const SPREAD = 0x9e3779b1;
 const PAIR = 0x85ebca6b;
-/** Holds the bytes of a usual chunk, since a new buffer for each costs more than the copy. */
-const SCRATCH = Buffer.allocUnsafeSlow(128 * 1024);
 
 export class WordFilter {
   readonly #filter: Int32Array;
@@ -44,9 +43,8 @@ export class WordFilter {
 
   /** Returns disjoint regions in ascending order. Each occurrence of a needle lies within one of them. */
   regions(text: string): readonly Span[] {
-    const { buffer, byteOffset } = text.length > SCRATCH.length ? Buffer.allocUnsafeSlow(text.length) : SCRATCH;
-    const length = Buffer.from(buffer, byteOffset).write(text, "latin1");
-    const view = new DataView(buffer, byteOffset, length);
+    const view = wordsOf(text);
+    const length = view.byteLength;
     const filter = this.#filter;
     const shift = this.#shift;
     const hasSingles = this.#hasSingles;
