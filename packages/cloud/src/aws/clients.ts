@@ -162,13 +162,18 @@ async function explained<T>(
 ): Promise<T> {
   /** The number of attempts in a row, up to the last one, that never reached AWS. */
   let unsent = 0;
+  /** How each attempt has ended. */
+  const ends: string[] = [];
   const send = async (request: HttpRequest) => {
     const before = unsent;
     unsent = 0;
-    return http.send({ ...request, signal }).catch((error: NetworkError) => {
+    const response = await http.send({ ...request, signal }).catch((error: NetworkError) => {
       if (error.unsent) unsent = before + 1;
+      ends.push(error.message);
       throw error;
     });
+    ends.push(`status ${response.status}`);
+    return response;
   };
   const late = Promise.withResolvers<never>();
   // No signal ends the SDK's pause between two attempts, or its search for credentials.
@@ -192,8 +197,10 @@ async function explained<T>(
     }
     const isSafe = SAFE_MESSAGES.test(error.name);
     const reason = `${error.name}: ${isSafe ? error.message : `status ${status}`}`.slice(0, MAX_MESSAGE_LENGTH);
-    // An earlier attempt may have succeeded in spite of its error.
-    throw new AwsError(`AWS ${service}: ${reason}`, { refused: status >= 400 && status < 500 && attempts === 1 });
+    // An earlier attempt may have succeeded in spite of its error, and so have caused this one.
+    const earlier = attempts > 1 ? ` (the attempt before: ${ends.at(-2)})` : "";
+    const refused = status >= 400 && status < 500 && attempts === 1;
+    throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused });
   } finally {
     listener[Symbol.dispose]();
   }

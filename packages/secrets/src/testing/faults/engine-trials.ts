@@ -84,6 +84,8 @@ export class EngineTrials {
     const secretOf = (data: Data) => data["password"] ?? data["secret_key"];
     return {
       [`rotates ${noun}`]: async () => {
+        // A rotation that has failed may have deleted the previous credential, to make room.
+        if (keepsPrevious) await this.must(rotate);
         const [before, { length }] = [await this.must(read), await this.#engine.objects()];
         this.#engine.mount.restart();
         return {
@@ -99,7 +101,8 @@ export class EngineTrials {
             const isReplaced = secretOf(after) !== secretOf(before);
             expect(isReplaced || !hasSucceeded, "the credential is replaced").toBe(true);
             if (isReplaced) expect(await works(before), "the previous credential works").toBe(keepsPrevious);
-            expect(await this.#engine.objects()).toHaveLength(length);
+            const lengths = keepsPrevious && !isReplaced ? [length - 1, length] : [length];
+            expect(lengths, "the number of objects").toContain((await this.#engine.objects()).length);
           },
         };
       },
