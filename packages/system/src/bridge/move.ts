@@ -112,7 +112,12 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
     effect: "setting",
     fields: {
       snapshot_index: { type: "int", description: "The Raft index of the snapshot.", default: 0 },
-      snapshot_time: { type: "string", description: "When the snapshot was saved, in RFC 3339.", default: "" },
+      snapshot_time: {
+        type: "string",
+        meaning: "time",
+        description: "When the snapshot was saved, in RFC 3339.",
+        default: "",
+      },
       mounts: { type: "string-slice", size: "body", description: "What was proven, copied and left in each mount." },
     },
     operations: {

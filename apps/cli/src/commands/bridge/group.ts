@@ -6,7 +6,7 @@ export const BRIDGE_COMMANDS: Commands = {
     load: async () => (await import("./close.ts")).bridgeClose,
   },
   "bridge dismiss": {
-    summary: "Accept that something stays at the old server",
+    summary: "Accept a gap that an import has left",
     load: async () => (await import("./dismiss.ts")).bridgeDismiss,
   },
   "bridge open": {
