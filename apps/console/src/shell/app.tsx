@@ -78,7 +78,7 @@ export function App(): ReactNode {
         )}
         <main id="main" className="stack" tabIndex={-1} ref={main}>
           <Banners isDisconnected={status.isError && status.data !== undefined} />
-          {!hasSidebar && <Conditions isAnonymous except={CEREMONY_KINDS} />}
+          {!hasSidebar && name !== "invitation" && <Conditions isAnonymous except={CEREMONY_KINDS} />}
           <CrashGuard key={key}>
             <Suspense fallback={<Loading />}>{content()}</Suspense>
           </CrashGuard>

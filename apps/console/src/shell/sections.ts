@@ -88,7 +88,9 @@ const SECTIONS: readonly Section[] = [
     title: "People",
     icon: UserRound,
     isOffered: ({ may }) =>
-      ["entity/id", "group/id", "mfa/method", "mfa/login-enforcement"].some((list) => may(`identity/${list}/`, "list")),
+      ["entity/id", "group/id", "invitation", "mfa/method", "mfa/login-enforcement"].some((list) =>
+        may(`identity/${list}/`, "list"),
+      ),
   },
   {
     name: "audit",

@@ -3,7 +3,8 @@
 import { defineSystemPath, type SystemBackend, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { canonicalPolicyName, type JsonValue } from "@strongroom/logical";
 import { type Policy, PolicyParseError, parsePolicy } from "@strongroom/policy";
-import { type RuleCheck, ruleWarnings } from "./rule-warnings.ts";
+import { ruleWarnings } from "./rule-warnings.ts";
+import type { RuleCheck } from "./unrouted-rules.ts";
 
 export function policiesValidatePath(
   services: RuleCheck["services"],

@@ -1,15 +1,7 @@
 /** The warnings about rules without effect, which the editor, the review and the write of a policy share. */
-import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { deadRuleWarnings, isDeadRule, type Policy } from "@strongroom/policy";
-import type { Transaction } from "@strongroom/storage";
 import { overriddenWarnings } from "./shared-folders.ts";
-import { unroutedWarnings } from "./unrouted-rules.ts";
-
-export interface RuleCheck {
-  readonly services: Pick<CoreServices, "mounts" | "namespaces" | "policies">;
-  readonly systems: readonly SystemBackend[];
-  readonly tx: Transaction;
-}
+import { type RuleCheck, unroutedWarnings } from "./unrouted-rules.ts";
 
 interface Asker {
   /** The text that the policy has had so far, if it is written already. */

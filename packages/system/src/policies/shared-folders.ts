@@ -14,7 +14,7 @@ import {
   parsePolicy,
   widestPattern,
 } from "@strongroom/policy";
-import type { RuleCheck } from "./rule-warnings.ts";
+import type { RuleCheck } from "./unrouted-rules.ts";
 
 /** `strongroom kv share` names its policies so, and begins each with this comment and a JSON object. */
 const SHARE_PREFIX = "share/";

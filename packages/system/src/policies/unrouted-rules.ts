@@ -1,10 +1,17 @@
 /** Finds rules below a mount that none of its routes can match, such as `secret/shop/*` for a KV mount with versions. */
 import { isBehindSeal, namespaceOf } from "@strongroom/core/common";
+import type { CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { findMount } from "@strongroom/core/mounts";
 import { type Backend, missingOperation, OPERATIONS, type PathDefinition } from "@strongroom/logical";
 import { commonPath, type PathPattern, type PathRule, parsePattern, widestPattern } from "@strongroom/policy";
 import { nearest } from "@strongroom/runtime";
-import type { RuleCheck } from "./rule-warnings.ts";
+import type { Transaction } from "@strongroom/storage";
+
+export interface RuleCheck {
+  readonly services: Pick<CoreServices, "mounts" | "namespaces" | "policies">;
+  readonly systems: readonly SystemBackend[];
+  readonly tx: Transaction;
+}
 
 interface Mounted {
   /** The path of the mount, from the policy's namespace. */

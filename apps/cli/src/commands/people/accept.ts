@@ -42,7 +42,7 @@ It prompts for the link, the password and any code. From a pipe it reads them as
     // The link may name any server, which must not get the stored token.
     const api = new ServerApi({ ...connection, namespace: link.namespace, token: undefined, wrapTtl: undefined });
     const offer = (await send(api, link, "lookup", {})).json?.data as unknown as Offer;
-    terminal.error(`Choose the password of ${link.name} at ${connection.address.origin}.\n`);
+    terminal.out(`Choose the password of ${link.name} at ${connection.address.origin}.\n`);
     const chosen = await accept(context, api, link, offer);
     if (flags["no-login"]) {
       terminal.out("Success! Your password is set.\n");

@@ -90,7 +90,13 @@ async function invite(name: string, body: object): Promise<Envelope<Invited>> {
   });
 }
 
-function LinkDialog({ response, onClose }: { readonly response: Envelope<Invited>; onClose(): void }): ReactNode {
+function LinkDialog({
+  response,
+  onClose,
+}: {
+  readonly response: Envelope<Invited>;
+  readonly onClose: () => void;
+}): ReactNode {
   const { name, link_path: path, expire_time: end, replaced } = response.data;
   const link = location.origin + path;
   return (

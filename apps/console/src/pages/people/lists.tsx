@@ -35,9 +35,27 @@ const GROUP_TYPES = { internal: "Chosen here", external: "From a directory" };
 export function PeopleList(): ReactNode {
   const [{ filter, limit }, setAsked] = useState({ filter: "", limit: PEOPLE_A_PAGE });
   const query = useFoundPeople(filter, { limit });
-  const { maySome } = useRules();
+  const { may, maySome } = useRules();
   const loadNames = async (name: string) =>
     (await findPeople(name, PEOPLE_A_PAGE)).items.map((each) => each.entityName);
+  const invite = maySome(`${INVITATIONS}{name}`, "update") && (
+    <Opener look="primary" icon={UserPlus} text="Invite">
+      {(onClose) => <InviteDialog onClose={onClose} />}
+    </Opener>
+  );
+  if (!may(PEOPLE_LIST, "list")) {
+    return (
+      <>
+        <div className="row">
+          <p className="muted grow">
+            Your token sees only the invitations. To see all people, it needs list on {PEOPLE_LIST}.
+          </p>
+          {invite}
+        </div>
+        <Newcomers />
+      </>
+    );
+  }
   return (
     <>
       <Directory
@@ -59,11 +77,7 @@ export function PeopleList(): ReactNode {
         )}
         action={
           <>
-            {maySome(`${INVITATIONS}{name}`, "update") && (
-              <Opener look="primary" icon={UserPlus} text="Invite">
-                {(onClose) => <InviteDialog onClose={onClose} />}
-              </Opener>
-            )}
+            {invite}
             <Create kind="entity" loadNames={loadNames} />
           </>
         }

@@ -8,6 +8,7 @@ import { Page, Tabs } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
 import { Empty, Loading } from "../../components/states.tsx";
 import type { SectionProps } from "../section-props.ts";
+import { INVITATIONS } from "./invite.tsx";
 import { GroupList, PeopleList } from "./lists.tsx";
 
 // The lists open faster without the code of the other pages.
@@ -17,7 +18,7 @@ const Mfa = lazy(async () => ({ default: (await import("./mfa.tsx")).Mfa }), <Lo
 
 /** A view has a tab if the token may list one of its paths. */
 const VIEWS = [
-  { name: "", text: "People", href: "/people", View: PeopleList, lists: [PEOPLE_LIST] },
+  { name: "", text: "People", href: "/people", View: PeopleList, lists: [PEOPLE_LIST, INVITATIONS] },
   { name: "groups", text: "Groups", href: "/people/groups", View: GroupList, lists: [GROUP_LIST] },
   {
     name: "mfa",
