@@ -14,6 +14,8 @@ const rule = (path: string, capabilities: string, more = "") =>
 const INVITING = rule("identity/invitation/*", "read update delete list");
 const INVITER = INVITING + rule("auth/userpass/users/*", "create update");
 
+type Link = Record<"entity_id" | "link_path" | "name" | "secret", string>;
+
 let world: ApprovalWorld;
 beforeEach(async () => {
   world = await ApprovalWorld.open();
@@ -23,15 +25,15 @@ afterEach(() => world.close());
 
 async function invite(name = "dan", body = {}, options = {}) {
   const result = await world.call("ann", "update", `identity/invitation/${name}`, { body, ...options });
-  return bodyOf(result) as Record<string, string>;
+  return bodyOf(result) as Link;
 }
-const holder = (step: string, { name, secret }, body = {}, { node = 1, ...options } = {}) =>
-  world.nodes[node].call("update", `identity/invitation/${name}/${step}`, {
+const holder = (step: string, link: unknown, body = {}, { node = 1, ...options } = {}) =>
+  world.nodes[node === 0 ? 0 : 1].call("update", `identity/invitation/${(link as Link).name}/${step}`, {
     token: null,
-    body: { secret, ...body },
+    body: { secret: (link as Link).secret, ...body },
     ...options,
   });
-const accept = (link, body = {}, options = {}) =>
+const accept = (link: unknown, body = {}, options = {}) =>
   wireCode(holder("accept", link, { password: PASSWORD, ...body }, options));
 const logIn = (name = "dan", password = PASSWORD, options = {}) =>
   world.nodes[0].call("update", `auth/userpass/login/${name}`, { token: null, body: { password }, ...options });
@@ -200,19 +202,19 @@ describe("an invitation takes over nothing", () => {
       "the alias leads to another entity",
       async () => alias("userpass", { canonical_id: (await world.write("identity/entity", { name: "boss" }))["id"] }),
     ],
-    ["the entity gets another login", (id) => otherMount().then(() => alias("other", { canonical_id: id }))],
+    ["the entity gets another login", (id: string) => otherMount().then(() => alias("other", { canonical_id: id }))],
     [
       "another entity is merged into it",
-      async (id) => {
+      async (id: string) => {
         const boss = await world.write("identity/entity", { name: "boss" });
         await world.write("identity/entity/merge", { to_entity_id: id, from_entity_ids: [boss["id"]] });
       },
     ],
-    ["the entity is deleted", (id) => remove(`identity/entity/id/${id}`)],
-    ["the entity is disabled", (id) => world.write(`identity/entity/id/${id}`, { disabled: true })],
+    ["the entity is deleted", (id: string) => remove(`identity/entity/id/${id}`)],
+    ["the entity is disabled", (id: string) => world.write(`identity/entity/id/${id}`, { disabled: true })],
     [
       "the person is offboarded, and enabled again",
-      (id) =>
+      (id: string) =>
         world.write("sys/offboard/dan", {}).then(() => world.write(`identity/entity/id/${id}`, { disabled: false })),
     ],
   ])("and ends if %s", async (_what, change) => {
@@ -314,13 +316,14 @@ describe("an inviter", () => {
 
 describe("an enforced second factor", () => {
   const codeFor = (key: string) => {
-    const settings = { secret: fromBase32(key), algorithm: "SHA1", digits: 6, periodSeconds: 30 };
+    const secret = fromBase32(key) ?? new Uint8Array();
+    const settings = { secret, algorithm: "SHA1", digits: 6, periodSeconds: 30 } as const;
     return codeOf(settings, periodAt(settings, world.nodes[0].store.logTimeMs()));
   };
 
   it("is enrolled with the password or not at all, and its code also serves the first login", async () => {
     const link = await invite();
-    const { method_id: id } = await world.write("identity/mfa/method/totp", { issuer: "Shop" });
+    const id = String((await world.write("identity/mfa/method/totp", { issuer: "Shop" }))["method_id"]);
     const group = await world.write("identity/group/name/shop", { member_entity_ids: [link.entity_id] });
     for (const name of ["one", "two"])
       await world.write(`identity/mfa/login-enforcement/${name}`, {
@@ -338,7 +341,7 @@ describe("an enforced second factor", () => {
     expect(await world.rows("mfa/secret/")).toEqual([]);
     expect(await accept(link, given(codeFor(factor.key)))).toBe("ok");
     expect(authOf(await logIn()).token).toBe("");
-    const headers = { "x-vault-mfa": [`${String(id)}:${codeFor(factor.key)}`] };
+    const headers = { "x-vault-mfa": [`${id}:${codeFor(factor.key)}`] };
     expect(authOf(await logIn("dan", PASSWORD, { headers })).entityId).toBe(link.entity_id);
     expect(world.nodes.flatMap((node) => node.auditDisk.lines()).join()).not.toContain(factor.key);
   });

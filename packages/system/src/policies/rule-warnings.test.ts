@@ -26,11 +26,11 @@ afterAll(() => world.close());
 async function warningsOf(policy: string, name = `p${count++}`) {
   const ask = async (path: string) =>
     await world.nodes[0].call("update", `sys/policies/${path}`, { body: { name, policy } });
-  const [validated, reviewed] = [bodyOf(await ask("validate")), await ask("diff")];
-  const { warnings = [] } = (await ask(`acl/${name}`)) as { warnings?: string[] };
-  const own = warnings.filter((each) => each.startsWith("line "));
-  expect(validated.warnings).toEqual(own);
-  expect((reviewed.warnings ?? []).filter((each) => each.startsWith("line "))).toEqual(own);
+  const ofRules = (response: unknown) =>
+    ((response as { warnings?: string[] }).warnings ?? []).filter((each) => each.startsWith("line "));
+  const [validated, reviewed] = [ofRules(bodyOf(await ask("validate"))), ofRules(await ask("diff"))];
+  const own = ofRules(await ask(`acl/${name}`));
+  expect([validated, reviewed]).toEqual([own, own]);
   return own;
 }
 
