@@ -121,6 +121,12 @@ describe("a certificate login", () => {
     await fc.assert(changes, { seed: 1, numRuns: 200 });
   });
 
+  it("that a move has brought is renewed only with the same certificate", async () => {
+    const token = await mount.moved(await login(web));
+    await mount.renew({ token, ...showing(web) });
+    await expect(mount.renew({ token, ...showing(sibling) })).rejects.toThrow("not matching");
+  });
+
   it("is renewed only with the same certificate (CVE-2026-39388)", async () => {
     const { token } = await login(web);
     await mount.renew({ token, ...showing(web) });

@@ -99,6 +99,14 @@ describe("a gcp role of type iam", () => {
 });
 
 describe("a gcp role of type gce", () => {
+  it("renews a token that a move has brought, while its account is enabled", async () => {
+    const { asInstance, account, moved, renew } = await open(GCE);
+    const token = await moved(await asInstance());
+    await renew({ token });
+    account.disabled = true;
+    await expect(renew({ token })).rejects.toThrow("is disabled");
+  });
+
   it("refuses the claims of an instance that a service account has signed", async () => {
     const { google, account, withJwt } = await open(GCE);
     const claims = google.instanceClaims("vault/web");

@@ -14,7 +14,7 @@ import {
 } from "@strongroom/auth";
 import type { ProviderServer } from "@strongroom/cloud/testing";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { authOf, bodyOf, type CallOptions, TokenWorld } from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, oldId, setClusterVersion, TokenWorld } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 export type Data = Readonly<Record<string, string>>;
@@ -47,6 +47,16 @@ export async function openMount(type: string) {
     read: async (path: string) => bodyOf(await world.call("read", `auth/it/${path}`)),
     login: async (path: string, options: CallOptions) => authOf(await send("update", path, options)),
     renew: async (options: CallOptions) => authOf(await world.call("update", "auth/token/renew-self", options)),
+    /** Brings the token that Vault would have given for such a login, and returns it. */
+    async moved({ policies, metadata }: Pick<ReturnType<typeof authOf>, "metadata" | "policies">) {
+      for (const node of world.nodes) await setClusterVersion(node, 10);
+      await world.call("update", "sys/move", { body: { source: "old/", addresses: ["http://127.0.0.1:1"] } });
+      const nowMs = Math.floor(world.store.logTimeMs());
+      const token = { name: "a", id: oldId("a"), accessor: "a", path: "auth/it/login", policies, meta: metadata };
+      const terms = { issue_time: nowMs, expire_time: nowMs + 3_600_000, renewable: true };
+      await world.call("update", "sys/move/tokens", { body: { items: [{ ...token, ...terms }] } });
+      return token.id;
+    },
     runJobs: () => world.leader.core.background.run("scheduler"),
   };
 }

@@ -47,6 +47,14 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/locked-users/:mount_accessor/unlock/*alias_identifier",
     "sys/mfa/validate",
   ],
+  "Only an open move from another server has it, and the model has none.": [
+    "sys/move/aliases",
+    "sys/move/cubbyholes",
+    "sys/move/end",
+    "sys/move/leases",
+    "sys/move/secret-ids",
+    "sys/move/tokens",
+  ],
   "Its authority is a quorum of key shares, and no token.": [
     "sys/ceremony/generate-root",
     "sys/generate-root-token/update",

@@ -77,17 +77,20 @@ export const pathLogin: PathDefinition = definePath({
  * Asks IAM whether a principal that the role binds by its unique ID still exists. For other bindings the method may have no
  * access to the caller's account.
  */
-export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<void> {
-  const login = internal as Login;
+export async function prepareRenewal(context: PrepareContext, { internal }: HeldLogin): Promise<Login> {
+  const { signal } = boundedWait(context.signal);
+  // A login that a move has brought lacks the path of its role.
+  const login = await withPath(context, internal as Login, signal);
   const { caller } = login;
-  if (!admittingRole(context.storage, login).uniqueIds.includes(caller.uniqueId)) return;
-  const found = await findPrincipal(context, caller, boundedWait(context.signal).signal);
+  if (!admittingRole(context.storage, login).uniqueIds.includes(caller.uniqueId)) return login;
+  const found = await findPrincipal(context, caller, signal);
   if (found?.uniqueId !== caller.uniqueId)
     throw refused(`IAM Principal "${caller.arn}" no longer exists, not renewing`);
+  return login;
 }
 
-export function renewLogin({ storage }: RequestContext, { internal, policies }: HeldLogin): TokenGrant {
-  const login = internal as Login;
+export function renewLogin({ storage, prepared }: RequestContext, { policies }: HeldLogin): TokenGrant {
+  const login = prepared as Login;
   const role = admittingRole(storage, login);
   if (!hasPolicies(policies, role.token)) throw refused("policies have changed, not renewing");
   return grantFor(storage, role, login);
@@ -116,12 +119,16 @@ async function identify(context: PrepareContext, fields: Fields<typeof FIELDS>):
     client?.connection.maxRetries,
   );
   const roleName = nameOf(fields.get("role") || caller.name, "role name");
-  const role = requireRole(storage, roleName);
-  let fullArn = caller.type === "user" ? caller.arn : "";
-  if (fullArn === "" && !isBound(role, caller, fullArn) && dependsOnPath(role, caller)) {
-    fullArn = (await lookUpPrincipal(context, caller, signal)).fullArn;
-  }
-  return { login: { roleName, caller, fullArn }, client };
+  const login = { roleName, caller, fullArn: caller.type === "user" ? caller.arn : "" };
+  return { login: await withPath(context, login, signal), client };
+}
+
+/** Asks IAM for the path of the caller's role, if only that can satisfy a binding. */
+async function withPath(context: PrepareContext, login: Login, signal: AbortSignal): Promise<Login> {
+  const { roleName, caller, fullArn } = login;
+  const role = requireRole(context.storage, roleName);
+  if (fullArn !== "" || isBound(role, caller, fullArn) || !dependsOnPath(role, caller)) return login;
+  return { ...login, fullArn: (await lookUpPrincipal(context, caller, signal)).fullArn };
 }
 
 function requireRole(storage: PrepareContext["storage"], name: string): RoleRow {

@@ -101,7 +101,7 @@ async function fateOf(
   });
   if (endMs <= nowMs) return fate("dead", "they have expired or were revoked at the source");
   if (issuer === undefined) return fate("dead", "the source has disabled their auth method");
-  if (above?.verdict === "dead") return fate("dead", above.reason);
+  if (above?.verdict === "dead" || above?.verdict === "withheld") return fate(above.verdict, above.reason);
   const state = mounts.stateOf(mount);
   if (state === "unselected") return fate("stays", UNSELECTED);
   if (token.entityId !== "" && entity === undefined) {
@@ -115,7 +115,6 @@ async function fateOf(
   if (token.kind === "root" && !context.rootTokens)
     return fate("stays", "they are root tokens, which move only with -root-tokens");
   if (state === "failed") return fate("withheld", "their auth method did not arrive");
-  if (above?.verdict === "withheld") return fate("withheld", above.reason);
   const objection = await guard.objection(token, mount, entity);
   return objection === undefined ? fate("moves") : fate("withheld", objection);
 }
