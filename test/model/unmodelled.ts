@@ -50,7 +50,6 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
   "Only an open move from another server has it, and the model has none.": [
     "sys/move/aliases",
     "sys/move/cubbyholes",
-    "sys/move/end",
     "sys/move/leases",
     "sys/move/secret-ids",
     "sys/move/tokens",
