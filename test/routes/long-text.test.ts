@@ -60,6 +60,8 @@ describe.each(MOUNT_PATHS)("long repetitive text below %s", (mount) => {
   let table: RouteTable;
   beforeAll(async () => {
     table = await RouteTable.open(mount);
+    // Some routes read their fields only while a move is open.
+    await table.call("update", "sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
   });
   afterAll(() => table.close());
 
