@@ -150,7 +150,7 @@ describe("a moved token", () => {
     expect(await world.works(`${held("a")}!`)).toBe(false);
   });
 
-  it.each([
+  it.each<[string, string, Record<string, unknown>, string[]]>([
     ["its accessor", "auth/token/revoke-accessor", { accessor: "b" }, ["a"]],
     ["its tree", "auth/token/revoke", { token: held("a") }, []],
     ["itself alone", "auth/token/revoke-orphan", { token: held("b") }, ["a", "c"]],
