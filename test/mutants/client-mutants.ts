@@ -5,6 +5,7 @@ import { type Mutant, mutantsOf } from "./mutant.ts";
 const PROXY = "apps/agent/src/proxy";
 const MOVE = "packages/transfer/src/move";
 const IDENTITY = "packages/system/src/identity/import-identity";
+const MOVED_IDENTITY = "packages/system/src/identity/moved-identity.test.ts";
 const HOLD = "packages/system/src/raft/hold-names";
 
 const proxy = (unit: string, tested = unit) => ({ file: `${PROXY}/${unit}.ts`, test: `${PROXY}/${tested}.test.ts` });
@@ -110,13 +111,24 @@ export const CLIENT_MUTANTS: readonly Mutant[] = [
       "false",
     ],
   ]),
-  ...mutantsOf({ file: `${IDENTITY}.ts`, test: `${IDENTITY}.test.ts` }, [
+  ...mutantsOf({ file: "packages/system/src/tools/chosen-id.ts", test: MOVED_IDENTITY }, [
     [
       "tenant-chooses-id",
       "a tenant takes the ID of another one's client",
-      "bearer.entry.namespaceId !== undefined",
+      "bearer.entry.namespaceId === undefined",
+      "bearer !== undefined",
+    ],
+    ["id-without-sudo", "a token without sudo chooses an ID", "(sudo && ", "((sudo || true) && "],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/identity/mfa-totp.ts", test: MOVED_IDENTITY }, [
+    [
+      "import-replaces-enrolment",
+      "an import replaces a second factor that was enrolled here",
+      "before !== undefined && before.imported === undefined",
       "false",
     ],
+  ]),
+  ...mutantsOf({ file: `${IDENTITY}.ts`, test: `${IDENTITY}.test.ts` }, [
     [
       "group-inherits-members",
       "an imported group gets the members of a deleted one",

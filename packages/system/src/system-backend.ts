@@ -135,6 +135,7 @@ import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
 import { hashByAlgorithmPath, hashPath } from "./tools/hash.ts";
 import { importRecordPaths } from "./tools/import-record.ts";
+import { importStampPath } from "./tools/import-stamp.ts";
 import { randomByLengthPath, randomBySourcePath, randomPath } from "./tools/random.ts";
 import { wrappingLookupPath } from "./wrapping/lookup.ts";
 import { rewrapPath } from "./wrapping/rewrap.ts";
@@ -234,6 +235,7 @@ const NAMESPACE_PATHS = [
   importRecordPaths,
   gapPaths,
   movedPaths,
+  importStampPath,
   internalUiMountPath,
   internalUiMountsPath,
   internalUiNamespacesPath,

@@ -5,7 +5,7 @@ import { type Result, run } from "@strongroom/cli/testing";
 import { openSnapshot, readArchive, type Snapshot } from "@strongroom/transfer/testing";
 
 /** Saves a snapshot, and opens it with the source's shares. The caller closes it. */
-export async function openedSnapshot(source: RaftPeer): Promise<Snapshot> {
+export async function openedSnapshot(source: Pick<RaftPeer, "shares" | "snapshot">): Promise<Snapshot> {
   const archive = await readArchive(Readable.from([await source.snapshot()]));
   return openSnapshot(archive, { askShare: async ({ number }) => source.shares[number - 1] ?? "" });
 }

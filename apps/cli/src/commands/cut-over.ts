@@ -22,8 +22,11 @@ import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
 import { transferApi } from "./common/transfer-api.ts";
 
-const isPausable = (kind: { readonly pauses?: true; readonly schedulesRoot?: true }): boolean =>
-  kind.pauses === true || kind.schedulesRoot === true;
+const isPausable = (kind: {
+  readonly pauses?: true;
+  readonly schedulesRoot?: true;
+  readonly resumePath?: unknown;
+}): boolean => kind.pauses === true || kind.schedulesRoot === true || kind.resumePath !== undefined;
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",
@@ -77,9 +80,9 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     const failures = new Failures(unread, UNAVAILABLE);
     for (const { kind, path, mount, name } of acts ? paused : []) {
       await failures.attempt(path, async () => {
-        await put(api, path, { paused: false });
+        await put(api, kind.resumePath?.({ path }) ?? path, { paused: false });
         // The old server still needs a root credential to revoke its leases.
-        if (flags.rotate && kind.pauses) await put(api, `${mount}rotate-role/${name}`, {});
+        if (flags.rotate && kind.pauses && !kind.resumePath) await put(api, `${mount}rotate-role/${name}`, {});
       });
     }
     const roles = paused.map(({ path }) => path).filter((path) => !failures.reasons.has(path));

@@ -8,6 +8,9 @@ export interface CrlRow extends Crl {
   readonly url: string;
 }
 
+/** Stands for the issuer of a list that came as serial numbers. No name has this text. */
+export const ANY_ISSUER = "*";
+
 export const CRLS: NamedRows<CrlRow> = new NamedRows({
   folder: "crl/",
   noun: "revocation list",
@@ -22,6 +25,9 @@ export async function isRevoked(
 ): Promise<boolean> {
   const crls = await CRLS.all(storage);
   return certificates.some(({ issuerName, serialNumber }) =>
-    crls.some(([, crl]) => crl.issuerName === issuerName && crl.serials.includes(serialNumber)),
+    crls.some(
+      ([, crl]) =>
+        (crl.issuerName === issuerName || crl.issuerName === ANY_ISSUER) && crl.serials.includes(serialNumber),
+    ),
   );
 }

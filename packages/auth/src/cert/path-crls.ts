@@ -4,7 +4,7 @@ import { parseHttpUrl } from "@strongroom/logical/http";
 import { utf8 } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
 import { authoritiesOf, fetchCrl } from "./crl-fetch.ts";
-import { CRLS, type CrlRow } from "./crl-row.ts";
+import { ANY_ISSUER, CRLS, type CrlRow } from "./crl-row.ts";
 import { parseCrl } from "./crl-text.ts";
 
 const FIELDS = {
@@ -15,6 +15,11 @@ const FIELDS = {
     secret: publicAddress,
     description: "Where the list is loaded from, now and every five minutes.",
     default: "",
+  },
+  serials: {
+    type: "comma-string-slice",
+    clusterVersion: 10,
+    description: "In place of crl: decimal serial numbers, which are refused whoever has issued them.",
   },
 } as const;
 
@@ -40,6 +45,13 @@ export const pathCrls: PathDefinition = definePath({
       summary: "Store a list.",
       prepare: async ({ storage, signal }, _request, fields): Promise<CrlRow> => {
         const [crl, url] = [fields.get("crl"), fields.get("url")];
+        const serials = fields.get("serials");
+        if (serials !== undefined && crl === "" && url === "") {
+          if (!serials.every((serial) => /^(?:0|[1-9]\d{0,79})$/.test(serial)))
+            throw refused("'serials' must be decimal numbers");
+          return { issuerName: ANY_ISSUER, issuedMs: 0, scope: "", serials, url };
+        }
+        if (serials?.length) throw refused("'serials' takes the place of 'crl' and 'url'");
         if ((crl === "") === (url === "")) throw refused("exactly one of 'crl' or 'url' must be provided");
         if (url === "") return { ...parseCrl(utf8(crl)).crl, url };
         if (parseHttpUrl(url) === undefined) throw refused("'url' must be an http or https URL");

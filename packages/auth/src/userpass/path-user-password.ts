@@ -10,6 +10,7 @@ import {
   type PathDefinition,
   refused,
 } from "@strongroom/logical";
+import { IMPORTED_FROM } from "@strongroom/logical/bridge";
 import { nameOf } from "../common/names.ts";
 import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
 import { changedPolicies } from "../common/token-settings.ts";
@@ -21,6 +22,12 @@ const PASSWORD_FIELDS = {
   username: USERNAME,
   password: PASSWORD_FIELD,
   password_hash: PASSWORD_HASH_FIELD,
+  imported_from: {
+    ...IMPORTED_FROM,
+    clusterVersion: 10,
+    description:
+      "The source of the user, set by `strongroom import -complete`. A password that was set here then stays.",
+  },
 } as const satisfies FieldSchemas;
 
 export const pathUserPassword: PathDefinition = definePath({
@@ -38,10 +45,11 @@ export const pathUserPassword: PathDefinition = definePath({
         return hash;
       },
       handler: (context, _request, fields) => {
-        change(context.storage, fields.get("username"), ({ token }) => ({
-          passwordHash: String(context.prepared),
-          token,
-        }));
+        const from = fields.get("imported_from");
+        change(context.storage, fields.get("username"), ({ token, imported, hashFrom }) => {
+          if (from && from !== (hashFrom ?? imported?.from)) throw refused("the password was set here, and is kept");
+          return { passwordHash: String(context.prepared), token, ...(from && { hashFrom: from }) };
+        });
         return { kind: "empty" };
       },
     },

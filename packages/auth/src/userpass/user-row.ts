@@ -15,6 +15,8 @@ export interface UserRow {
     /** The log time at which the old server was last asked about the learned password. Absent: none was learned. */
     readonly checkedMs?: number;
   };
+  /** Takes the place of `imported` once that source has given the hash, until a password is set here. */
+  readonly hashFrom?: string;
 }
 
 export const USERS: NamedRows<UserRow> = new NamedRows({ folder: "user/", noun: "user", ...strictIpFormat<UserRow>() });

@@ -8,5 +8,6 @@ export {
   mayRead,
   type StoredObject,
   storedObject,
+  storedRows,
   systemContextOf,
 } from "./stored-object.ts";

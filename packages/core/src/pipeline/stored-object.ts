@@ -44,6 +44,8 @@ export interface InspectedWrite extends Requester<InspectorServices> {
 /** `unknown`: the route has no read that only looks, or the read fails. */
 export type StoredObject = JsonNode | "absent" | "unknown";
 
+type Watch = (path: string) => void;
+
 /** A read adds its own members to what is stored. */
 const LIMITS = { ...STORED_JSON_LIMITS, maxBytes: 2 * STORED_JSON_LIMITS.maxBytes };
 const NO_ACCESS = new CompiledAcl([]);
@@ -69,14 +71,15 @@ export function atObject(write: InspectedWrite, operation: Operation, body: Json
   }
 }
 
-export async function storedObject(write: InspectedWrite): Promise<StoredObject> {
+/** `watch` gets the path of each row that an engine reads. */
+export async function storedObject(write: InspectedWrite, watch?: Watch): Promise<StoredObject> {
   const { target, request, bearer } = write;
   if (!hasPlainRead(target)) return "unknown";
   const { id, remoteAddress } = request;
   const read = { id, remoteAddress, path: target.below, query: new Map(), caller: callerOf(bearer) };
   try {
     const call = callOf(target.match, { ...read, operation: "read", body: undefined, contentType: undefined });
-    const context = target.kind === "engine" ? engineContext(write, target) : systemContextOf(write);
+    const context = target.kind === "engine" ? engineContext(write, target, watch) : systemContextOf(write);
     const response = await runCall(call, context);
     if (response.kind === "not-found" || response.kind === "empty") return "absent";
     if (response.kind !== "data" || response.lease !== undefined) return "unknown";
@@ -88,6 +91,18 @@ export async function storedObject(write: InspectedWrite): Promise<StoredObject>
     // The read may list, as for the members of a group. The write's own handler guards what it depends on.
     write.services.dependencies.barrier.answeredList(write.tx);
   }
+}
+
+/**
+ * Returns the rows that hold an engine's object, with its secrets: those that its read looks at. A route without a read
+ * keeps its object in the row of its own path.
+ */
+export async function storedRows(write: InspectedWrite, target: EngineTarget): Promise<readonly Uint8Array[]> {
+  const paths = new Set<string>();
+  if (hasPlainRead(target)) await storedObject(write, (path) => paths.add(path));
+  else paths.add(target.below);
+  const storage = write.services.mounts.storage(write.tx, target.engine);
+  return [...paths].flatMap((path) => storage.get(path) ?? []);
 }
 
 /** True if the client's policies allow a plain read of the target, without an approval. */
@@ -131,10 +146,10 @@ function hasPlainRead(target: Target): boolean {
 }
 
 /** It has nothing of the client, so that approvers and the requester get the same object. */
-function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTarget): RequestContext {
+function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTarget, watch?: Watch): RequestContext {
   const { mounts, dependencies, clusterVersion } = services;
   return {
-    storage: readOnly(mounts.storage(tx, target.engine)),
+    storage: readOnly(mounts.storage(tx, target.engine), watch),
     nowMs,
     mount: target.mount,
     entropy: dependencies.entropy,
@@ -144,10 +159,14 @@ function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTa
   };
 }
 
-function readOnly(storage: LogicalStorage): LogicalStorage {
+function readOnly(storage: LogicalStorage, watch?: Watch): LogicalStorage {
+  const watched = (path: string): string => {
+    watch?.(path);
+    return path;
+  };
   return {
-    get: (path) => storage.get(path),
-    decoded: (path, decode) => storage.decoded(path, decode),
+    get: (path) => storage.get(watched(path)),
+    decoded: (path, decode) => storage.decoded(watched(path), decode),
     list: (prefix, options) => storage.list(prefix, options),
     pacer: storage.pacer,
     put: notAllowed,

@@ -7,6 +7,16 @@ export const PAUSED_FIELD: FieldSchema & { readonly type: "bool" } = {
   description: "Whether the role never rotates, and accepts a new password. When the pause ends, a period begins.",
 };
 
+export const PENDING_PASSWORD_FIELD: FieldSchema & { readonly type: "string" } = {
+  type: "string",
+  secret: true,
+  shownBy: false,
+  size: "medium",
+  clusterVersion: 10,
+  description:
+    "For a paused role: the password of a rotation that the other server has begun. It is set when the pause ends.",
+};
+
 /** The `ttl` of a paused role's password. Clients read again after it, and so find a password that an operator wrote. */
 export const PAUSED_TTL_S = 60;
 

@@ -30,6 +30,8 @@ interface RootRotation {
   readonly password: string;
   /** Until then the request that began it may still change the password. */
   readonly busyUntilMs: number;
+  /** Another server has begun it, and may still undo it. So only the next rotation here completes it. */
+  readonly isImported?: true;
 }
 
 export type ConnectionDetails = Readonly<Record<string, string | number | boolean>>;

@@ -66,6 +66,14 @@ const FIELDS = {
     size: "medium",
     description: "The password of username. It is never shown.",
   },
+  pending_password: {
+    type: "string",
+    secret: true,
+    shownBy: false,
+    size: "medium",
+    clusterVersion: 10,
+    description: "The password of a rotation that another server has not finished. It is tried if password is refused.",
+  },
   service_account_json: { ...noEffect("string", CLOUD_SQL_ONLY), secret: true, size: "medium" },
 } as const satisfies FieldSchemas;
 
@@ -119,9 +127,13 @@ function merge(
   const { rotation, ...kept } = old;
   const replacesPassword = (fields.get("password") ?? old.password) !== old.password;
   if (replacesPassword && (rotation?.busyUntilMs ?? 0) > nowMs) throw rotationBusyError();
-  const after = {
+  const pending = fields.get("pending_password");
+  // The pending password of a rotation here may be the only copy of the one that works.
+  if (pending && !replacesPassword && rotation !== undefined && !rotation.isImported) throw rotationBusyError();
+  const after: ConnectionRow = {
     // A new password replaces both of a rotation that was interrupted. Repeating the current one must not drop the other.
-    ...(replacesPassword ? kept : old),
+    ...(replacesPassword || (pending === "" && rotation?.isImported) ? kept : old),
+    ...(pending && { rotation: { password: pending, busyUntilMs: 0, isImported: true } }),
     plugin: fields.get("plugin_name") ?? old.plugin,
     pluginVersion: fields.get("plugin_version") ?? old.pluginVersion,
     allowedRoles: fields.get("allowed_roles") ?? old.allowedRoles,

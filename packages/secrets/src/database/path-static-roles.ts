@@ -23,7 +23,7 @@ import {
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
-import { PAUSED_FIELD, requirePausable } from "../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../common/paused-role.ts";
 import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
@@ -91,6 +91,7 @@ const FIELDS = {
     description: "The user's password, if the first rotation is skipped or the role is paused.",
   },
   paused: PAUSED_FIELD,
+  pending_password: PENDING_PASSWORD_FIELD,
   skip_import_rotation: {
     type: "bool",
     description:
@@ -198,6 +199,9 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   if (fields.get("password") && role.credential.type !== "password" && (before === undefined || before.paused)) {
     throw invalidField(`a role with the credential_type ${role.credential.type} has no password`);
   }
+  if (fields.get("pending_password") && (before?.paused !== true || role.credential.type !== "password")) {
+    throw refused("only an existing role that is paused and has a password takes pending_password");
+  }
   const warnings = credentialWarnings(
     "rotation_statements",
     missingCredential(row, role.statements, role.credential.type),
@@ -237,12 +241,16 @@ function withChecks(
 }
 
 /** Begins or ends the pause of an existing role, and takes the password that a paused role is given. */
-function withPause({ paused, ...role }: StaticRoleRow, fields: Given, nowMs: number): StaticRoleRow {
+function withPause({ paused, pendingPassword, ...role }: StaticRoleRow, fields: Given, nowMs: number): StaticRoleRow {
   const pauses = fields.get("paused") ?? paused === true;
   if (!pauses && !paused) return role;
   if (role.rotation !== undefined) throw rotationBusyError();
   const password = (role.credential.type === "password" && fields.get("password")) || role.password;
-  return { ...role, password, ...(pauses ? { paused: true } : { rotatedMs: nowMs, imported: true }) };
+  // Another password means that the other server has finished its rotation.
+  const pending = fields.get("pending_password") ?? (password === role.password ? pendingPassword : undefined);
+  if (pauses) return { ...role, password, paused: true, ...(pending && { pendingPassword: pending }) };
+  const rotation = pending && { rotation: { password: pending, creates: false, repeated: true } };
+  return { ...role, password, rotatedMs: nowMs, imported: true, ...rotation };
 }
 
 /** A name is that of a role or of a static role, never of both. */

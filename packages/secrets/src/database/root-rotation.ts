@@ -87,11 +87,12 @@ export function rootRotationJob(connections: Connections): JobKind {
     subject: (_storage, name) => ({ paths: [`config/${name}`] }),
     plan: (storage, name) => {
       const rotation = CONNECTIONS.read(storage, name)?.rotation;
-      return rotation && { dueMs: rotation.busyUntilMs, lane: name };
+      return rotation === undefined || rotation.isImported ? undefined : { dueMs: rotation.busyUntilMs, lane: name };
     },
     run: async (context, name) => {
       const row = await context.read((storage) => CONNECTIONS.read(storage, name));
-      if (row?.rotation !== undefined) await rotateRoot(context, { name, row, connections });
+      if (row?.rotation !== undefined && !row.rotation.isImported)
+        await rotateRoot(context, { name, row, connections });
     },
   };
 }

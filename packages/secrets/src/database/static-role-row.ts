@@ -19,6 +19,8 @@ export interface StaticRoleRow extends RotationTimes {
   readonly imported: boolean;
   /** No rotation begins. */
   readonly paused?: true;
+  /** The secret of a rotation that the other server has not finished. It becomes `rotation` when the pause ends. */
+  readonly pendingPassword?: string;
   /** True: a second user is handed out only after a login. False: no login is tried. Absent: a failed login only warns. */
   readonly verifiesLogin?: boolean;
   /** The reason why the idle user was not handed out at the last attempt. */

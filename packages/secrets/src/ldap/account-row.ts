@@ -32,8 +32,10 @@ export interface AccountRow extends AccountName {
   readonly periodSeconds?: number;
   /** When the leader rotates the password. */
   readonly dueMs?: number;
-  /** No rotation begins. Only the account of a static role is paused. */
+  /** No rotation begins, and an account of a library is not lent. */
   readonly paused?: true;
+  /** The password of a rotation that the other server has not finished. It becomes `pending` when the pause ends. */
+  readonly pendingPassword?: string;
   readonly pending?: PendingPassword;
   /** Present while an account of a library is checked out. A rotation ends it. */
   readonly loan?: Loan;

@@ -1,8 +1,9 @@
 /** Generates or imports the key of a CA: shared by `config/ca` and `issuers/import`. */
 import { createPublicKey, type KeyObject } from "node:crypto";
 import { type Fields, LogicalError, type RequestContext } from "@strongroom/logical";
+import { importedId } from "@strongroom/logical/bridge";
 import { toUuid } from "@strongroom/runtime";
-import { addIssuer, changeIssuer, type Issuer, readIssuers } from "./issuer-rows.ts";
+import { addIssuer, changeIssuer, findIssuer, type Issuer, readIssuers } from "./issuer-rows.ts";
 import { generateKey, keySpecOf } from "./new-key.ts";
 import { parsePrivateKey } from "./private-key.ts";
 import { isSameKey, parsePublicKey, publicKeyOf, publicKeyText } from "./public-key.ts";
@@ -45,13 +46,15 @@ export function importIssuer(
   { storage, entropy, prepared }: RequestContext,
   fields: Fields<typeof KEY_FIELDS>,
   name: string,
+  givenId?: string,
 ): { readonly issuer: Issuer; readonly isNew: boolean } {
   const key = prepared as KeyObject;
   const publicKey = publicKeyOf(key);
   const text = fields.get("public_key") || publicKeyText(publicKey);
   const existing = readIssuers(storage).issuers.find((each) => isSameKey(parsePublicKey(each.public_key), publicKey));
   if (existing !== undefined) return { issuer: changeIssuer(storage, existing, { public_key: text }), isNew: false };
-  const issuer = { issuer_id: toUuid(entropy.bytes(16)), issuer_name: name, public_key: text };
+  const id = importedId(givenId, (each) => findIssuer(storage, each) !== undefined) ?? toUuid(entropy.bytes(16));
+  const issuer = { issuer_id: id, issuer_name: name, public_key: text };
   addIssuer(storage, issuer, key);
   return { issuer, isNew: true };
 }

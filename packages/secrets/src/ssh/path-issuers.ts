@@ -1,5 +1,6 @@
 /** `issuers` and `issuers/import`: lists the CAs of the mount, and adds one. */
 import { definePath, NEW_NAME, type PathDefinition, withWarnings } from "@strongroom/logical";
+import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { readIssuers, setDefaultIssuer } from "./issuer-rows.ts";
 import { importIssuer, KEY_FIELDS, prepareKey } from "./new-issuer.ts";
 
@@ -45,13 +46,19 @@ export const issuerImportPaths: readonly PathDefinition[] = ["issuers/import", "
         ...KEY_FIELDS,
         issuer_name: { type: "string", description: "A name for the issuer.", default: "" },
         set_default: { type: "bool", description: "Make it the default issuer.", default: false },
+        imported_id: IMPORTED_ID,
       },
       operations: {
         update: {
           summary: "Generate or import the key of an issuer.",
           prepare: (_context, _request, fields) => prepareKey(fields),
           handler(context, _request, fields) {
-            const { issuer, isNew } = importIssuer(context, fields, fields.get("issuer_name"));
+            const { issuer, isNew } = importIssuer(
+              context,
+              fields,
+              fields.get("issuer_name"),
+              fields.get("imported_id"),
+            );
             if (fields.get("set_default")) setDefaultIssuer(context.storage, issuer);
             return withWarnings(
               { kind: "data", data: issuer },

@@ -19,7 +19,9 @@ import {
   refused,
   withWarnings,
 } from "@strongroom/logical";
+import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
+import { chosenId } from "../tools/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { aliasBody, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
@@ -53,6 +55,7 @@ const SETTINGS = {
     description: "The user's ID at an identity provider. Only a new alias takes it.",
   },
   issuer: { type: "string", restricts: false, description: "The provider of external_id. Only a new alias takes it." },
+  imported_id: IMPORTED_ID,
 } as const satisfies FieldSchemas;
 
 const WITH_ID = {
@@ -224,8 +227,13 @@ async function write(
   }
   const created = newEntity(transaction, entities, { aliasName: name, mountAccessor: accessor, entropy, nowMs });
   const [externalId, issuer] = [settings.get("external_id"), settings.get("issuer")];
+  const keptId = importedId(
+    chosenId(context, settings.get("imported_id")),
+    (each) => entities.byAliasId(transaction, each) !== undefined,
+  );
   const alias: Alias = {
     ...present(created.aliases[0], "it was created with an alias"),
+    ...(keptId && { id: keptId }),
     customMetadata,
     ...(externalId && { externalId }),
     ...(issuer && { issuer }),

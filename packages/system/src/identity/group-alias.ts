@@ -17,6 +17,8 @@ import {
   type OperationEffect,
   refused,
 } from "@strongroom/logical";
+import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
+import { chosenId } from "../tools/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
 import { newGroup } from "./group.ts";
 import { briefAlias, groupAliasBody } from "./identity-body.ts";
@@ -46,6 +48,7 @@ const SETTINGS = {
     description: "The external group (default: a new one).",
     default: "",
   },
+  imported_id: IMPORTED_ID,
 } as const satisfies FieldSchemas;
 
 const WITH_ID = {
@@ -185,8 +188,12 @@ async function write(
   if (before.type !== "external") throw refused("alias can't be set on an internal group");
   const time = Math.floor(nowMs);
   const old = known?.alias;
+  const keptId = importedId(
+    chosenId(context, settings.get("imported_id")),
+    (each) => groups.byAliasId(transaction, each) !== undefined,
+  );
   const alias: GroupAlias = {
-    id: old?.id ?? randomUuid(entropy),
+    id: old?.id ?? keptId ?? randomUuid(entropy),
     name,
     mountAccessor: accessor,
     creationTimeMs: old?.creationTimeMs ?? time,

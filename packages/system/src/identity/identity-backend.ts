@@ -16,6 +16,7 @@ import { mfaEnrolmentPath } from "./mfa-enrolment.ts";
 import { mfaMethodPaths } from "./mfa-method.ts";
 import { mfaProviderPaths } from "./mfa-providers.ts";
 import { mfaTotpPaths } from "./mfa-totp.ts";
+import { importKeyPaths } from "./oidc/import-key.ts";
 import { providerPaths } from "./oidc/provider.ts";
 import { providerSettingsPaths } from "./oidc/provider-settings.ts";
 import { identityTokenPaths } from "./oidc/token.ts";
@@ -55,6 +56,7 @@ export function identityPaths(
     mfaEnrolmentPath,
     lookupPaths,
     tokenSettingsPaths,
+    importKeyPaths,
     identityTokenPaths,
     providerSettingsPaths,
     providerPaths,

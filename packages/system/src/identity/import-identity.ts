@@ -2,13 +2,12 @@
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { PLAIN_ENTITY } from "@strongroom/core/identity";
-import { invalid, LogicalError, refused } from "@strongroom/logical";
+import { invalid, refused } from "@strongroom/logical";
+import { isImportableId } from "@strongroom/logical/bridge";
+import { chosenId } from "../tools/chosen-id.ts";
 import { newGroup, typeOf } from "./group.ts";
 import { namesIn } from "./identity-effects.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
-
-/** A UUID, with the suffix that Vault and OpenBao add in a namespace. */
-const ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}(?:\.[0-9A-Za-z]{5,6})?$/;
 
 const FIELDS = {
   id: {
@@ -102,11 +101,7 @@ export function importIdentityPaths(
   ];
 }
 
-/** Audit records and budgets name a client by its ID alone, so a tenant must not take the ID of another one's client. */
-function checkRequest({ bearer }: SystemContext, { id, name }: { readonly id: string; readonly name: string }): void {
-  if (bearer.entry.namespaceId !== undefined) {
-    throw new LogicalError("permission_denied", "permission denied: only a token of the root namespace chooses an ID");
-  }
-  if (!ID.test(id)) throw invalid("id must be a UUID in lower case");
+function checkRequest(context: SystemContext, { id, name }: { readonly id: string; readonly name: string }): void {
+  if (!isImportableId(chosenId(context, id) ?? "")) throw invalid("id must be a UUID in lower case");
   if (name === "") throw invalid("name is required");
 }

@@ -5,6 +5,8 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { MFA_PROVIDERS, type MfaMethod } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type FieldSchemas, type Fields, type LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
+import { chosenId } from "../tools/chosen-id.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
 /** What differs between the types. */
@@ -60,12 +62,14 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   const { type, title } = kind;
   const settings = { ...(kind.fields as FieldSchemas), method_name: METHOD_NAME };
   const form = { required: kind.required, common: ["method_name"] };
-  const write = async (context: SystemContext, fields: Fields<typeof settings>, before?: M): Promise<string> => {
+  const write = async (
+    context: SystemContext,
+    fields: Fields<typeof settings>,
+    id: string,
+    before?: M,
+  ): Promise<string> => {
     await requireIdentityVersion(services);
-    const names = {
-      id: before?.id ?? randomUuid(context.entropy),
-      name: fields.get("method_name") ?? before?.name ?? "",
-    };
+    const names = { id, name: fields.get("method_name") ?? before?.name ?? "" };
     save(services, context, kind.changed(names, before, fields as unknown as Fields<S>));
     return names.id;
   };
@@ -74,7 +78,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       ...ACCESS,
       pattern: `mfa/method/${type}`,
       effect: { class: "access", sameAs: `mfa/method/${type}/:method_id` },
-      fields: settings,
+      fields: { ...settings, imported_id: IMPORTED_ID },
       form,
       operations: {
         list: {
@@ -83,7 +87,11 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
         },
         update: {
           summary: `Create a method for ${title}.`,
-          handler: async (context, fields) => ({ kind: "data", data: { method_id: await write(context, fields) } }),
+          handler: async (context, fields) => {
+            const isTaken = (id: string): boolean => methodsOf(services, context).some((method) => method.id === id);
+            const id = importedId(chosenId(context, fields.get("imported_id")), isTaken) ?? randomUuid(context.entropy);
+            return { kind: "data", data: { method_id: await write(context, fields, id) } };
+          },
         },
       },
       synopsis: `${title} as a second factor.`,
@@ -104,7 +112,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
         update: {
           summary: "Change the method; omitted settings are kept.",
           handler: async (context, fields) => {
-            await write(context, fields, requireMethod<M>(services, context, type, fields.get("method_id")));
+            const before = requireMethod<M>(services, context, type, fields.get("method_id"));
+            await write(context, fields, before.id, before);
             return { kind: "empty" };
           },
         },

@@ -5,6 +5,8 @@ import type { TotpMethod } from "@strongroom/core/identity";
 import {
   type FieldSchemas,
   type Fields,
+  fromBase32,
+  invalid,
   type LogicalResponse,
   noEffect,
   ONE_TIME_CODE_ALGORITHMS,
@@ -40,6 +42,18 @@ const SETTINGS = {
   },
   max_validation_attempts: { type: "int", description: "Wrong codes in a row before a pause (default: 5)." },
   enable_self_enrollment: noEffect("bool", "A user with a token enrols at identity/mfa/method/totp/generate."),
+} as const satisfies FieldSchemas;
+
+const ENROLMENT = {
+  key: {
+    type: "string",
+    secret: true,
+    description: "The secret in base32. Without it, an imported one is removed.",
+    default: "",
+  },
+  period: SETTINGS.period,
+  algorithm: SETTINGS.algorithm,
+  digits: SETTINGS.digits,
 } as const satisfies FieldSchemas;
 
 const DEFAULTS: Omit<TotpMethod, "id" | "name"> = {
@@ -138,6 +152,27 @@ function secretPaths(services: Services): readonly SystemPath[] {
       synopsis: "Delete the TOTP secret of an entity.",
       description: "The entity can then get a new one, for example after the loss of a phone.",
     }),
+    defineSystemPath({
+      pattern: "import/totp",
+      effect: { class: "access", also: "mfa/method/totp/generate" },
+      move: "open",
+      access: "sudo",
+      run: "transaction",
+      reply: "envelope",
+      fields: { ...ENROLMENT, method_id: METHOD_ID, entity_id: entity },
+      operations: {
+        update: {
+          summary: "Store or remove the TOTP secret that an entity has at another server.",
+          handler: (context, fields) => {
+            const method = usableMethod(services, context, fields.get("method_id"));
+            takeOver(services, context, { method, entityId: entityOf(context, fields.get("entity_id")) }, fields);
+            return { kind: "empty" };
+          },
+        },
+      },
+      synopsis: "Take over the TOTP secret of an entity from another server.",
+      description: "A secret that was generated here is neither replaced nor removed.",
+    }),
   ];
 }
 
@@ -167,6 +202,33 @@ export async function shownKey(
   const accountName = Array.from(label.toWellFormed()).slice(0, LABEL_CHARACTERS).join("");
   const url = writeOtpauthUrl({ ...method, secret, accountName });
   return { barcode: method.qrPixels === 0 ? "" : (await qrImage(url, method.qrPixels)).toString("base64"), url };
+}
+
+function takeOver(
+  { identities: { mfa } }: Services,
+  { transaction }: SystemContext,
+  { method, entityId }: { readonly method: TotpMethod; readonly entityId: string },
+  fields: Fields<typeof ENROLMENT>,
+): void {
+  const before = mfa.secret(transaction, method, entityId);
+  const secret = fromBase32(fields.get("key"));
+  if (secret === undefined) throw invalid("key must be in base32");
+  if (secret.length === 0) {
+    if (before?.imported !== undefined) mfa.deleteSecret(transaction, method.id, entityId);
+    return;
+  }
+  // The codes that were used here stay used.
+  if (before?.secret === Buffer.from(secret).toString("base64")) return;
+  if (before !== undefined && before.imported === undefined) {
+    throw refused("the entity has enrolled here, and keeps that secret");
+  }
+  const imported = {
+    algorithm: algorithmOf(fields.get("algorithm") ?? DEFAULTS.algorithm),
+    digits: digitsOf(fields.get("digits") ?? DEFAULTS.digits),
+    periodSeconds: fields.get("period") ?? DEFAULTS.periodSeconds,
+  };
+  check({ ...method, ...imported, keyBytes: secret.length });
+  mfa.setSecret(transaction, method, entityId, secret, imported);
 }
 
 /** Returns the name under which an authenticator app lists the entity's codes. */

@@ -3,7 +3,13 @@
  */
 
 import { namespaceOf, ownedBy, randomUuid } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
+import {
+  type CoreServices,
+  defineSystemPath,
+  type SystemContext,
+  type SystemPath,
+  withoutTrailingSlash,
+} from "@strongroom/core/endpoint";
 import {
   AUTH_PREFIX,
   CUBBYHOLE_MOUNT,
@@ -13,9 +19,11 @@ import {
   type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
-import { type FieldSchemas, LogicalError, noEffect, refused } from "@strongroom/logical";
+import { type FieldSchemas, invalid, LogicalError, noEffect, refused } from "@strongroom/logical";
+import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { chosenId } from "../tools/chosen-id.ts";
 import { disableMount } from "./disable-mount.ts";
 import { leftBehindWarnings } from "./left-behind.ts";
 import { mountBody } from "./mount-body.ts";
@@ -63,6 +71,10 @@ const FIELDS = {
   },
   plugin_name: { type: "string", aliases: ["type"], description: "The type of the mount, if `type` is missing." },
   plugin_version: PLUGIN_VERSION,
+  imported_id: {
+    ...IMPORTED_ID,
+    description: "The accessor at the source, set by `strongroom import -complete`. It is kept unless it is in use.",
+  },
 } as const satisfies FieldSchemas;
 
 export function mountPath(services: Services): SystemPath {
@@ -140,7 +152,9 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
             path: at,
             type: resolved.type,
             uuid: randomUuid(entropy),
-            accessor: `${auth ? "auth_" : ""}${mounts.keptType(type)}_${toHex(entropy.bytes(4))}`,
+            accessor:
+              importedAccessor(mounts, context, { category, given: fields.get("imported_id") }) ??
+              `${auth ? "auth_" : ""}${mounts.keptType(type)}_${toHex(entropy.bytes(4))}`,
             description: fields.get("description"),
             options: Object.fromEntries(resolved.options),
             local: fields.get("local"),
@@ -169,6 +183,24 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
       "Credentials in other systems are revoked first; if that fails, the mount stays. A disabled mount is unavailable " +
       "as soon as the response is sent, and its data is deleted in the background. The path can be reused at once.",
   });
+}
+
+/** Returns undefined without an accessor, and for one that a mount of any namespace has. Throws `LogicalError`. */
+function importedAccessor(
+  mounts: Mounts,
+  context: SystemContext,
+  { category, given }: { readonly category: MountCategory; readonly given: string | undefined },
+): string | undefined {
+  const accessor = chosenId(context, given);
+  if (!accessor) return undefined;
+  // The built-in mounts have zeros, and each namespace has an `auth_token_…`.
+  const isOwn = /^auth_token_|_0{8}$/.test(accessor);
+  if (!/^[\w-]{1,64}_[0-9a-f]{8}$/.test(accessor) || accessor.startsWith("auth_") !== (category === "auth") || isOwn) {
+    throw invalid(`imported_id must be an accessor such as ${category === "auth" ? "auth_userpass" : "kv"}_1a2b3c4d`);
+  }
+  const { parts } = mounts.all(context.transaction, "write").entries;
+  const entries = parts.flatMap(({ state }) => [...state.mounts, ...state.closing]);
+  return entries.some((entry) => entry.accessor === accessor) ? undefined : accessor;
 }
 
 /** All mounts of a category in their displayed form, with the built-in ones. */

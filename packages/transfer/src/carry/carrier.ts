@@ -4,7 +4,8 @@
  */
 import type { Copier, Ends } from "../move/copier.ts";
 import type { Guard } from "../move/guard.ts";
-import type { Stage } from "../move/kind.ts";
+import type { JoinOf } from "../move/hidden-secrets.ts";
+import type { Item, Stage } from "../move/kind.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import type { Progress } from "../transfer.ts";
@@ -17,6 +18,11 @@ export interface Carrier {
    * reported as not understood.
    */
   readonly understands: Readonly<Record<string, readonly string[]>>;
+  /**
+   * Finds the secrets that go with the write of an object. The keys are the type of a mount, and the path of a kind in it.
+   * `carry` then counts these objects with `joinedItems`.
+   */
+  readonly joins?: Readonly<Record<string, Readonly<Record<string, Joiner>>>>;
   /** It runs after this stage of the move. `secrets` follows logins, certificates and KV, and precedes the quotas. */
   readonly after: Exclude<Stage, "last" | "namespace"> | "secrets";
   /**
@@ -25,6 +31,12 @@ export interface Carrier {
    */
   carry(mounts: readonly SnapshotMount[], context: CarryContext): Promise<void>;
 }
+
+export type Joiner = (
+  item: Item,
+  mount: SnapshotMount,
+  source: Pick<Ends, "clusterId" | "source">,
+) => ReturnType<JoinOf>;
 
 export interface CarryContext {
   /** Both servers, their objects and the record. A path at either server begins with the `path` of its mount. */

@@ -8,7 +8,16 @@ import type { Tally } from "./tally.ts";
 const KINDS_MAX = 20;
 
 /** The rows below `sys/` that come through the API, that are the token store's, or that only count the source's use. */
-const SYSTEM_ROWS = ["policy/", "password_policy/", "quotas/", "config/", "token/", "counters/", "billing/"];
+const SYSTEM_ROWS = [
+  "policy/",
+  "audited-headers-config/",
+  "password_policy/",
+  "quotas/",
+  "config/",
+  "token/",
+  "counters/",
+  "billing/",
+];
 const UI_HEADERS = ["uiconfig", "uiconfig_plaintext"];
 
 const TABLES = ["mounts", "auth", "audit"].flatMap((name) => [name, `${name}/`, `local-${name}`, `local-${name}/`]);

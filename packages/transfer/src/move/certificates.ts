@@ -146,7 +146,7 @@ function entriesOf(pem: string): readonly { readonly serial: string; readonly re
 }
 
 /** Vault ignores the limit, and returns the whole list each time. */
-async function serialsOf(api: PacedApi, path: string): Promise<readonly string[]> {
+export async function serialsOf(api: PacedApi, path: string): Promise<readonly string[]> {
   const serials = new Set<string>();
   for (let after = ""; ; ) {
     const { json } = await api.call(

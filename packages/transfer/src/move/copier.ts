@@ -6,6 +6,7 @@ import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
 import type { Snapshot } from "../snapshot/snapshot.ts";
 import type { Gaps } from "./gaps.ts";
+import { HiddenSecrets, type JoinOf } from "./hidden-secrets.ts";
 import { Ids } from "./ids.ts";
 import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, put, secretsOf, sourceOf, without } from "./kind.ts";
@@ -29,6 +30,8 @@ export interface Result {
   readonly lost?: readonly string[];
   /** It lacks references to objects that are not at the destination. */
   readonly partial?: boolean;
+  /** In a complete move, for an object with secrets that no read shows: true if they are here, or the reason why not. */
+  readonly joined?: string | true;
 }
 
 export interface Ends {
@@ -47,6 +50,8 @@ export interface Ends {
   readonly clusterId: string;
   /** The source's opened snapshot, in a complete move. It has only mounts that are the same at the running source. */
   readonly snapshot?: Snapshot | undefined;
+  /** Finds the secrets of an object in that snapshot. */
+  readonly joinOf?: JoinOf | undefined;
 }
 
 export interface CopyOptions {
@@ -123,8 +128,11 @@ export class Copier {
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
     const failures = new Failures(undefined, UNAVAILABLE);
-    const done = await failures.attempt(item.path, () => this.#copy(item, options));
-    const result = done ?? { state: "failed", reason: failures.reasons.get(item.path) ?? "" };
+    const hidden = new HiddenSecrets(this.#ends, item);
+    const done = await failures.attempt(item.path, () => this.#copy(item, hidden, options));
+    const outcome: Result = done ?? { state: "failed", reason: failures.reasons.get(item.path) ?? "" };
+    const joined = hidden.problem ?? (hidden.join && (outcome.reason ?? true));
+    const result: Result = { ...outcome, ...(joined !== undefined && { joined }) };
     if (done === undefined && item.kind.pauses && item.kind.path === "static-role/") {
       this.#waiting.set(item.mount, `The directory must accept the engine's password first, and ${item.path} failed`);
     }
@@ -132,7 +140,7 @@ export class Copier {
     return result;
   }
 
-  async #copy(item: Item, options: CopyOptions): Promise<Result> {
+  async #copy(item: Item, hidden: HiddenSecrets, options: CopyOptions): Promise<Result> {
     const { kind } = item;
     const { record, to } = this.#ends;
     const translated = this.ids.translate(without(item.body, [...(kind.computed ?? []), kind.id ?? ""]));
@@ -145,7 +153,7 @@ export class Copier {
       return { state: "failed", reason: "the path has a mount of another type here" };
     }
     if (found?.id !== undefined && item.id !== undefined) this.ids.pair({ source: item.id, target: found.id });
-    const obstacle = this.#obstacle(item, found, translated.missing);
+    const obstacle = this.#obstacle(item, found, translated.missing, hidden.join !== undefined);
     if (obstacle !== undefined && found === undefined) return obstacle;
 
     const earlier = record.get(item.path);
@@ -153,7 +161,13 @@ export class Copier {
     const partial = translated.dropped.length > 0 || translated.missing.length > 0 || options.override !== undefined;
     const isDefault = isDefaultOf(item, item.body);
     const restricting = [...wanted.lost, ...(item.lost ?? [])].filter((name) => mayRestrict(kind, name));
-    if (found !== undefined && differences(found.body, wanted.body).length === 0 && restricting.length === 0) {
+    const isUntouched = found !== undefined && this.isUntouched(found);
+    const isEqual = found !== undefined && differences(found.body, wanted.body).length === 0;
+    const areSecretsDue = found !== undefined && (await hidden.areDue(found, isUntouched));
+    // New settings would not fit the secret here. An object without a `body` consists of its secrets alone.
+    const isOther = !isEqual || earlier === undefined || (kind.body === undefined && kind.obstacle !== undefined);
+    if (hidden.join && hidden.problem !== undefined && isOther) return { state: "different", reason: hidden.problem };
+    if (found !== undefined && isEqual && restricting.length === 0 && !areSecretsDue) {
       if (!item.selected) return { state: "equal" };
       this.#remember(item, found, { partial });
       const isBuiltIn =
@@ -170,10 +184,12 @@ export class Copier {
       `${item.path}/`.startsWith(path.endsWith("/") ? path : `${path}/`),
     );
     if (unread !== undefined) return { state: "failed", reason: unread[1] };
-    const kept = this.#keeps(item, found, wanted.body, options);
+    const isOwn = await hidden.mayReplace(found, isUntouched);
+    const rejoins = isOwn && hidden.join !== undefined;
+    const kept = isEqual ? undefined : this.#keeps(item, found, wanted.body, { ...options, rejoins });
     if (kept !== undefined) return { state: "different", reason: kept, partial };
     if (options.withhold !== undefined) return { state: "withheld", reason: options.withhold };
-    if (!this.#plans) return this.#write(item, found, { ...wanted, partial });
+    if (!this.#plans) return this.#write(item, found, { ...wanted, partial }, isOwn ? hidden : undefined);
     const refusal = predictedRefusal(
       item.path.slice(item.namespace.length),
       kind === POLICY ? { kind: "policy", path: item.path, body: item.body } : undefined,
@@ -208,7 +224,7 @@ export class Copier {
     this.#claimed.add(path);
   }
 
-  #obstacle(item: Item, found: Item | undefined, missing: readonly string[]): Result | undefined {
+  #obstacle(item: Item, found: Item | undefined, missing: readonly string[], isJoined: boolean): Result | undefined {
     const leftOut = (reason: string | undefined): Result | undefined =>
       reason === undefined ? undefined : { state: "left out", reason };
     const { kind, body } = item;
@@ -225,7 +241,7 @@ export class Copier {
       return leftOut("It refers to an object that did not arrive");
     if (found === undefined && (kind.pauses || kind.isLookedUp) && this.#waiting.has(item.mount))
       return leftOut(this.#waiting.get(item.mount));
-    return leftOut(kind.obstacle?.(body, item));
+    return isJoined ? undefined : leftOut(kind.obstacle?.(body, item));
   }
 
   async #wanted(item: Item, found: Item | undefined, settings: Body): Promise<Omit<Wanted, "partial">> {
@@ -244,7 +260,12 @@ export class Copier {
   }
 
   /** The reason for which the destination stays as it is. */
-  #keeps(item: Item, found: Item | undefined, wanted: Body, { force = false }: CopyOptions): string | undefined {
+  #keeps(
+    item: Item,
+    found: Item | undefined,
+    wanted: Body,
+    { force = false, rejoins }: CopyOptions & { readonly rejoins: boolean },
+  ): string | undefined {
     const { record, replace } = this.#ends;
     const earlier = record.get(item.path);
     if (found === undefined) return earlier === undefined ? undefined : "it was deleted here";
@@ -257,7 +278,7 @@ export class Copier {
       return `it was made here, and differs in ${fields}${remedy}`;
     }
     if (!this.isAsImported(found, item.path)) return `it was changed here, and ${found.path} differs in ${fields}`;
-    if (item.kind.replacesAll && secretsOf(item).length > 0) {
+    if (item.kind.replacesAll && secretsOf(item).length > 0 && !rejoins) {
       return `the source has changed ${fields}, and writing it would remove its secret here`;
     }
     return replace || force || earlier.partial ? undefined : `it differs in ${fields}; -replace brings the change`;
@@ -268,16 +289,25 @@ export class Copier {
     return this.#ends.record.get(`${found.path}?default`)?.digest === this.#digest(found);
   }
 
-  async #write(item: Item, found: Item | undefined, { body, lost, partial }: Wanted): Promise<Result> {
+  /** Without `hidden`, the object keeps the secrets that it has here. */
+  async #write(
+    item: Item,
+    found: Item | undefined,
+    { body, lost, partial }: Wanted,
+    hidden: HiddenSecrets | undefined,
+  ): Promise<Result> {
     const { kind } = item;
-    const { source, target, to, record } = this.#ends;
+    const { source, target, to, record, snapshot } = this.#ends;
+    const join = hidden?.join;
+    const write = join?.write ?? kind.write;
+    const keptId = snapshot !== undefined && kind.takesId && found === undefined ? { imported_id: item.id } : {};
     const isFirst = found === undefined || (item.name === "" && record.get(item.path) === undefined);
-    const secrets = secretsOf(item).filter((name) => isFirst && kind.placeholders?.includes(name));
+    const secrets = secretsOf(item).filter((name) => isFirst && !join && kind.placeholders?.includes(name));
     const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
     let id: unknown;
     if (found !== undefined && kind === ENTITY_ALIASES)
       await this.#loginEntities.adopt(target, found, body["canonical_id"]);
-    if (kind.write !== undefined) id = await kind.write({ source, target, item, body, found });
+    if (write !== undefined) id = await write({ source, target, item, body, found, keptId });
     else if (found === undefined && kind.withId !== undefined && record.keepsIds) {
       id = item.id;
       await put(target, item.mount + kind.withId.path, { id, ...pick(body, kind.withId.fields) });
@@ -289,11 +319,14 @@ export class Copier {
         ...kind.fixed,
         ...(await kind.condition?.(target, item.path, body)),
         ...mark,
+        ...keptId,
         ...placeholders,
+        ...join?.secrets,
         ...(kind.pauses && isFirst && { paused: true }),
         ...(kind.schedulesRoot && hasSchedule(body) && !hasSchedule(found?.body) && { paused: true }),
       };
-      const data = await put(target, found?.path ?? creationPath(item), request);
+      const send = (): Promise<Body> => put(target, found?.path ?? creationPath(item), request);
+      const data = await (hidden?.announced(send) ?? send());
       id = data["id"] ?? data["method_id"];
       if (kind.hasRoleIdPath && isSet(body["role_id"])) {
         // A release before 0.4.0 lacks the endpoint. The comparison below then reports the other ID.
@@ -302,7 +335,8 @@ export class Copier {
       }
     }
     if (secrets.includes("bindpass")) this.#waiting.set(item.mount, "Enter the directory's bindpass, and import again");
-    if (isFirst && kind.connects) this.#waiting.set(item.mount, "Enter the mount's credentials, and import again");
+    if (isFirst && kind.connects && !join)
+      this.#waiting.set(item.mount, "Enter the mount's credentials, and import again");
     const name = kind.byId === undefined ? item.name : (found?.name ?? String(id));
     const stored = await readItem(target, kind, { ...item, name, path: item.mount + kind.path + name }, true);
     if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };
@@ -317,6 +351,7 @@ export class Copier {
       await target.call({ method: "DELETE", path: stored.path });
       return { state: "withheld", reason: `Strongroom stores its settings ${changed.join(", ")} differently` };
     }
+    await hidden?.written(stored);
     to.items.set(stored.path, stored);
     this.#pair(item, stored.path);
     if (item.id !== undefined && stored.id !== undefined) this.ids.pair({ source: item.id, target: stored.id });

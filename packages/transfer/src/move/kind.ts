@@ -39,6 +39,8 @@ export interface Kind {
   readonly byId?: { readonly path: string; readonly key: (body: Body) => unknown };
   /** Creates an object with the ID that it has at the source, from these of its fields. */
   readonly withId?: { readonly path: string; readonly fields: readonly string[] };
+  /** A new object takes its ID from the field `imported_id`, which a complete move sends. */
+  readonly takesId?: true;
   /** The role's `role_id` is the alias of its logins, and is written to `role-id` below the role. */
   readonly hasRoleIdPath?: true;
   /** The path that deletes an object, if it is not the object's own. */
@@ -84,6 +86,8 @@ export interface Kind {
   readonly handsOut?: readonly string[];
   /** The settings may have a schedule for `rotate-root`, which another server follows until the cut-over. */
   readonly schedulesRoot?: true;
+  /** A complete move pauses the object. This path ends the pause, and no `rotate-role` belongs to it. */
+  readonly resumePath?: (item: Pick<Place, "path">) => string;
   /** Without the object, the logins of its mount, or of its namespace for `sys/`, would have more access. */
   readonly restricts?: true;
   /** Why the object cannot move. Without `body`, such objects are only listed, and not read. */
@@ -122,10 +126,15 @@ export interface Write {
   readonly body: Body;
   /** The object at the destination. */
   readonly found: Item | undefined;
+  /** The field that gives a new object the source's ID, if it is to keep that. */
+  readonly keptId: Body;
 }
 
 /** Returns the value of `imported_from` for an object: the source's cluster, and the mount's whole path there. */
-export function sourceOf({ source, clusterId }: { source: PacedApi; clusterId: string }, { mount }: Place): string {
+export function sourceOf(
+  { source, clusterId }: { source: PacedApi; clusterId: string },
+  { mount }: Pick<Place, "mount">,
+): string {
   return `${clusterId}/${source.inNamespace ? `${source.namespace}/` : ""}${mount}`;
 }
 

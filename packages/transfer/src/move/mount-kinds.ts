@@ -104,6 +104,7 @@ const LDAP: Particulars = {
   config: CONNECTION,
   "static-role/": staticRoles("static-cred/"),
   "library/": {
+    resumePath: ({ path }) => path,
     body: (data) => data,
     obstacle: (body, { path }) => `Creating it rotates its passwords. After the cut-over: ${writeCommand(path, body)}`,
   },
@@ -157,6 +158,7 @@ export const ISSUERS: Kind = {
   what: "issuers",
   path: "issuers/",
   id: "issuer_id",
+  takesId: true,
   byId: { path: "issuers/import/cert", key: ({ certificate }) => String(certificate).trim() },
   computed: ["has_key"],
   deletionPath: ({ mount, name }) => `${mount}issuer/${name}`,
@@ -173,10 +175,10 @@ export const ISSUERS: Kind = {
     return { ...pick(data, ["certificate", "issuer_id", ...ISSUER_SETTINGS]), usage, has_key: isSet(data["key_id"]) };
   },
   obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
-  write: async ({ target, item, body, found }) => {
+  write: async ({ target, item, body, found, keptId }) => {
     const imported = found
       ? {}
-      : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"] });
+      : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"], ...keptId });
     const id = found?.id ?? Object.keys(imported["mapping"] ?? {})[0];
     await put(target, `${item.mount}issuer/${id}`, pick(body, ISSUER_SETTINGS));
     return id;

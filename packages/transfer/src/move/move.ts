@@ -2,6 +2,8 @@
 import { CATALOGUE, type Catalogue } from "@strongroom/catalogue";
 import { LocalError } from "@strongroom/client/commands";
 import { Carriage, type Complete, type CompleteOptions, completeOf } from "../carry/carriage.ts";
+import { CARRIERS } from "../carry/carriers.ts";
+import { joinsOf } from "../carry/joins.ts";
 import { Failures } from "../failures.ts";
 import type { Source } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";
@@ -91,16 +93,12 @@ export async function planMove(
   await record.read();
   if (options.keepIds) record.keepIds();
   const complete = given && completeOf(given, { source, from, record }, selection);
-  const ends = {
-    ...options,
-    snapshot: complete?.snapshot,
-    catalogue,
-    from,
-    to,
-    record,
-    gaps: new Gaps(),
-    clusterId: name.slice(0, name.indexOf(" ")),
+  const clusterId = name.slice(0, name.indexOf(" "));
+  const snapshot = complete && {
+    snapshot: complete.snapshot,
+    joinOf: joinsOf(CARRIERS, complete.snapshot, { source, clusterId }),
   };
+  const ends = { ...options, ...snapshot, catalogue, from, to, record, gaps: new Gaps(), clusterId };
   const copier = new Copier(ends, { plans: true });
   for (const stage of STAGES) await eachUntilComplete(itemsOf(ends, stage), copier, (item) => copier.copy(item));
 

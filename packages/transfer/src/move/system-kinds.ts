@@ -37,6 +37,7 @@ const mounts = (what: string, path: string): Kind => ({
   path,
   stage: "mount",
   id: "accessor",
+  takesId: true,
   // Of the options, only the version of KV has an effect.
   computed: ["options", "own"],
   inherited: async (api, place, data) => ({ in_effect: await inEffect(api, place, data) }),
@@ -63,7 +64,7 @@ function ownOfMount(body: Body): Body {
 }
 
 /** A setting that the mount inherits at the source becomes its own here, if it would otherwise have another effect. */
-async function writeMount({ target, item, body, found }: Write): Promise<void> {
+async function writeMount({ target, item, body, found, keptId }: Write): Promise<void> {
   const changed = TUNING.filter((name) => isSet(body[name]) || isSet(found?.body[name]));
   const cleared = (name: string): unknown =>
     /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : name.startsWith("trim_") ? false : "";
@@ -85,6 +86,7 @@ async function writeMount({ target, item, body, found }: Write): Promise<void> {
   ];
   await put(target, item.path, {
     ...without(body, [...TUNING, ...INHERITED, "version"]),
+    ...keptId,
     options: item.body["options"] ?? {},
     config: { ...config, ...tuningFor(body, [...named, ...unlike(standardFor(body))]) },
   });
@@ -212,6 +214,7 @@ function isMadeByLogin(data: Body): boolean {
 const mfa = (type: string, keyField: string, more?: Partial<Kind>): Particulars => ({
   [`mfa/method/${type}/`]: byId(`mfa/method/${type}`, (body) => body["method_name"] || body[keyField], {
     what: "MFA methods",
+    takesId: true,
     body: ({ name, pushinfo, ...data }) => ({
       ...without(data, ["integration_key", "secret_key", "api_token", "mount_accessor"]),
       method_name: name,
@@ -254,16 +257,19 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
   "mfa/login-enforcement/": { stage: "identity", inherited: reachOfEnforcement },
   "entity-alias/id/": byId("entity-alias", byAlias, {
     what: "entity aliases",
+    takesId: true,
     stage: "alias",
     computed: ["metadata"],
     body: (data) => pick(data, [...ALIAS, "custom_metadata", "metadata", "external_id", "issuer"]),
   }),
   "group-alias/id/": byId("group-alias", byAlias, {
     what: "group aliases",
+    takesId: true,
     stage: "alias",
     body: (data) => pick(data, ALIAS),
   }),
   "oidc/key/": {
+    resumePath: ({ path }) => `${path}/pause`,
     builtIn: ["default"],
     isDefault: (body, name) =>
       name === "default" &&

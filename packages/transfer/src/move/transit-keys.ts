@@ -25,7 +25,8 @@ const VERSIONS = ["latest_version", "min_decryption_version", "min_encryption_ve
 export const TRANSIT_KEYS: Kind = {
   what: "keys",
   path: "keys/",
-  computed: ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version"],
+  computed: ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version", "paused"],
+  resumePath: ({ path }) => `${path}/config`,
   body: (data) => ({
     ...pick(data, [
       "type",
@@ -33,6 +34,7 @@ export const TRANSIT_KEYS: Kind = {
       "kdf",
       "convergent_encryption",
       "imported_key",
+      "paused",
       ...FLAGS,
       ...VERSIONS,
     ]),

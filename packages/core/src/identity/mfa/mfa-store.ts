@@ -62,6 +62,8 @@ export interface MfaSecret {
   /** Wrong codes since the last right one, and the log time of the last. */
   readonly failures: number;
   readonly lastFailureMs: number;
+  /** Present if another server has enrolled the entity. The app has these settings, whatever the method's are by now. */
+  readonly imported?: Pick<TotpMethod, "algorithm" | "digits" | "periodSeconds">;
 }
 
 /** What a login needs, by the name of the rule: one of the methods. */
@@ -141,12 +143,19 @@ export class MfaStore {
     return readJson<MfaSecret>(this.#rows.view(tx), secretPath(method.id, entityId));
   }
 
-  setSecret(tx: Transaction, method: TotpMethod, entityId: string, secret: Uint8Array): void {
+  setSecret(
+    tx: Transaction,
+    method: TotpMethod,
+    entityId: string,
+    secret: Uint8Array,
+    imported?: MfaSecret["imported"],
+  ): void {
     const row: MfaSecret = {
       secret: Buffer.from(secret).toString("base64"),
       usedPeriods: [],
       failures: 0,
       lastFailureMs: 0,
+      ...(imported && { imported }),
     };
     writeJson(this.#rows.view(tx), secretPath(method.id, entityId), row);
   }
@@ -199,8 +208,8 @@ export class MfaStore {
     if (row === undefined) return false;
     const locked = row.failures >= method.maxAttempts;
     if (locked && nowMs - row.lastFailureMs < LOCKOUT_MS) return false;
-    const settings: OneTimeCodeSettings = { ...method, secret: Buffer.from(row.secret, "base64") };
-    const now = periodAt(method, nowMs);
+    const settings: OneTimeCodeSettings = { ...method, ...row.imported, secret: Buffer.from(row.secret, "base64") };
+    const now = periodAt(settings, nowMs);
     const periods = Array.from({ length: 2 * method.skew + 1 }, (_, i) => now - method.skew + i);
     const period = periods.find((each) => equalBytes(utf8(codeOf(settings, each)), utf8(code)));
     const used = row.usedPeriods.filter((each) => periods.includes(each));

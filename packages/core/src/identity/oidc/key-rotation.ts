@@ -12,7 +12,7 @@ export function keyRotationJobs({ keys }: OidcStore, entropy: Entropy): CoreJobK
     subject: (_storage, segment) => ({ paths: [`oidc/key/${decodeURIComponent(segment)}`] }),
     plan(storage, segment) {
       const key = readJson<SigningKey>(storage, keys.directory + segment);
-      return key && { dueMs: key.nextRotationMs };
+      return key === undefined || key.imported?.paused ? undefined : { dueMs: key.nextRotationMs };
     },
     async run({ store }, segment) {
       const name = decodeURIComponent(segment);
@@ -21,7 +21,7 @@ export function keyRotationJobs({ keys }: OidcStore, entropy: Entropy): CoreJobK
       const next = await createPrivate(algorithm, randomUuid(entropy));
       await store.write((tx) => {
         const key = keys.get(tx, name);
-        if (key?.algorithm !== algorithm || store.nowMs() < key.nextRotationMs) return;
+        if (key?.algorithm !== algorithm || key.imported?.paused || store.nowMs() < key.nextRotationMs) return;
         const { verificationTtlSeconds } = key;
         keys.put(tx, name, rotated(key, { next, nowMs: store.nowMs(), verificationTtlSeconds }));
       });

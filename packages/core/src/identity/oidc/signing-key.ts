@@ -26,6 +26,8 @@ export interface SigningKey {
   readonly current: PrivateKey;
   readonly next: PrivateKey;
   readonly retired: readonly RetiredKey[];
+  /** Present if the keys came from another server. While `paused`, that server rotates them. */
+  readonly imported?: { readonly from: string; readonly paused: boolean };
 }
 
 /** A member of a key set, as in RFC 7517. */
@@ -79,6 +81,32 @@ export function rotated(
     retired: [...key.retired.filter(({ expiresMs }) => expiresMs > nowMs), old],
     nextRotationMs: Math.floor(nowMs) + key.rotationSeconds * 1000,
   };
+}
+
+/** Returns the stored form of a private JWK, or undefined if it is no key for the algorithm. */
+export function privateFromJwk(algorithm: Algorithm, jwk: PublicKey): PrivateKey | undefined {
+  try {
+    const key = createPrivateKey({ key: jwk as JsonWebKeyInput["key"], format: "jwk" });
+    const { kty, crv } = key.export({ format: "jwk" });
+    const fits = algorithm.startsWith("RS") ? kty === "RSA" : crv === (CURVES[algorithm] ?? "Ed25519");
+    const id = jwk["kid"];
+    if (!fits || typeof id !== "string" || id === "") return undefined;
+    return { id, pkcs8: key.export({ type: "pkcs8", format: "der" }).toString("base64") };
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the stored form of a JWK that no longer signs, or undefined if it is no key. A private part is dropped. */
+export function retiredFromJwk(jwk: PublicKey, expiresMs: number): RetiredKey | undefined {
+  const [id, algorithm] = [jwk["kid"], ALGORITHMS.find((name) => name === jwk["alg"])];
+  if (typeof id !== "string" || algorithm === undefined) return undefined;
+  try {
+    const key = createPublicKey({ key: jwk as JsonWebKeyInput["key"], format: "jwk" });
+    return { id, algorithm, publicKey: key.export({ format: "jwk" }) as PublicKey, expiresMs };
+  } catch {
+    return undefined;
+  }
 }
 
 /** The public keys that tokens can be verified with, as a set of RFC 7517 contains them. */

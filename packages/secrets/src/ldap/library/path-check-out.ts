@@ -36,7 +36,11 @@ export const pathCheckOut: PathDefinition = definePath({
 function checkOut(context: RequestContext, request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const { storage, entropy } = context;
   const set = nameOf(fields);
-  const member = membersOf(storage, SETS.require(storage, set)).find(isAvailable);
+  const members = membersOf(storage, SETS.require(storage, set));
+  if (members.some(({ account }) => account.paused)) {
+    throw refused("the set is paused: end the pause with paused=false, or with `strongroom cut-over`");
+  }
+  const member = members.find(isAvailable);
   if (member === undefined) throw refused("No service accounts available for check-out.");
   const { id: accountId, account } = member;
   const nextPassword = newPassword(context, CONFIG.require(storage));

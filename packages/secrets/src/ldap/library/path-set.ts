@@ -6,15 +6,17 @@ import {
   type Fields,
   type LogicalRequest,
   type LogicalResponse,
+  type LogicalStorage,
   NEEDS_PREPARE,
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
   type RowReader,
   refused,
+  rotationBusyError,
   updatedSettings,
 } from "@strongroom/logical";
-import { ACCOUNTS, addAccount, isUntouched, removeAccount } from "../account-row.ts";
+import { ACCOUNTS, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
 import { identifyAccounts } from "../root-session.ts";
 import { rotate } from "../rotation.ts";
@@ -24,6 +26,17 @@ const FIELDS = {
   ...NAME_FIELD,
   service_account_names: { type: "comma-string-slice", description: "Existing accounts, by their userattr." },
   ...SET_FIELDS,
+  paused: {
+    type: "bool",
+    clusterVersion: 10,
+    description: "Whether another server still lends the accounts, so that this one neither lends nor rotates them.",
+  },
+  passwords: {
+    type: "kv-pairs",
+    secret: true,
+    shownBy: false,
+    description: "The current passwords of a paused set's accounts, by their names.",
+  },
 } as const;
 
 type SetFields = Fields<typeof FIELDS>;
@@ -43,8 +56,10 @@ export const pathSet: PathDefinition = definePath<typeof FIELDS>({
       handler: ({ storage }, _request, fields) => {
         const set = SETS.read(storage, nameOf(fields));
         if (set === undefined) return { kind: "not-found" };
-        const names = membersOf(storage, set).map(({ account }) => account.username);
-        return { kind: "data", data: { ...set.settings, service_account_names: names } };
+        const accounts = membersOf(storage, set).map(({ account }) => account);
+        const pause = accounts.some(({ paused }) => paused) && { paused: true };
+        const names = accounts.map(({ username }) => username);
+        return { kind: "data", data: { ...set.settings, service_account_names: names, ...pause } };
       },
     },
     create: { summary: "Create a set and rotate its passwords.", prepare, handler: write },
@@ -86,6 +101,9 @@ function write(context: RequestContext, _request: LogicalRequest, fields: SetFie
   if (settings.max_ttl !== 0 && settings.ttl > settings.max_ttl) throw refused("max_ttl may not be less than ttl");
   const wanted = wantedMembers(storage, fields);
   const kept = new Set(wanted.values());
+  const wasPaused = membersOf(storage, SETS.read(storage, name)).some(({ account }) => account.paused);
+  const pauses = fields.get("paused") ?? wasPaused;
+  if (!pauses && fields.get("passwords")?.size) throw refused("only a paused set takes passwords");
   removeMembers(context, name, (id) => !kept.has(id));
   const accountIds: string[] = [];
   for (const [username, known] of wanted) {
@@ -95,8 +113,23 @@ function write(context: RequestContext, _request: LogicalRequest, fields: SetFie
     accountIds.push(id);
   }
   SETS.write(storage, name, { settings, accountIds });
+  if (pauses || wasPaused) for (const id of accountIds) setPause(storage, id, { pauses, fields });
+  if (pauses) return { kind: "empty" };
   const added = accountIds.filter((id) => !kept.has(id));
   return { kind: "effect", run: (effect) => rotateAdded(effect, name, added) };
+}
+
+/** An account without a password stays due, so it gets one when the pause ends. */
+function setPause(
+  storage: LogicalStorage,
+  id: string,
+  { pauses, fields }: { pauses: boolean; fields: SetFields },
+): void {
+  const { paused: _before, dueMs, ...account } = requireAccount(storage, id);
+  if (pauses && account.pending !== undefined) throw rotationBusyError();
+  const password = fields.get("passwords")?.get(account.username) || account.password;
+  const due = password === "" && dueMs !== undefined && { dueMs };
+  ACCOUNTS.write(storage, id, { ...account, password, ...due, ...(pauses && { paused: true }) });
 }
 
 /** After a failure the set keeps those new accounts whose password has changed, since it has the only copy. */

@@ -33,6 +33,6 @@ export function membersOf(storage: RowReader, set: SetRow | undefined): readonly
   return (set?.accountIds ?? []).map((id) => ({ id, account: requireAccount(storage, id) }));
 }
 
-export function isAvailable({ account: { loan, pending, password } }: Member): boolean {
-  return loan === undefined && pending === undefined && password !== "";
+export function isAvailable({ account: { loan, pending, password, paused } }: Member): boolean {
+  return loan === undefined && pending === undefined && !paused && password !== "";
 }

@@ -4,6 +4,7 @@ import {
   type EffectContext,
   type EffectResult,
   type Fields,
+  type LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
@@ -13,7 +14,7 @@ import {
   rotationBusyError,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { PAUSED_FIELD, requirePausable } from "../../common/paused-role.ts";
+import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../../common/paused-role.ts";
 import { ACCOUNTS, type AccountName, addAccount, isUntouched, removeAccount, requireAccount } from "../account-row.ts";
 import { CONFIG } from "../config-row.ts";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
@@ -28,6 +29,7 @@ const FIELDS = {
   rotation_period: { type: "duration", description: "Time between rotations, at least 5s." },
   skip_import_rotation: { type: "bool", description: "Keep the existing password for the first period." },
   paused: PAUSED_FIELD,
+  pending_password: PENDING_PASSWORD_FIELD,
   password: {
     type: "string",
     secret: true,
@@ -82,6 +84,7 @@ function create(context: RequestContext, _request: LogicalRequest, fields: RoleF
   const account = accountOf(fields);
   const accountId = (prepared as ReadonlyMap<string, string> | undefined)?.get(account.username);
   if (accountId === undefined) return NEEDS_PREPARE;
+  if (fields.get("pending_password")) throw onlyWhenPaused();
   const paused = fields.get("paused") === true;
   if (paused) requirePausable(context);
   const pause = paused && { paused, password: fields.get("password") ?? "" };
@@ -114,7 +117,8 @@ async function rotateFirst(
 function update(context: RequestContext, _request: LogicalRequest, fields: RoleFields): LogicalResponse {
   const { storage, nowMs } = context;
   const { accountId } = STATIC_ROLES.require(storage, nameOf(fields));
-  const { paused, ...account } = requireAccount(storage, accountId);
+  const { paused, pendingPassword, ...account } = requireAccount(storage, accountId);
+  if (fields.get("pending_password") && !paused) throw onlyWhenPaused();
   for (const fixed of ["username", "dn"] as const) {
     if (fields.has(fixed) && fields.get(fixed) !== account[fixed])
       throw refused(`cannot update static account ${fixed}`);
@@ -131,9 +135,16 @@ function update(context: RequestContext, _request: LogicalRequest, fields: RoleF
   if (account.pending !== undefined) throw rotationBusyError();
   const password = fields.get("password") || account.password;
   const changed = { ...account, password, periodSeconds, dueMs: nowMs + periodSeconds * 1000 };
-  ACCOUNTS.write(storage, accountId, pauses ? { ...changed, paused: true } : changed);
+  // Another password means that the other server has finished its rotation.
+  const pending = fields.get("pending_password") ?? (password === account.password ? pendingPassword : undefined);
+  const open = pending && (pauses ? { pendingPassword: pending } : { pending: { password: pending, busyUntilMs: 0 } });
+  ACCOUNTS.write(storage, accountId, { ...changed, ...(pauses && { paused: true }), ...open });
   if (password !== account.password) announceRotation(storage, account, nowMs);
   return { kind: "empty" };
+}
+
+function onlyWhenPaused(): LogicalError {
+  return refused("only an existing role that is paused takes pending_password");
 }
 
 function remove(context: Pick<RequestContext, "storage" | "nowMs">, name: string): void {

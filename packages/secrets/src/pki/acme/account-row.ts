@@ -19,6 +19,8 @@ export interface Account {
   readonly usedUntilMs: number;
   /** The key of its external account binding, or "". */
   readonly bindingId: string;
+  /** For an account of another server: the digest of its key, status and contacts when it was last imported. */
+  readonly importedDigest?: string;
 }
 
 export const ACCOUNTS: NamedRows<Account> = new NamedRows({

@@ -382,6 +382,39 @@ describe("a revocation", () => {
   });
 });
 
+describe("an account of another server", () => {
+  const ID = "0f6a82bc-9afb-a2d8-96e7-d14860383bca";
+  const send = (body: object) => mount.ask(`POST acme/import/account/${ID}`, { jwk: jwkOf(client.key), ...body });
+
+  beforeEach(() => {
+    client = Object.assign(new AcmeClient(mount), { kid: `${MOUNT_URL}acme/account/${ID}` });
+  });
+
+  it("revokes the certificates that came with it", async () => {
+    const { certificate, serial_number } = (await mount.data("POST issue/shop", {
+      common_name: NAME,
+      key_type: "ec",
+    })) as Record<string, string>;
+    const request = { certificate: new X509Certificate(certificate ?? "").raw.toString("base64url") };
+    expect(await send({ serial_numbers: "01" })).toMatchObject({ error: expect.stringContaining("not stored here") });
+    await send({});
+    expect(await client.post("revoke-cert", request)).toMatchObject({ status: 404 });
+    await send({ serial_numbers: serial_number });
+    expect(await client.post("revoke-cert", request)).toMatchObject({ problem: "" });
+  });
+
+  it("follows its source until it is changed here", async () => {
+    await send({});
+    await send({ contacts: ["mailto:ada@shop.test"] });
+    expect(await client.post(client.kid, { status: "deactivated" })).toMatchObject({
+      contact: ["mailto:ada@shop.test"],
+    });
+    expect(await send({ contacts: ["mailto:ada@shop.test"] })).toMatchObject({ status: 204 });
+    expect(await send({})).toMatchObject({ error: expect.stringContaining("changed here") });
+    expect(await client.order(NAME)).toMatchObject({ problem: "unauthorized" });
+  });
+});
+
 describe("config/acme", () => {
   it.each([
     [{ enabled: false }, "", 404],

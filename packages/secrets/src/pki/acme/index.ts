@@ -7,6 +7,7 @@ import { authorizationPaths } from "./path-authorization.ts";
 import { pathConfig } from "./path-config.ts";
 import { directoryPaths } from "./path-directory.ts";
 import { eabPaths } from "./path-eab.ts";
+import { importPaths } from "./path-import.ts";
 import { orderPaths } from "./path-order.ts";
 import { revokePaths } from "./path-revoke.ts";
 import { ACME_VALIDATIONS } from "./validation.ts";
@@ -15,6 +16,7 @@ export const acmePaths: readonly PathDefinition[] = [
   pathConfig,
   ...eabPaths,
   ...managementPaths,
+  ...importPaths,
   ...directoryPaths,
   ...accountPaths,
   ...orderPaths,

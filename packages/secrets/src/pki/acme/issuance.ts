@@ -63,12 +63,23 @@ export async function issueCertificate(
       ? new AcmeProblem("badCSR", error.message)
       : error;
   });
-  const ownership: Ownership = { accountId: call.account.id, names: identifiers.map(({ value }) => value) };
-  OWNERSHIP.write(storage, ownershipPath(der), ownership);
-  scheduleDeletion(storage, { id: serial, expiresMs: endOfDay(notAfterMs) }, [ownershipPath(der)]);
+  writeOwnership(
+    storage,
+    { der, serial, notAfterMs },
+    { accountId: call.account.id, names: identifiers.map(({ value }) => value) },
+  );
   keepAccount(storage, call.account, notAfterMs);
   const pems = [certificatePem(der), ...chain.map(({ pem }) => pem)];
   return { serial: withColons(serial), chain: pems.map((pem) => `${pem.trim()}\n`).join("") };
+}
+
+export function writeOwnership(
+  storage: LogicalStorage,
+  { der, serial, notAfterMs }: { readonly der: Uint8Array; readonly serial: string; readonly notAfterMs: number },
+  ownership: Ownership,
+): void {
+  OWNERSHIP.write(storage, ownershipPath(der), ownership);
+  scheduleDeletion(storage, { id: serial, expiresMs: endOfDay(notAfterMs) }, [ownershipPath(der)]);
 }
 
 /** Undefined unless ACME has issued exactly this certificate. */

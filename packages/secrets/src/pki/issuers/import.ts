@@ -1,6 +1,7 @@
 /** Adds keys and issuers to a mount and links them, in whatever order they arrive. */
 import { createHash, type KeyObject } from "node:crypto";
 import { invalid, type RequestContext } from "@strongroom/logical";
+import { importedId } from "@strongroom/logical/bridge";
 import { equalBytes, toHex, toUuid } from "@strongroom/runtime";
 import {
   checkStrength,
@@ -32,13 +33,18 @@ export interface Imported {
 }
 
 /** The first key becomes the default. Throws `LogicalError`. */
-export async function importKey({ storage, entropy }: RequestContext, key: KeyObject, name = ""): Promise<Imported> {
+export async function importKey(
+  { storage, entropy }: RequestContext,
+  key: KeyObject,
+  name = "",
+  givenId?: string,
+): Promise<Imported> {
   const publicKey = publicKeyOf(key);
   checkStrength(publicKey);
   if (!isPrivateKeyOf(key, publicKey.spki)) throw invalid("the private key does not match its own public key");
   const known = await findKeyId(storage, publicKey.spki);
   if (known !== undefined) return { id: known, existed: true };
-  const id = toUuid(entropy.bytes(16));
+  const id = importedId(givenId, (each) => KEYS.find(storage, each) !== undefined) ?? toUuid(entropy.bytes(16));
   KEYS.put(storage, { id, name });
   writeKey(storage, id, key);
   if (KEYS.read(storage).defaultId === "") KEYS.change(storage, { defaultId: id });

@@ -1,6 +1,7 @@
 /** The endpoints that import CA certificates, with or without their keys. */
 import {
   definePath,
+  type FieldSchema,
   invalid,
   type LogicalResponse,
   type PathDefinition,
@@ -8,8 +9,9 @@ import {
   type RequestContext,
   readPemField,
 } from "@strongroom/logical";
+import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { parseCertificate, privateKeyOf } from "@strongroom/x509";
-import { MAX_ENTRIES } from "./directory.ts";
+import { ISSUERS, MAX_ENTRIES } from "./directory.ts";
 import { followLatest, type Imported, importIssuer, importKey } from "./import.ts";
 import { readIssuer } from "./issuer-row.ts";
 
@@ -22,7 +24,8 @@ const ENDPOINTS = [
 
 export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, field, takesKeys }) => {
   const contents = takesKeys ? "CA certificates and unencrypted private keys" : "CA certificates";
-  return definePath({
+  const takesId = pattern === "issuers/import/cert";
+  return definePath<Readonly<Record<string, FieldSchema & { readonly type: "string" }>>>({
     pattern,
     effect: { class: "key", sameAs: "issuers/import/bundle" },
     fields: {
@@ -33,11 +36,17 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
         description: `${contents} in PEM, in any order.`,
         default: "",
       },
+      ...(takesId && { imported_id: IMPORTED_ID }),
     },
     operations: {
       update: {
         summary: `Import ${contents}.`,
-        handler: (context, _request, fields) => importBundle(context, fields.get(field), { field, takesKeys }),
+        handler: (context, _request, fields) =>
+          importBundle(context, fields.get(field) ?? "", {
+            field,
+            takesKeys,
+            givenId: takesId ? fields.get("imported_id") : undefined,
+          }),
       },
     },
     synopsis: `Imports ${contents}.`,
@@ -48,15 +57,21 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
 async function importBundle(
   context: RequestContext,
   pem: string,
-  { field, takesKeys }: { readonly field: string; readonly takesKeys: boolean },
+  {
+    field,
+    takesKeys,
+    givenId,
+  }: { readonly field: string; readonly takesKeys: boolean; readonly givenId: string | undefined },
 ): Promise<LogicalResponse> {
   const blocks = readPemField(field, pem, ["certificate", "private key"]);
   if (blocks.length > MAX_ENTRIES) throw invalid(`a bundle has at most ${MAX_ENTRIES} PEM blocks`);
   const keys: Imported[] = [];
   const issuers: Imported[] = [];
   for (const block of blocks) {
-    if (block.kind === "certificate") issuers.push(await importIssuer(context, await parseCertificate(block.der)));
-    else {
+    if (block.kind === "certificate") {
+      const id = importedId(givenId, (each) => ISSUERS.find(context.storage, each) !== undefined);
+      issuers.push(await importIssuer(context, await parseCertificate(block.der), { ...(id && { id }) }));
+    } else {
       if (!takesKeys) throw invalid("this path imports only certificates: send a private key to issuers/import/bundle");
       keys.push(await importKey(context, privateKeyOf(block)));
     }

@@ -10,6 +10,7 @@ import {
   readPemField,
   refused,
 } from "@strongroom/logical";
+import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import { keyHashOf, privateKeyOf, withColons } from "@strongroom/x509";
 import { FORMAT_FIELDS, outputOf, privateKeyText } from "../issuance/output.ts";
@@ -109,6 +110,7 @@ const pathImportKey = definePath({
   effect: "key",
   fields: {
     key_name,
+    imported_id: IMPORTED_ID,
     pem_bundle: {
       type: "string",
       secret: true,
@@ -124,7 +126,12 @@ const pathImportKey = definePath({
         const [block, another] = readPemField("pem_bundle", fields.get("pem_bundle"), ["private key"]);
         if (block === undefined || another !== undefined)
           throw invalid("pem_bundle must contain exactly one private key");
-        const { id, existed } = await importKey(context, privateKeyOf(block), fields.get("key_name"));
+        const { id, existed } = await importKey(
+          context,
+          privateKeyOf(block),
+          fields.get("key_name"),
+          fields.get("imported_id"),
+        );
         const warnings = existed ? ["The mount already has this key. Its name is unchanged."] : [];
         return { kind: "data", data: keyData(context.storage, id), warnings };
       },

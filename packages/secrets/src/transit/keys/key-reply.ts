@@ -43,6 +43,7 @@ export function keyReply(
     min_decryption_version: settings.minDecryptionVersion,
     min_encryption_version: settings.minEncryptionVersion,
     name,
+    ...(settings.paused && { paused: true }),
     ...(settings.remoteVersions !== undefined && { remote_versions: settings.remoteVersions }),
     ...(settings.ownFrom !== undefined && { first_own_version: settings.ownFrom }),
     ...(restore && { restore_info: copyReply(restore) }),

@@ -22,6 +22,8 @@ export interface KeySettings {
   readonly minAvailableVersion: number;
   /** 0: never. */
   readonly autoRotateSeconds: number;
+  /** Another server still rotates the key. */
+  readonly paused?: true | undefined;
   /** When the latest version was made. */
   readonly rotatedMs: number;
   /** Of an HMAC key; otherwise 0. */

@@ -17,6 +17,12 @@ export const AUTO_ROTATE_PERIOD = {
   description: "The age at which the next use of the key rotates it: 0 for never, or at least 1h.",
 } as const;
 
+export const PAUSED_KEY = {
+  type: "bool",
+  clusterVersion: 10,
+  description: "Whether another server still rotates the key, so that it rotates neither by its period nor on request.",
+} as const;
+
 const FIELDS = {
   name: NAME,
   min_decryption_version: { type: "int", description: "The lowest version that decrypts and verifies." },
@@ -28,6 +34,7 @@ const FIELDS = {
   exportable: { type: "bool", description: "Whether the key may be exported. Cannot be revoked." },
   allow_plaintext_backup: { type: "bool", description: "Whether the key may be saved to a backup. Cannot be revoked." },
   auto_rotate_period: AUTO_ROTATE_PERIOD,
+  paused: PAUSED_KEY,
 } as const satisfies FieldSchemas;
 
 const MIN_PERIOD_SECONDS = 3600;
@@ -88,6 +95,7 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
     exportable: before.exportable || fields.get("exportable") === true,
     allowPlaintextBackup: before.allowPlaintextBackup || fields.get("allow_plaintext_backup") === true,
     autoRotateSeconds: period === undefined ? before.autoRotateSeconds : checkAutoRotate(period),
+    paused: (fields.get("paused") ?? before.paused) || undefined,
   };
 }
 

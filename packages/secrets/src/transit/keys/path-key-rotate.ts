@@ -19,6 +19,9 @@ export const pathKeyRotate: PathDefinition = definePath({
         const name = nameOf(fields);
         const settings = requireSettings(storage, name, "key not found");
         refuseSoftDeleted(settings);
+        if (settings.paused) {
+          throw refused(`the key is paused: write paused=false to keys/${name}/config, or run \`strongroom cut-over\``);
+        }
         if (!mayRotate(settings)) {
           const message = `imported key ${name} does not allow rotation: import a version instead`;
           throw refused(message);

@@ -40,8 +40,8 @@ export function refuseSoftDeleted({ softDeleted }: KeySettings): void {
 }
 
 export function isDue(settings: KeySettings, nowMs: number): boolean {
-  const { autoRotateSeconds, rotatedMs } = settings;
-  return autoRotateSeconds > 0 && nowMs >= rotatedMs + autoRotateSeconds * 1000 && mayRotate(settings);
+  const { autoRotateSeconds, rotatedMs, paused } = settings;
+  return autoRotateSeconds > 0 && !paused && nowMs >= rotatedMs + autoRotateSeconds * 1000 && mayRotate(settings);
 }
 
 export function mayRotate({ imported, importedRotation }: KeySettings): boolean {

@@ -22,6 +22,7 @@ import {
   writeVersion,
 } from "../keys/key-rows.ts";
 import { firstVersion, type KeySettings } from "../keys/key-settings.ts";
+import { PAUSED_KEY } from "../keys/path-key-config.ts";
 import { RESERVATIONS } from "../keys/reservation-row.ts";
 import { VersionKey } from "../keys/version-key.ts";
 import { decodeBackup } from "./decode-backup.ts";
@@ -30,6 +31,7 @@ import { encodeBackup, typeCodeFor } from "./encode-backup.ts";
 const RESTORE_FIELDS = {
   backup: { type: "string", secret: true, size: "body", description: "The backup, as it was returned.", default: "" },
   force: { type: "bool", description: "Whether to replace an existing key.", default: false },
+  paused: PAUSED_KEY,
 } as const satisfies FieldSchemas;
 
 const RESTORE = {
@@ -139,6 +141,7 @@ function restore(
   if (RESERVATIONS.read(storage, name) !== undefined) RESERVATIONS.delete(storage, name);
   writeSettings(storage, name, {
     ...settings,
+    ...(fields.get("paused") && { paused: true }),
     restore: { timeMs: Math.floor(nowMs), version: settings.latestVersion },
   });
   writePublicVersions(

@@ -11,7 +11,9 @@ import {
 } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { type LogicalResponse, listResponse, refused } from "@strongroom/logical";
+import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import type { Transaction } from "@strongroom/storage";
+import { chosenId } from "../../tools/chosen-id.ts";
 import { requireIdentityVersion } from "../identity-fields.ts";
 import {
   DAY_SECONDS,
@@ -244,6 +246,17 @@ function clientPaths(services: Services): readonly SystemPath[] {
         },
         id_token_ttl: { type: "duration", description: "TTL of ID tokens (default: 24h)." },
         access_token_ttl: { type: "duration", description: "TTL of access tokens (default: 24h)." },
+        imported_id: {
+          ...IMPORTED_ID,
+          description: "The client ID at the source, set by `strongroom import -complete`. It replaces the one here.",
+        },
+        imported_secret: {
+          type: "string",
+          secret: true,
+          shownBy: false,
+          description: "The client secret that belongs to imported_id.",
+          default: "",
+        },
       },
       operations: {
         read: {
@@ -279,6 +292,16 @@ function clientPaths(services: Services): readonly SystemPath[] {
                 "the client's ID tokens would outlast their key: id_token_ttl exceeds the key's verification_ttl",
               );
             }
+            const [clientId, clientSecret] = [
+              chosenId(context, fields.get("imported_id")),
+              fields.get("imported_secret"),
+            ];
+            if ((clientSecret !== "") !== (Boolean(clientId) && type === "confidential")) {
+              throw refused("imported_secret belongs to the imported_id of a confidential application, which needs it");
+            }
+            if ((oidc.clientById(transaction, clientId ?? "")?.name ?? name) !== name) {
+              throw refused("another application has this client ID");
+            }
             const client: OidcClient = {
               key,
               type,
@@ -289,7 +312,9 @@ function clientPaths(services: Services): readonly SystemPath[] {
               clientId: known?.clientId ?? randomText(entropy, CLIENT_ID_LENGTH),
               clientSecret:
                 known?.clientSecret ?? (type === "public" ? "" : SECRET_PREFIX + randomText(entropy, SECRET_LENGTH)),
+              ...(clientId && { clientId, clientSecret }),
             };
+            if (known !== undefined && known.clientId !== client.clientId) oidc.deleteClient(transaction, name, known);
             oidc.clients.put(transaction, name, client);
             oidc.indexClient(transaction, name, client);
             return { kind: "empty" };

@@ -94,7 +94,7 @@ function keyPaths(services: Services): readonly SystemPath[] {
     }),
     defineSystemPath({
       pattern: "oidc/key/:name",
-      object: { noun: "OIDC key", list: "oidc/key" },
+      object: { noun: "OIDC key", list: "oidc/key", computed: ["paused"] },
       effect: SETTINGS_EFFECT,
       access: "policy",
       run: "transaction",
@@ -115,13 +115,15 @@ function keyPaths(services: Services): readonly SystemPath[] {
           summary: "Show a signing key.",
           handler: ({ transaction }, fields) => {
             const name = fields.get("name") ?? "";
-            const key = oidc.keys.get(transaction, name) ?? (name === DEFAULT_KEY ? DEFAULT_SETTINGS : undefined);
+            const stored = oidc.keys.get(transaction, name);
+            const key = stored ?? (name === DEFAULT_KEY ? DEFAULT_SETTINGS : undefined);
             if (key === undefined) return { kind: "not-found" };
             return {
               kind: "data",
               data: {
                 algorithm: key.algorithm,
                 allowed_client_ids: key.allowedClientIds,
+                ...(stored?.imported?.paused && { paused: true }),
                 rotation_period: key.rotationSeconds,
                 verification_ttl: key.verificationTtlSeconds,
               },
@@ -191,6 +193,11 @@ function keyPaths(services: Services): readonly SystemPath[] {
             const name = fields.get("name") ?? "";
             const key = await keyNamed(services, context, name);
             if (key === undefined) throw refused(`no named key found at ${JSON.stringify(name)}`);
+            if (key.imported?.paused) {
+              throw refused(
+                `the key is paused: write paused=false to identity/oidc/key/${name}/pause, or run \`strongroom cut-over\``,
+              );
+            }
             const verificationTtlSeconds = fields.get("verification_ttl") ?? key.verificationTtlSeconds;
             const next = await createPrivate(key.algorithm, randomUuid(entropy));
             oidc.keys.put(transaction, name, rotated(key, { next, nowMs, verificationTtlSeconds }));
@@ -295,7 +302,7 @@ function rolePaths(services: Services): readonly SystemPath[] {
   ];
 }
 
-function algorithmOf(given: string): Algorithm {
+export function algorithmOf(given: string): Algorithm {
   const algorithm = ALGORITHMS.find((name) => name === given);
   if (algorithm === undefined) throw refused(`unknown signing algorithm ${JSON.stringify(given)}`);
   return algorithm;

@@ -1,0 +1,154 @@
+/** What the identity store and the table of mounts take from another server during a complete move. */
+import { generateKeyPairSync } from "node:crypto";
+import { codeOf, periodAt, toBase32 } from "@strongroom/logical";
+import { describe, expect, it } from "vitest";
+import { setClusterVersion } from "../testing/cluster-version.ts";
+import { IdentityWorld } from "../testing/identity-world.ts";
+import { authOf } from "../testing/test-node.ts";
+
+const ID = "0f6a82bc-9afb-a2d8-96e7-d14860383bca";
+
+async function duringMove(): Promise<IdentityWorld> {
+  const world = await IdentityWorld.open();
+  for (const node of world.nodes) await setClusterVersion(node, 10);
+  await world.call("update", "sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
+  return world;
+}
+
+const jwk = (kid: string) => ({
+  ...generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey.export({ format: "jwk" }),
+  kid,
+  alg: "ES256",
+});
+
+describe("imported_id", () => {
+  it("is kept for a mount unless a mount of any namespace has it", async () => {
+    const world = await duringMove();
+    await world.call("update", "sys/namespaces/team", {});
+    const accessorAt = async (path: string, imported_id: string) => {
+      await world.call("update", path, { type: "userpass", imported_id });
+      return (await world.call("read", path))?.["accessor"];
+    };
+    expect(await accessorAt("sys/auth/a", "auth_userpass_1a2b3c4d")).toBe("auth_userpass_1a2b3c4d");
+    expect(await accessorAt("team/sys/auth/a", "auth_userpass_1a2b3c4d")).not.toBe("auth_userpass_1a2b3c4d");
+    for (const wrong of ["kv_1a2b3c4d", "auth_token_1a2b3c4d", "auth_a/b_1a2b3c4d", "auth_userpass"]) {
+      await expect(accessorAt("sys/auth/b", wrong), wrong).rejects.toThrow("must be an accessor");
+    }
+  });
+
+  it.each([
+    ["", ["update"], false],
+    ["team/", ["update", "sudo"], false],
+    ["", ["update", "sudo"], true],
+  ])("is open to a token of the namespace %j with %j: %s", async (namespace, capabilities, isOpen) => {
+    const world = await duringMove();
+    await world.call("update", "sys/namespaces/team", {});
+    await world.call("update", "team/sys/auth/userpass", { type: "userpass" });
+    const alias = { name: "ada", mount_accessor: (await world.call("read", "team/sys/auth/userpass"))?.["accessor"] };
+    const policy = `path "*" { capabilities = ${JSON.stringify(capabilities)} }`;
+    await world.call("update", `${namespace}sys/policies/acl/all`, { policy });
+    const created = await world.nodes[0].call("update", `${namespace}auth/token/create`, {
+      body: { policies: ["all"] },
+    });
+    for (const [path, body] of Object.entries({
+      "sys/mounts/kv": { type: "kv", imported_id: "kv_1a2b3c4d" },
+      "identity/entity-alias": { ...alias, imported_id: ID },
+      "identity/group-alias": { ...alias, imported_id: ID },
+      "identity/mfa/method/totp": { issuer: "Shop", imported_id: ID },
+      "identity/oidc/client/wiki": { client_type: "public", imported_id: "wiki" },
+    })) {
+      const code = await world.code("update", `team/${path}`, authOf(created).token, body);
+      expect(code, path).toMatch(isOpen ? /^ok/ : /permission_denied/);
+    }
+  });
+
+  it("replaces the ID of an application, but not with that of another", async () => {
+    const world = await duringMove();
+    const write = (name: string, body: Record<string, string>) =>
+      world.call("update", `identity/oidc/client/${name}`, body);
+    await write("wiki", { imported_id: "first", imported_secret: "a" });
+    await expect(write("shop", { imported_id: "first", imported_secret: "b" })).rejects.toThrow("has this client ID");
+    await expect(write("shop", { imported_id: "second" })).rejects.toThrow("needs it");
+    await write("wiki", { imported_id: "second", imported_secret: "c" });
+    await write("shop", { imported_id: "first", imported_secret: "b" });
+    expect(await world.call("read", "identity/oidc/client/wiki")).toMatchObject({
+      client_id: "second",
+      client_secret: "c",
+    });
+  });
+});
+
+describe("identity/import/totp", () => {
+  it("checks codes with the settings of the enrolment, and leaves a secret alone that was made here", async () => {
+    const world = await duringMove();
+    const [alice, bob] = [(await world.login("alice")).entityId, (await world.login("bob")).entityId];
+    await world.call("update", "identity/mfa/method/totp", { issuer: "Shop", imported_id: ID });
+    await world.call("update", "identity/mfa/method/totp/admin-generate", { method_id: ID, entity_id: bob });
+    await world.call("update", "identity/mfa/login-enforcement/all", {
+      mfa_method_ids: [ID],
+      auth_method_types: ["userpass"],
+    });
+    const settings = { secret: Buffer.alloc(20, 7), algorithm: "SHA256", digits: 8, periodSeconds: 60 } as const;
+    const seed = { key: toBase32(settings.secret), algorithm: "SHA256", digits: 8, period: 60 };
+    const send = (entity_id: string, body: object) =>
+      world.call("update", "identity/import/totp", { method_id: ID, entity_id, ...body });
+    const validate = async () => {
+      const login = await world.nodes[0].call("update", "auth/userpass/login/alice", {
+        token: null,
+        body: { password: "pw" },
+      });
+      const [, mfa_request_id] = /"(?:mfa_request_id|requestId)":"([^"]+)"/.exec(JSON.stringify(login)) ?? [];
+      const mfa_payload = { [ID]: [codeOf(settings, periodAt(settings, world.time.wallMs()))] };
+      return world.nodes[0].call("update", "sys/mfa/validate", { token: null, body: { mfa_request_id, mfa_payload } });
+    };
+    await send(alice, seed);
+    expect(authOf(await validate()).entityId).toBe(alice);
+    // A repeated import does not make the code unused.
+    await send(alice, seed);
+    await expect(validate()).rejects.toThrow();
+    await expect(send(bob, seed)).rejects.toThrow("has enrolled here");
+    for (const entity of [alice, bob]) await send(entity, {});
+    expect(await world.call("read", `identity/mfa/enrolment/${alice}`)).toMatchObject({
+      methods: [{ enrolled: false }],
+    });
+    expect(await world.call("read", `identity/mfa/enrolment/${bob}`)).toMatchObject({ methods: [{ enrolled: true }] });
+  });
+});
+
+describe("identity/import/oidc-key", () => {
+  it("replaces a key only while it is paused, and only from its source", async () => {
+    const world = await duringMove();
+    const send = (body: object) =>
+      world.call("update", "identity/import/oidc-key/apps", {
+        imported_from: "old/identity/",
+        algorithm: "ES256",
+        signing_key: jwk("a"),
+        ...body,
+      });
+    await expect(send({ algorithm: "RS256" })).rejects.toThrow("must be a private JWK for RS256");
+    await expect(send({ signing_key: { ...jwk("a"), d: undefined } })).rejects.toThrow("must be a private JWK");
+    await expect(send({ retired_keys: [jwk("b")] })).rejects.toThrow("with kid, alg and exp");
+    await send({});
+    await expect(send({ imported_from: "other/identity/" })).rejects.toThrow("another source");
+    await world.call("update", "identity/oidc/key/apps/pause", { paused: false });
+    await expect(send({})).rejects.toThrow("rotates here");
+    await world.call("delete", "sys/move");
+    await expect(send({})).rejects.toThrow("no move is open");
+  });
+});
+
+describe("sys/import-record-stamp", () => {
+  it("changes with a secret that no read shows, and with nothing else", async () => {
+    const world = await duringMove();
+    const stampOf = async (path: string) =>
+      (await world.call("update", "sys/import-record-stamp", { path }))?.["stamp"];
+    const before = await stampOf("auth/userpass/users/alice");
+    await world.call("update", "auth/userpass/users/bob/password", { password: "other" });
+    expect(await stampOf("auth/userpass/users/alice")).toBe(before);
+    await world.call("update", "auth/userpass/users/alice/password", { password: "other" });
+    expect(await stampOf("auth/userpass/users/alice")).not.toBe(before);
+    expect(await stampOf("auth/userpass/users/nobody")).toBe("");
+    for (const path of ["", "sys/mounts", "auth/userpass/login/alice"])
+      await expect(stampOf(path)).rejects.toThrow("must name");
+  });
+});

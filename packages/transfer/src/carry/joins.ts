@@ -1,0 +1,57 @@
+/** The secrets that the copier writes together with their objects, and what became of them. */
+import type { Ends } from "../move/copier.ts";
+import type { JoinOf } from "../move/hidden-secrets.ts";
+import type { Item } from "../move/kind.ts";
+import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
+import type { Carrier, CarryContext, Joiner } from "./carrier.ts";
+
+export const NOT_IN_SNAPSHOT = "the snapshot is older than the object: import again with a new one";
+
+/** Only a mount of `snapshot` gives secrets, and it has none that is another one at the source. */
+export function joinsOf(carriers: readonly Carrier[], snapshot: Snapshot, ends: Parameters<Joiner>[2]): JoinOf {
+  const mounts = new Map(snapshot.mounts.map((mount) => [mount.path, mount]));
+  return (item) => {
+    const mount = mounts.get(item.mount);
+    const [joiner] = carriers.flatMap(({ joins }) => joins?.[mount?.type ?? ""]?.[item.kind.path] ?? []);
+    return mount && joiner?.(item, mount, ends);
+  };
+}
+
+const itemsByKind = new WeakMap<Ends["from"], ReadonlyMap<string, readonly Item[]>>();
+
+/** Returns the selected objects of the source whose kind has this path in the mount. */
+export function itemsIn({ from }: Ends, mount: SnapshotMount, kindPath: string): readonly Item[] {
+  const selected = (): Item[] => [...from.items.values()].filter((item) => item.selected);
+  const groups = itemsByKind.get(from) ?? Map.groupBy(selected(), (item) => item.mount + item.kind.path);
+  itemsByKind.set(from, groups);
+  return groups.get(mount.path + kindPath) ?? [];
+}
+
+/** Returns the objects of a kind that have their secrets here, and counts a gap for each that lacks them. */
+export function joinedItems(
+  { ends, copier, tally }: CarryContext,
+  mount: SnapshotMount,
+  { what, kindPath }: { readonly what: string; readonly kindPath: string },
+): readonly Item[] {
+  return itemsIn(ends, mount, kindPath).filter(({ path }) => {
+    const { joined } = copier.results.get(path) ?? {};
+    if (joined !== undefined) ends.gaps.mend(path);
+    if (typeof joined === "string") tally(mount).gap(what, path, joined);
+    return joined === true;
+  });
+}
+
+/** Returns the names that the source lists of a kind which no read shows. The caller counts them, in place of the copier. */
+export function takeListed({ ends, copier }: CarryContext, mount: SnapshotMount, kindPath: string): readonly string[] {
+  return itemsIn(ends, mount, kindPath).map(({ name, path }) => {
+    copier.results.set(path, { state: "default" });
+    ends.gaps.mend(path);
+    return name;
+  });
+}
+
+/** Returns why an object of the source has no copy here that a secret could join, or undefined if it has one. */
+export function whyNoCopy({ copier }: CarryContext, item: Item): string | undefined {
+  const { reason } = copier.results.get(item.path) ?? { reason: "it was not copied" };
+  return reason && `its object is not the same here: ${reason}`;
+}

@@ -1,0 +1,64 @@
+/** Static roles. The API hands out their credentials, and the snapshot adds the unfinished rotations. */
+import { type Body, type Item, put } from "../move/kind.ts";
+import { isSet } from "../move/settings.ts";
+import type { SnapshotMount } from "../snapshot/snapshot.ts";
+import { type Carrier, type CarryContext, eachMount } from "./carrier.ts";
+import { follow } from "./follow.ts";
+import { itemsIn, whyNoCopy } from "./joins.ts";
+import type { Tally } from "./tally.ts";
+import { otherUnfinishedWork, pendingStaticSecrets } from "./unfinished-rotations.ts";
+
+const [WHAT, PENDING] = ["credentials of static roles", "unfinished rotations"];
+const ROWS = ["static-role/", "wal/"];
+
+export const STATIC_ROLE_CARRIER: Carrier = {
+  understands: { database: ROWS, ldap: ROWS, openldap: ROWS, aws: ["static-roles/", "static-creds/", "wal/"] },
+  after: "setting",
+  carry: eachMount(WHAT, async (mount, context, tally) => {
+    const { ends } = context;
+    const folder = mount.type.endsWith("ldap") ? "static-role/" : "static-roles/";
+    const roles = itemsIn(ends, mount, folder).filter((role) => {
+      const reason = whyNoCopy(context, role);
+      ends.gaps.mend(role.path);
+      if (reason !== undefined) tally.gap(WHAT, role.path, reason);
+      return reason === undefined;
+    });
+    for (const role of roles) countCredential(role, context, tally);
+
+    const pending = pendingStaticSecrets(mount);
+    // A role whose password has changed since the snapshot has finished that rotation.
+    const open = roles.filter(
+      ({ name, body }) => pending.has(name) && storedPassword(mount, name) === (body["password"] ?? ""),
+    );
+    const send = (name: string, secret: string): Promise<Body> =>
+      put(ends.target, mount.path + folder + name, { pending_password: secret });
+    const arrived = await follow(context, mount, {
+      what: PENDING,
+      folder,
+      wanted: new Map(open.map(({ name }) => [name, () => pending.get(name) ?? ""])),
+      write: send,
+      remove: async (name) => roles.some((role) => role.name === name) && send(name, ""),
+    });
+    tally.copied(PENDING, arrived.length);
+    for (const path of otherUnfinishedWork(mount)) {
+      tally.gap(
+        "unfinished changes",
+        mount.path + path,
+        "the source has yet to undo it: let it run for ten minutes, and import again",
+      );
+    }
+  }),
+};
+
+/** The copier has read the credential at both servers. */
+function countCredential(role: Item, { copier, plans }: CarryContext, tally: Tally): void {
+  const [field = ""] = role.kind.handsOut ?? [];
+  if (!isSet(role.body[field])) tally.left(WHAT, "the source has not rotated it yet, and knows none");
+  else if (plans) tally.copied(WHAT);
+  else if (copier.found(role)?.body[field] === role.body[field]) tally.proven(WHAT);
+  else tally.gap(WHAT, role.path, "the role rotates here, and has another credential");
+}
+
+function storedPassword({ rows }: SnapshotMount, name: string): string | undefined {
+  return rows.get(`static-role/${name}`)?.json().object("static_account").text("password");
+}
