@@ -146,7 +146,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
       providerUrl: providerUrl(),
     };
     held = await fillWithSecrets(source, namespace, services);
-    // OpenBao takes this entry of its log back with the transaction.
+    // OpenBao keeps no entry of a request that has failed.
     const logged = await loggedPassword(await source.snapshot(), "NewPassword");
     expect(logged !== "").toBe(isVault);
     // The database has taken the password, and the source has not heard of it.
@@ -272,7 +272,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
       expect(kept?.["accessor"]).toBe(old?.["accessor"] ?? "none");
     }
     const [old, kept] = await atBoth("LIST", "identity/entity-alias/id");
-    expect([...(kept?.["keys"] ?? [])].sort()).toEqual([...(old?.["keys"] ?? "none")].sort());
+    expect(Object.keys(kept?.["key_info"] ?? {}).sort()).toEqual(Object.keys(old?.["key_info"] ?? { none: 0 }).sort());
   });
 
   it("accepts identity tokens of the source and the reverse, and keeps the secrets of applications", async () => {
@@ -380,6 +380,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     const [file, bytes] = [join(home, "last.snap"), await source.snapshot()];
     writeFileSync(file, bytes);
     pending = await loggedPassword(bytes, "new_password");
+    expect(pending !== "").toBe(isVault);
 
     second = await imported("-delete", "-yes", `-snapshot=${file}`);
     expect([second.code, gapsOf(second)], JSON.stringify(second.left)).toEqual([2, CONFLICTS]);
@@ -418,12 +419,12 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     expect(code, out + err).toBe(0);
     await here("POST", "transit/keys/hourly/rotate");
     await here("POST", "identity/oidc/key/apps/rotate");
+    if (!isVault) return;
     const password = pending;
     await expect
       .poll(async () => (await here("GET", "database/static-creds/stuck"))["password"], { timeout: 60_000 })
       .toBe(password);
     expect(await postgres.query("SELECT 1", { user: "stuck", password })).toEqual([1]);
-    if (!isVault) return;
     const lent = await here("POST", "ldap/library/desk/check-out");
     expect(slapd.accepts(dnOf("desk"), lent["password"] ?? "")).toBe(true);
     // The engine binds with the password that only the source knew.

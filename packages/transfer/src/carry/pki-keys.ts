@@ -20,11 +20,23 @@ export const PKI_CARRIER: Carrier = {
   understands: {
     pki: [
       ...SETTINGS,
-      ...["config/key/", "config/issuer/", "urls", "role/", "cel/", "certs/", "revoked/"],
+      "config/key/",
+      "config/issuer/",
+      "urls",
+      "role/",
+      "cel/",
+      "certs/",
+      "revoked/",
       // The CRLs are signed anew here.
-      ...["crls/", "crl", "delta-wal/", "unified-crls/", "unified-delta-wal/"],
+      "crls/",
+      "crl",
+      "delta-wal/",
+      "unified-crls/",
+      "unified-delta-wal/",
       // These outlive the source's own migration to issuers, and would bring back an issuer that it has deleted.
-      ...["config/legacyMigrationBundleLog", "config/ca_bundle", "ca"],
+      "config/legacyMigrationBundleLog",
+      "config/ca_bundle",
+      "ca",
     ],
   },
   after: "secrets",

@@ -83,7 +83,7 @@ const joinConnection: Joiner = (item, mount) => {
   if (row === undefined) return NOT_IN_SNAPSHOT;
   const details = row.object("connection_details");
   const textOf = (name: string): string => (details.has(name) ? String(details.body[name]) : "");
-  const [url, shownUrl] = [textOf("connection_url"), String(item.body["connection_url"] ?? "")];
+  const [url, shownUrl] = [textOf("connection_url"), (item.body["connection_url"] ?? "") as string];
   const [before = "", after = url] = shownUrl.split(/:(?:\*{5}|x{5})@/);
   const hasPassword = before !== shownUrl;
   const isSameUrl = hasPassword ? url.startsWith(`${before}:`) && url.endsWith(`@${after}`) : url === shownUrl;

@@ -20,8 +20,13 @@ const WHAT = "CA keys";
 export const SSH_CARRIER: Carrier = {
   understands: {
     ssh: [
-      ...["config/ca_private_key", "config/ca_public_key", "config/issuer/", "config/issuers", "config/zeroaddress"],
-      ...["config/migrationLog", "roles/"],
+      "config/ca_private_key",
+      "config/ca_public_key",
+      "config/issuer/",
+      "config/issuers",
+      "config/zeroaddress",
+      "config/migrationLog",
+      "roles/",
     ],
   },
   // A role may name its issuer.
@@ -30,9 +35,11 @@ export const SSH_CARRIER: Carrier = {
     const { source, target, record, gaps } = context.ends;
     const nameOf = (publicKey: unknown): string => record.digest("", String(publicKey).trim().split(/\s/)[1]);
     const authorities = new Map(authoritiesOf(mount).map((each) => [nameOf(each.publicKey), each]));
-    const issuersAt = async (api: PacedApi): Promise<Map<string, Body>> => {
+    const issuersAt = async (api: PacedApi): Promise<Map<string, { readonly id: string; readonly name: unknown }>> => {
       const listed = Object.entries((await get(api, `${mount.path}issuers`, "LIST"))?.["key_info"] ?? {});
-      return new Map(listed.map(([id, info]: [string, Body]) => [nameOf(info["public_key"]), { ...info, id }]));
+      return new Map(
+        listed.map(([id, info]: [string, Body]) => [nameOf(info["public_key"]), { id, name: info["issuer_name"] }]),
+      );
     };
     const defaultAt = async (api: PacedApi): Promise<string | undefined> => {
       // OpenBao answers with 500 if the mount has no default issuer.
@@ -54,16 +61,16 @@ export const SSH_CARRIER: Carrier = {
         // The name may have passed to this issuer from one that the source has deleted, and that is removed below.
         for (const [other, info] of await issuersAt(target)) {
           const isFormer = !authorities.has(other) && record.get(`${mount.path}issuer/${other}?carried`) !== undefined;
-          if (isFormer && issuerName !== "" && info["issuer_name"] === issuerName) {
-            await target.call({ method: "DELETE", path: `${mount.path}issuer/${String(info["id"])}` });
+          if (isFormer && issuerName !== "" && info.name === issuerName) {
+            await target.call({ method: "DELETE", path: `${mount.path}issuer/${info.id}` });
           }
         }
         const key = { public_key: publicKey, private_key: privateKey, issuer_name: issuerName, imported_id: id };
         await put(target, `${mount.path}issuers/import`, { ...key, set_default: isDefault && followsSource });
       },
       remove: async (name) => {
-        const id = (await issuersAt(target)).get(name)?.["id"];
-        if (id !== undefined) await target.call({ method: "DELETE", path: `${mount.path}issuer/${String(id)}` });
+        const id = (await issuersAt(target)).get(name)?.id;
+        if (id !== undefined) await target.call({ method: "DELETE", path: `${mount.path}issuer/${id}` });
       },
     });
     if (context.plans) return tally.copied(WHAT, arrived.length);
@@ -73,8 +80,8 @@ export const SSH_CARRIER: Carrier = {
       record.set(`${caPath}?default`, { digest: defaultHere });
     }
     for (const name of new Set([...arrived, ...there.keys(), ...(defaultThere === undefined ? [] : [defaultThere])])) {
-      const id = authorities.get(name)?.id || there.get(name)?.["id"];
-      const path = id === undefined ? caPath : `${mount.path}issuer/${String(id)}`;
+      const id = authorities.get(name)?.id || there.get(name)?.id;
+      const path = id === undefined ? caPath : `${mount.path}issuer/${id}`;
       if (!authorities.has(name) || !(there.has(name) || name === defaultThere)) tally.gap(WHAT, path, NOT_IN_SNAPSHOT);
       else if (!arrived.includes(name)) continue;
       else if (!here.has(name)) tally.gap(WHAT, path, "it was deleted here");

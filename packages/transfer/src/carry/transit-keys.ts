@@ -135,9 +135,9 @@ async function agrees({ source, target }: Servers, { mount, name, path, body }: 
   const [there, here] = await Promise.all(
     [source, target].map(async (api) => {
       const keys = (await api.call({ method: "GET", path, query: context })).json?.data?.["keys"];
-      const publicKey = (version: number): unknown =>
-        (keys as Record<number, Body | undefined>)[version]?.["public_key"];
-      return from("min_decryption_version").map((version) => String(publicKey(version) ?? "").replace(/\s/g, ""));
+      const publicKey = (version: number): string =>
+        (keys as Record<number, { readonly public_key?: string } | undefined>)[version]?.public_key ?? "";
+      return from("min_decryption_version").map((version) => publicKey(version).replace(/\s/g, ""));
     }),
   );
   return here !== undefined && here.length > 0 && here.every((key, index) => key !== "" && key === there?.[index]);

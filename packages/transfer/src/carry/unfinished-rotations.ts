@@ -28,7 +28,10 @@ export function pendingStaticSecrets(mount: SnapshotMount): ReadonlyMap<string, 
 
 /** Returns the paths of the entries of the mount's log that stand for something else. */
 export function otherUnfinishedWork({ rows }: SnapshotMount): readonly string[] {
-  const others = [...rows.folder("wal/").all()].filter((row) => ![ROOT, STATIC].includes(row.json().text("type")));
+  const isKnown = (entry: StoredJson): boolean =>
+    [ROOT, STATIC].includes(entry.text("type")) &&
+    ["NewPassword", "new_password"].some((name) => entry.object("data").text(name) !== "");
+  const others = [...rows.folder("wal/").all()].filter((row) => !isKnown(row.json()));
   return others.map(({ path }) => `wal/${path}`);
 }
 

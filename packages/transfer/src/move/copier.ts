@@ -239,9 +239,9 @@ export class Copier {
     }
     if (!this.#plans && kind !== POLICY && missing.length > 0)
       return leftOut("It refers to an object that did not arrive");
-    if (found === undefined && (kind.pauses || kind.isLookedUp) && this.#waiting.has(item.mount))
-      return leftOut(this.#waiting.get(item.mount));
-    return isJoined ? undefined : leftOut(kind.obstacle?.(body, item));
+    const own = isJoined ? undefined : kind.obstacle?.(body, item);
+    const waits = found === undefined && (kind.isLookedUp || (kind.pauses && own === undefined));
+    return leftOut((waits ? this.#waiting.get(item.mount) : undefined) ?? own);
   }
 
   async #wanted(item: Item, found: Item | undefined, settings: Body): Promise<Omit<Wanted, "partial">> {

@@ -3,9 +3,10 @@
  * import replaces its own placeholder or an earlier password, and never one that was entered or rotated here.
  */
 import { RefusedError } from "../failures.ts";
+import type { PacedApi } from "../paced-api.ts";
 import { RowError } from "../snapshot/errors.ts";
-import type { Ends } from "./copier.ts";
 import type { Body, Item, Kind } from "./kind.ts";
+import type { ImportRecord } from "./record.ts";
 
 /** What the source's snapshot adds to the write of an object. It lifts the obstacle of the object's kind. */
 export interface Join {
@@ -19,6 +20,12 @@ export interface Join {
 
 /** Returns undefined for an object without such secrets, and a clause if the snapshot has another object. May throw `RowError`. */
 export type JoinOf = (item: Item) => Join | string | undefined;
+
+interface Ends {
+  readonly target: PacedApi;
+  readonly record: ImportRecord;
+  readonly joinOf?: JoinOf | undefined;
+}
 
 const KEPT = "its secret here was not written by this import, and is kept";
 
