@@ -3,10 +3,10 @@ import { execFile } from "node:child_process";
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type Result, type RunOptions, run } from "@strongroom/cli/testing";
+import { NodeProcess, type Result, type RunOptions, run } from "@strongroom/cli/testing";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
-import { afterAll } from "vitest";
+import { afterAll, vi } from "vitest";
 import { STRONGROOM } from "../../guarantees/server-process.ts";
 
 export const PASSWORD = "Ana's long password";
@@ -27,7 +27,12 @@ export function setupSite() {
       if (threads > 1 || isRunning()) throw new Error("the server still runs");
     });
   };
+  // A server starts faster from the bundle.
+  const start = NodeProcess.start.bind(NodeProcess);
+  const spy = vi.spyOn(NodeProcess, "start");
+  spy.mockImplementation((plan, options) => start(plan, { ...options, launcher: STRONGROOM }));
   afterAll(async () => {
+    spy.mockRestore();
     for (const machine of readdirSync(root)) await stop(machine);
     rmSync(root, { recursive: true, force: true });
   });

@@ -6,4 +6,5 @@ export { flagNames } from "../help.ts";
 export { CONNECTION_FLAGS } from "../http/connection.ts";
 export type { FlagDeclaration } from "../input/flags.ts";
 export { VARIABLES } from "../input/variable-descriptions.ts";
+export { NodeProcess } from "../setup/node-process.ts";
 export { type Result, type RunOptions, run, startHarness } from "./harness.ts";
