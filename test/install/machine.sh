@@ -16,7 +16,10 @@ mount -t proc proc proc
 mount -o bind,ro proc/sys proc/sys
 mount -t sysfs -o ro sysfs sys
 for place in dev run tmp; do mount -t tmpfs tmpfs $place; done
-for device in null zero random urandom; do touch dev/$device && mount -o bind /dev/$device dev/$device; done
+cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty dev/
+mkdir dev/pts dev/shm
+mount -t devpts -o newinstance,ptmxmode=0666 devpts dev/pts
+ln -s pts/ptmx dev/ptmx
 pivot_root . .old
 cd /
 umount -l /.old
