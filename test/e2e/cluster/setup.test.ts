@@ -8,7 +8,7 @@ import { clientOf, PASSWORD, setupSite, sharesIn } from "./setup-site.ts";
 const basePort = portBlock({ nodes: 3 });
 const { at, stop, setUp, setUpHere, filesWith } = setupSite();
 const address = async (node: number) => `-address=127.0.0.1:${(await basePort()) + 10 * node}`;
-const FLAGS = "-admin=Ana -custodians=Ana,Bo,Chen -yes";
+const FLAGS = "-admin=Ana -custodians=Ana,Bo,Chen -member-unseal -yes";
 let shares: string[] = [];
 let printed = "";
 let admin: Awaited<ReturnType<typeof clientOf>>;
@@ -27,6 +27,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     ["-backups=relative", "absolute path"],
     [`-backups=${at("a/data/backups")}`, "in the data directory"],
     ["-admin=a/b", "administrator's name"],
+    ["-join-ttl=1h", "from 1s to 10m"],
     ["-unseal=magic", "Invalid -unseal"],
     ["-unseal=static -seal-option current_key=abc", "is a secret"],
     ["-join -admin=ana", "is for the first machine"],
@@ -41,6 +42,20 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     expect(intoFile.err).toContain("Standard output is a file");
     expect((await setUpHere("a", await address(0), custodians())).err).toContain("Give -yes");
     expect(existsSync(at("a"))).toBe(false);
+  });
+
+  it("refuses to run twice at once", async () => {
+    const typing = Promise.withResolvers();
+    let isAsked = false;
+    const typed = () => {
+      isAsked = true;
+      return typing.promise;
+    };
+    const first = setUpHere("a", `${await address(0)} ${FLAGS}`, { typed });
+    await expect.poll(() => isAsked).toBe(true);
+    expect((await setUpHere("a", FLAGS)).err).toContain("Another set-up is running");
+    typing.resolve("short");
+    expect((await first).err).toContain("at least 12 characters");
   });
 
   it("asks at a terminal, and stores nothing until the shares are handed over", async () => {
@@ -99,6 +114,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     const accessors = JSON.parse((await admin("list -format=json auth/token/accessors")).out);
     for (const accessor of accessors)
       expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");
+    expect((await admin("operator member-unseal -field=enabled")).out).toContain("true");
     expect((await admin("read -field=options sys/auth/userpass")).out).toContain("password_change");
   });
 

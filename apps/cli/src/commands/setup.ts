@@ -6,16 +6,15 @@ import { CONNECTION_FLAGS } from "../http/connection.ts";
 import { storedToken } from "../http/token-file.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import { readPem } from "../input/text-input.ts";
-import { foundCluster } from "../setup/first-machine.ts";
+import { type Founding, foundCluster } from "../setup/first-machine.ts";
 import { JOIN_TTL_FLAG } from "../setup/join-line.ts";
 import { joinMachine } from "../setup/joining-machine.ts";
-import { layoutOf } from "../setup/layout.ts";
+import { alone, layoutOf } from "../setup/layout.ts";
 import { Machine } from "../setup/machine.ts";
 import { NODE_FLAGS } from "../setup/node-questions.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
 
 const NODES_MAX = 9;
-const DAY_SECONDS = 86_400;
 
 const FOUNDING_FLAGS = {
   nodes: { kind: "integer", help: "Number of nodes. Each but this one gets a join line.", default: 3 },
@@ -62,8 +61,8 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
     const { terminal, environment } = context;
     const { nodes = FOUNDING_FLAGS.nodes.default, "join-ttl": joinTtl } = flags;
     if (nodes < 1 || nodes > NODES_MAX) throw new LocalError(`-nodes must be from 1 to ${NODES_MAX}.`);
-    if (joinTtl !== undefined) secondsOf("join-ttl", joinTtl);
-    const patienceMs = 1000 * secondsOf("timeout", flags.timeout ?? "30s");
+    if (joinTtl !== undefined) secondsOf("join-ttl", joinTtl, "10m");
+    const patienceMs = 1000 * secondsOf("timeout", flags.timeout ?? "30s", "1h");
     const caFile = flags["ca-cert"] ?? fromEnvironment(environment, "CACERT");
     const layout = layoutOf(flags.dir);
     const machine = new Machine({
@@ -78,10 +77,10 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
       const wrong = names.find((name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false);
       if (wrong !== undefined)
         throw new LocalError(`-${wrong} is for the first machine, and cannot be given with -join.`);
-      return joinMachine(machine, { patienceMs, token });
+      return alone(layout, () => joinMachine(machine, { patienceMs, token }));
     }
     const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];
-    return foundCluster(machine, {
+    const founding: Founding = {
       nodes,
       joinTtl,
       joinFiles,
@@ -91,12 +90,14 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
         const plan = await askSetupPlan(context, flags, defaults);
         return { plan, rows: setupPlanRows(plan).filter(([name]) => !hasShares || name !== "Shares") };
       },
-    });
+    };
+    return alone(layout, () => foundCluster(machine, founding));
   },
 });
 
-function secondsOf(flag: string, text: string): number {
+function secondsOf(flag: string, text: string, most: string): number {
   const seconds = parseDuration(text) ?? 0;
-  if (seconds < 1 || seconds > DAY_SECONDS) throw new LocalError(`-${flag} needs a duration from 1s to 24h.`);
+  if (seconds < 1 || seconds > (parseDuration(most) ?? 0))
+    throw new LocalError(`-${flag} needs a duration from 1s to ${most}.`);
   return seconds;
 }

@@ -15,7 +15,7 @@ export interface JoinLine {
 }
 
 export const JOIN_TTL_FLAG = {
-  "join-ttl": { kind: "string", value: "DURATION", help: "Lifetime of a join line, at most 24h.", default: "1h" },
+  "join-ttl": { kind: "string", value: "DURATION", help: "Lifetime of a join line, at most 10m.", default: "10m" },
 } as const;
 
 const PREFIX = "srsetup.";

@@ -1,5 +1,8 @@
 /** The folders of a node on its machine, and the record of its set-up. */
+import { hash } from "node:crypto";
+import { once } from "node:events";
 import { accessSync, chownSync, constants, existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { createServer } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { LocalError } from "../errors.ts";
@@ -54,6 +57,22 @@ export function layoutOf(directory: string | undefined): Layout {
     throw new LocalError(`This user cannot write to ${layout.config}. ${advice}`, { cause });
   }
   return layout;
+}
+
+/**
+ * Runs `work` unless another set-up runs with these folders, which could discard this one's cluster. The lock is an abstract
+ * socket, so it ends with its process. Throws `LocalError`.
+ */
+export async function alone<T>({ config }: Layout, work: () => Promise<T>): Promise<T> {
+  const lock = createServer((socket) => socket.destroy());
+  await once(lock.listen(`\0strongroom-setup-${hash("sha256", config)}`), "listening").catch((cause: unknown) => {
+    throw new LocalError("Another set-up is running on this machine. Finish or stop it first.", { cause });
+  });
+  try {
+    return await work();
+  } finally {
+    lock.close();
+  }
 }
 
 /** The record lies beside the configuration, so that it outlives the data. */

@@ -111,7 +111,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   const report = await conditionsOf(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(api));
   await host.writePhase("finished");
-  terminal.out(`\n${login}${members}`);
+  terminal.out(`${members}\n${login}`);
   const code = reportConditions(terminal, report);
   return failure === undefined ? code : EXIT_INCOMPLETE;
 }
