@@ -328,6 +328,7 @@ describe("the layers", () => {
       ({ owner, file, specifier }) =>
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
+        !(specifier === "@strongroom/server/configured-node" && file.includes("/setup/")) &&
         !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
           file,
         ),

@@ -86,7 +86,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     });
     onTestFinished(() => spy.mockRestore());
     const first = await setUpHere("a", FLAGS, custodians());
-    expect(first.out).toContain("Discard the empty cluster");
+    expect(first.out, first.err).toContain("Discard the empty cluster");
     shares = sharesIn(first.out);
     expect((await setUpHere("a", FLAGS, custodians(abandoned))).code).toBe(2);
     expect((await setUpHere("a", FLAGS, custodians([]))).err).toContain("needs 2 different shares");

@@ -109,7 +109,10 @@ describe("import", () => {
     const target = await DevServer.start(home);
     onTestFinished(target.close);
     const addresses = { "https://strongroom:8200": target.address, "https://old-vault:8200": bao.address };
-    await runScript(exampleOf("operate/import.md", { ...addresses, "…": "root" }), {});
+    await runScript(exampleOf("operate/import.md", addresses), {
+      input: "root\n",
+      environment: { VAULT_REMOTE_TOKEN: "root" },
+    });
     await expectCopy(target);
   });
 

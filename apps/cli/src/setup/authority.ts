@@ -77,9 +77,16 @@ async function askShares(terminal: Terminal, threshold: number): Promise<readonl
   return [...shares];
 }
 
+/** Any other refusal is of the challenge, and the next one may be accepted. */
 async function requireShare(api: ServerApi, share: string): Promise<void> {
-  await patiently("the node to serve", () => proveShareAt(api, share).then(() => true)).catch((cause: unknown) => {
-    if (!(cause instanceof RemoteError) || cause.status !== 400) throw cause;
-    throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
-  });
+  await patiently("the node to check a share", () =>
+    proveShareAt(api, share).then(
+      () => true,
+      (cause: unknown) => {
+        if (!(cause instanceof RemoteError) || cause.status !== 400) throw cause;
+        if (cause.refusal?.code !== "wrong_share") throw new RemoteError(cause.message, 503, { cause });
+        throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
+      },
+    ),
+  );
 }

@@ -1,12 +1,13 @@
 /** The node on this machine: its configuration, its data and its server. */
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { CallError } from "@strongroom/client/api";
 import { DirectoryInUseError, discardNode, holdsData } from "@strongroom/cluster";
 import { formatHostPort, writeFileDurably } from "@strongroom/cluster/node";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type ConfiguredNode, configuredNode } from "@strongroom/server/configured-node";
-import { LocalError } from "../errors.ts";
+import { LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { answerOf } from "../input/question.ts";
@@ -164,10 +165,15 @@ export class Machine {
   /** Asks the node until there is an answer. Its CA may change meanwhile. A timeout shows the end of its log. */
   async poll<T>(what: string, ask: (connection: Connection) => Promise<T | undefined>, timeoutMs?: number): Promise<T> {
     const { node } = this;
+    // A node that joins replaces the file of its CA shortly before its listeners follow.
+    const tolerate = (error: unknown): never => {
+      const isUntrusted = error instanceof LocalError && error.cause instanceof CallError && node.caFile !== undefined;
+      throw isUntrusted ? new RemoteError(error.message, 0, { cause: error }) : error;
+    };
     const attempt = async (): Promise<T | undefined> => {
       this.service.assertRunning();
-      const answer =
-        node.caFile === undefined || existsSync(node.caFile) ? await ask(this.#connectionTo(node)) : undefined;
+      const isReady = node.caFile === undefined || existsSync(node.caFile);
+      const answer = isReady ? await ask(this.#connectionTo(node)).catch(tolerate) : undefined;
       if (answer === undefined) await pause(POLL_MS);
       return answer;
     };

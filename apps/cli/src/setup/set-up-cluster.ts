@@ -25,6 +25,8 @@ interface Run {
   readonly plan: SetupPlan;
 }
 
+const RETRIES = 5;
+
 /**
  * Sets the cluster up, or resumes. `askPlan` is called at most once, and only if a step is missing. Returns the exit code: 3
  * if a critical condition is open or the first backup has failed. Throws `LocalError` for a cluster that the host has not
@@ -36,7 +38,9 @@ export async function setUpCluster(
   askPlan: () => Promise<SetupPlan>,
 ): Promise<number> {
   const phase = await host.readPhase();
-  let connection = await host.connect();
+  // A node that has just started or was just unsealed may refuse a request once.
+  const connect = async (): Promise<Connection> => ({ retries: RETRIES, ...(await host.connect()) });
+  let connection = await connect();
   refuseUnverified(connection);
   const { initialized } = await sealStateOf(anonymous(connection));
   if (!initialized && phase !== undefined && phase !== "begun") throw new LocalError(host.lostDataText());
@@ -58,7 +62,7 @@ export async function setUpCluster(
   checkHandOver(terminal, run.plan);
   if (initialized) {
     await run.steps.run("Discard the empty cluster of the interrupted run", () => host.discardCluster());
-    connection = await host.connect();
+    connection = await connect();
   }
   return finish(run, { ...connection, token: await begin(run, anonymous(connection)) });
 }
