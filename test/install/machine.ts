@@ -9,7 +9,7 @@ import { type RunOptions, run, start } from "./command.ts";
 export interface Machine {
   readonly address: string;
   /** Runs a line in a shell of root, and returns its standard output. Throws if it fails. */
-  shell(line: string, options?: RunOptions): Promise<string>;
+  readonly shell: (line: string, options?: RunOptions) => Promise<string>;
   /** Connects the machine to the others, or disconnects it. */
   link(state: "up" | "down"): Promise<void>;
 }

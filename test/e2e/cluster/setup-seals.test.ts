@@ -95,7 +95,11 @@ describe("setup with the configurations of Docker Compose", { timeout: 180_000 }
       const server = spawn(process.execPath, [STRONGROOM, "server", `-config=${at(id, "config")}`], {
         stdio: ["ignore", "pipe", "ignore"],
       });
-      onTestFinished(async () => void (await Promise.all([once(server, "exit"), server.kill("SIGKILL")])));
+      const exited = once(server, "exit");
+      onTestFinished(async () => {
+        server.kill("SIGKILL");
+        await exited;
+      });
       await once(server.stdout, "data");
     }
     const environment = { STRONGROOM_JOIN_FILES: at("join-node-1") };

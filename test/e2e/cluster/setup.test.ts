@@ -45,7 +45,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
   });
 
   it("refuses to run twice at once", async () => {
-    const typing = Promise.withResolvers();
+    const typing = Promise.withResolvers<string>();
     let isAsked = false;
     const typed = () => {
       isAsked = true;
@@ -74,8 +74,8 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     const abandoned = shares;
     const interrupted = new Set<string>();
     const rootTokens = new Set<string>();
-    const { send } = ServerApi.prototype;
-    const spy = vi.spyOn(ServerApi.prototype, "send").mockImplementation(async function (request) {
+    const send = Reflect.get(ServerApi.prototype, "send");
+    const spy = vi.spyOn(ServerApi.prototype, "send").mockImplementation(async function (this: ServerApi, request) {
       const response = await send.call(this, request);
       if (typeof response.json?.["root_token"] === "string") rootTokens.add(response.json["root_token"]);
       // The test above stops at init. An abandoned ceremony ends only after ten minutes.
@@ -95,7 +95,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
       result = await setUpHere("a", FLAGS, custodians());
       expect(sharesIn(result.out)).toEqual([]);
       // A wrong share must not leave a ceremony that blocks the next run.
-      if (interrupted.size === 3) await setUpHere("a", FLAGS, custodians([shares[0], abandoned[0]]));
+      if (interrupted.size === 3) await setUpHere("a", FLAGS, custodians([shares[0] ?? "", abandoned[0] ?? ""]));
     }
     expect(result, result.err).toMatchObject({ code: 0 });
     expect([...interrupted]).toEqual(
@@ -126,9 +126,9 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
 
   it("warns the only administrator who offboards herself, and the custodians get back in", async () => {
     const command = /"strongroom (ceremony [^"]+)"/.exec((await admin("offboard ana")).err)?.[1] ?? "";
-    const started = admin(command, { typed: shares[0] });
+    const started = admin(command, { typed: shares[0] ?? "" });
     await expect.poll(async () => (await admin("operator generate-root -status")).out).toMatch(/Started +true/);
-    await admin("operator generate-root -", { input: shares[1] });
+    await admin("operator generate-root -", { input: shares[1] ?? "" });
     expect((await started).out).toContain("Root Token: ");
   });
 });

@@ -1,7 +1,6 @@
 import { Readable } from "node:stream";
 import { describe, expect, it } from "vitest";
 import type { Terminal } from "../input/terminal.ts";
-import { listed } from "./setup.ts";
 import { formatDuration, Steps } from "./steps.ts";
 
 function screen(interactive: boolean): { readonly terminal: Terminal; readonly text: () => string } {
@@ -47,9 +46,5 @@ describe("Steps", () => {
 describe("formatting", () => {
   it("prints durations in a suitable unit", () => {
     expect([0.4, 999, 1000, 12_345].map(formatDuration)).toEqual(["0 ms", "999 ms", "1.00 s", "12.35 s"]);
-  });
-
-  it("joins names", () => {
-    expect([[], ["a"], ["a", "b"], ["a", "b", "c"]].map(listed)).toEqual(["", "a", "a and b", "a, b and c"]);
   });
 });

@@ -55,9 +55,12 @@ export class NodeProcess {
       0o600,
     );
     try {
-      const shell = background && existsSync(SHELL) ? [SHELL, "-c", 'ulimit -c 0 && exec "$@"', SHELL] : [];
-      const [program = "", ...args] = [...shell, process.execPath, launcher, "server", `-config=${plan.configFile}`];
-      const child = spawn(program, args, {
+      const args = [launcher, "server", `-config=${plan.configFile}`];
+      const limited =
+        background && existsSync(SHELL)
+          ? ["-c", 'ulimit -c 0 && exec "$@"', SHELL, process.execPath, ...args]
+          : undefined;
+      const child = spawn(limited ? SHELL : process.execPath, limited ?? args, {
         env: { ...cleanEnvironment(), ...(joinToken === undefined ? {} : { STRONGROOM_JOIN_TOKEN: joinToken }) },
         stdio: ["ignore", log, log],
         ...(background && { detached: true, ...background.owner }),

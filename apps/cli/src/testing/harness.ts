@@ -26,7 +26,7 @@ export interface RunOptions {
   readonly inputIsTerminal?: boolean;
   readonly outputIsFile?: boolean;
   /** Input at a hidden prompt. */
-  readonly typed?: string | ((question: string) => string);
+  readonly typed?: string | ((question: string) => string | Promise<string>);
   /** Input at a visible prompt. Without it, standard input is no terminal. */
   readonly answer?: string;
   readonly interactive?: boolean;
