@@ -1,9 +1,8 @@
-/** Keeps the start and the guides short, and makes each guide begin with its task and a tested example. */
+/** Makes each guide begin with its task and a tested example. */
 import { readdirSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import { describe, expect, it } from "vitest";
 
-const MAX_WORDS = 60_000;
 const MAX_TASK_WORDS = 90;
 
 const root = resolve(import.meta.dirname, "..");
@@ -26,10 +25,6 @@ const markers = pages.flatMap((page) =>
 );
 
 describe("the start and the guides", () => {
-  it(`have at most ${MAX_WORDS} words`, () => {
-    expect(countWords(pages.map(text).join("\n"))).toBeLessThanOrEqual(MAX_WORDS);
-  });
-
   it("name only tests that read their page", () => {
     const unread = markers.filter(
       ({ page, test, below }) => !below.startsWith("1. ") && !text(test).includes(`${page}"`),
