@@ -241,7 +241,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     await policy(APP + rule("kv/b", "read"));
     const { code, gaps } = await move();
     expect(code).toBe(3);
-    expect(gaps.map(({ mount, what }) => `${mount} ${what}`)).toEqual(
+    expect(gaps.map(({ mount, what }) => [mount, what].join(" "))).toEqual(
       expect.arrayContaining(
         ["auth/approle/ secret IDs", "auth/approle/ tokens", "auth/token/ tokens"].map((each) => namespace + each),
       ),

@@ -6,7 +6,7 @@ import { refused } from "@strongroom/logical";
 import type { Entity } from "../identity/entity.ts";
 import type { MovedKind, MoveScope } from "./moved-kind.ts";
 
-export interface OldAliases {
+interface OldAliases {
   readonly entityId: string;
   /** The metadata by the accessor of each alias's mount. */
   readonly metadata: ReadonlyMap<string, Readonly<Record<string, string>>>;

@@ -6,7 +6,7 @@ import { namespaceOf, ownedBy, ownerId } from "../common/namespace.ts";
 import { cubbyholeScope } from "../token/token-keys.ts";
 import type { MovedKind, MoveScope } from "./moved-kind.ts";
 
-export interface OldValue {
+interface OldValue {
   /** The name of its token in the ledger. */
   readonly token: string;
   readonly path: string;

@@ -2,7 +2,7 @@
 import { type CredentialHandle, refused, type VaultSecretId } from "@strongroom/logical";
 import { enabledMount, type MovedKind, mountOf } from "./moved-kind.ts";
 
-export interface OldSecretId extends VaultSecretId {
+interface OldSecretId extends VaultSecretId {
   /** The path of the auth method, such as `auth/approle/`. */
   readonly mount: string;
 }

@@ -58,13 +58,13 @@ export const MOVED_USERS: MovedLeaseHooks = {
     const name = data.required("role");
     const stored = ROLES.read(storage, name);
     const connection = data.text("db_name") || (stored?.connection ?? data.required("db_name"));
-    const { databaseOf } = driverOf(requireConnection(storage, connection).plugin);
+    const driver = driverOf(requireConnection(storage, connection).plugin);
     const role = stored?.connection === connection ? stored : undefined;
     const user: LeasedUser = {
       role: name,
       username: data.required("username"),
       connection,
-      ...(role && databaseOf && { database: databaseOf(role.creation) }),
+      ...(role && driver.databaseOf && { database: driver.databaseOf(role.creation) }),
       revocation: role?.revocation ?? data.texts("revocation_statements"),
       renewal: role?.renewal ?? [],
     };

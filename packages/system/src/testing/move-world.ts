@@ -7,7 +7,7 @@ import { TokenWorld } from "./token-world.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
-export interface MoveAnswer {
+interface MoveAnswer {
   readonly ended: readonly string[];
   readonly refused: Readonly<Record<string, string>>;
 }

@@ -39,7 +39,7 @@ export interface OldToken {
 }
 
 /** The members of an item of `sys/move/tokens` that depend on no other object. */
-export interface TokenBody extends Body {
+interface TokenBody extends Body {
   readonly issue_time: number;
   readonly expire_time: number;
   readonly explicit_max_ttl: number;
