@@ -46,9 +46,9 @@ export function readLeases(context: CarryContext, ledger: Ledger, mounts: MountF
         ledger.keep(name);
         if (state === "failed") context.tally(mount).gap(WHAT, mount.path, "their mount did not arrive");
       } else {
-        const lease = { name, id, mount, read: () => (rows.get(id) as Row).json() };
+        const lease = { name, id, mount, read: () => (rows.get(id) as Row).roundedJson() };
         try {
-          const entry = row.json();
+          const entry = row.roundedJson();
           const account = mount.type.endsWith("ldap") ? internalOf(entry).text("service_account_name") : "";
           const issueMs = leaseTimes(entry).issue_time;
           if (dataOf(mount, entry) === undefined) spent(lease);
@@ -131,10 +131,10 @@ function dataOf({ type, rows }: SnapshotMount, lease: StoredJson): Body | undefi
   if (type === "ssh") {
     const salted = (rows.get("salt")?.text() ?? "") + internal.text("otp");
     const otp = rows.get(`otp/${createHash("sha256").update(salted).digest("hex")}`);
-    return otp && { ...otp.json().body, ...internal.body };
+    return otp && { ...otp.roundedJson().body, ...internal.body };
   }
   const account = type.endsWith("ldap") ? internal.text("service_account_name") : "";
-  return account !== "" && rows.get(`checkout/${account}`)?.json().flag("is_available") !== false
+  return account !== "" && rows.get(`checkout/${account}`)?.roundedJson().flag("is_available") !== false
     ? undefined
     : internal.body;
 }

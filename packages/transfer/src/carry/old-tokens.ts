@@ -81,7 +81,7 @@ function parse(
   store: SnapshotMount,
   row: Row,
 ): { readonly id: string; readonly token: OldToken; readonly body: TokenBody } {
-  const entry = row.json();
+  const entry = row.roundedJson();
   const [id, accessor, path, policies] = [
     entry.text("id"),
     entry.text("accessor"),
@@ -139,5 +139,5 @@ function parse(
 
 function leaseOf({ rows, id }: SnapshotNamespace, path: string, hash: string): StoredJson | undefined {
   const name = ["sys/expire/id", ...path.split("/").filter((segment) => segment !== ""), hash].join("/");
-  return (rows.get(id === "root" ? name : `${name}.${id}`) ?? rows.get(name))?.json();
+  return (rows.get(id === "root" ? name : `${name}.${id}`) ?? rows.get(name))?.roundedJson();
 }

@@ -73,7 +73,7 @@ async function carryMount(
 }
 
 function roleOf(mount: SnapshotMount, row: Row): OldRole {
-  const role = row.json();
+  const role = row.roundedJson();
   const key = role.text("hmac_key");
   const folder = `${role.text("secret_id_prefix") || FOLDERS[0]}${createHmac("sha256", key).update(row.path).digest("hex")}/`;
   return {
@@ -92,7 +92,7 @@ async function objectionTo(context: CarryContext, { roleId, path }: OldRole, ite
 }
 
 function bodyOf(mount: SnapshotMount, { name, key }: OldRole, row: Row) {
-  const entry = row.json();
+  const entry = row.roundedJson();
   return {
     mount: mount.path.slice(mount.namespace.path.length),
     role: name,

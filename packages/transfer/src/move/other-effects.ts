@@ -110,7 +110,7 @@ function setsOfTokens({ snapshot }: Pick<Ends, "snapshot">): readonly (readonly 
     for (const row of rows.folder("id/").all()) {
       try {
         const paths = row
-          .json()
+          .roundedJson()
           .texts("policies")
           .map((name) => policyPath(namespace.path, name));
         sets.set(paths.join(), paths);

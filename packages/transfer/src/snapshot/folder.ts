@@ -25,6 +25,11 @@ export class Row {
     return StoredJson.parse(decompress(this.bytes()).toString());
   }
 
+  /** Works like `json`, but rounds numbers beyond 2^53. It is several times as fast for a row with a timestamp. */
+  roundedJson(): StoredJson {
+    return StoredJson.parse(decompress(this.bytes()).toString(), JSON.parse);
+  }
+
   message(): Message {
     return new Message(this.bytes());
   }

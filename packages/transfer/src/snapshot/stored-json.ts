@@ -17,10 +17,10 @@ export class StoredJson {
   }
 
   /** Throws `RowError`, which unlike the parser's own error quotes nothing of the text. */
-  static parse(text: string): StoredJson {
+  static parse(text: string, parser: (text: string) => unknown = parseExactly): StoredJson {
     let value: unknown;
     try {
-      value = parseExactly(text);
+      value = parser(text);
     } catch {
       throw new RowError("it is no JSON");
     }
