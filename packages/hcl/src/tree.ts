@@ -1,5 +1,5 @@
 /** The common syntax tree of HCL and JSON texts. */
-import { StrongroomError } from "@strongroom/runtime";
+import { StrongroomError } from "@strongroom/runtime/errors";
 
 /** Both start at 1, counted in lines and UTF-16 units. */
 export interface Position {

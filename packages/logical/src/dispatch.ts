@@ -12,7 +12,7 @@ import { type FieldSchema, Fields, type FieldType, type FieldTypes } from "./fie
 import { schemaOf } from "./field-meaning.ts";
 import { checkTexts } from "./field-size.ts";
 import { IgnoredInput, nameList } from "./ignored-input.ts";
-import { type NamedMatch, type Normalizer, normalizerOf } from "./names.ts";
+import { type NamedMatch, normalizerOf } from "./names.ts";
 import type { Operation } from "./operation.ts";
 import { impossiblePolicyNames } from "./policy-name.ts";
 import { type ReadBackCall, withReadBack } from "./read-back.ts";
@@ -20,6 +20,7 @@ import type { LogicalRequest, RequestContext } from "./request.ts";
 import { type LogicalResponse, withWarnings } from "./response.ts";
 import type { RouteMatch } from "./router.ts";
 import { isScan } from "./scan.ts";
+import type { Normalizer } from "./spelling.ts";
 
 /**
  * Turns an `update` into a `create` if the existence check of the matched path finds nothing. Returns any other

@@ -130,8 +130,8 @@ export {
   type VaultLogin,
   type VaultSecretId,
 } from "./moved.ts";
-export type { NamedMatch, Normalizer, Spelling } from "./names.ts";
-export { BySpelling, lowerCase, respelled, spellingBelow, withoutIgnored } from "./names.ts";
+export type { NamedMatch } from "./names.ts";
+export { lowerCase, withoutIgnored } from "./names.ts";
 export { objectFields } from "./object-fields.ts";
 export type { Operation } from "./operation.ts";
 export { OPERATIONS } from "./operation.ts";
@@ -197,6 +197,7 @@ export { listPath, PAGE_FIELDS, pageOf } from "./rows/list-path.ts";
 export { NamedRows } from "./rows/named-rows.ts";
 export { SingleRow } from "./rows/single-row.ts";
 export { isScan, scanNames } from "./scan.ts";
+export { BySpelling, type Normalizer, respelled, type Spelling, spellingBelow } from "./spelling.ts";
 export type {
   AuditedStep,
   DelegatedWork,

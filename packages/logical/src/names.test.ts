@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { lowerCase, NamedRouter, respelled } from "./names.ts";
+import { lowerCase, NamedRouter } from "./names.ts";
+import { respelled } from "./spelling.ts";
 
 const router = new NamedRouter([
   { pattern: "users/:name/keys/:key", names: { name: lowerCase } },

@@ -1,7 +1,7 @@
 /** The conditions that a rule puts on what it grants, and whether another rule keeps them. */
 import { isDeepStrictEqual } from "node:util";
 import { gateOf } from "./gate.ts";
-import { LIST_FILTER_KEY } from "./list-filter.ts";
+import { LIST_FILTER_KEY } from "./list-filter-key.ts";
 import type { MergedRule } from "./merged-rule.ts";
 import { ANY } from "./parameter-values.ts";
 import type { Capability, Factor, ParameterValue, PathRule } from "./policy.ts";

@@ -1,7 +1,7 @@
 /** Errors in the text of a policy, and in a set of policies. */
 
 import type { Position } from "@strongroom/hcl";
-import { StrongroomError } from "@strongroom/runtime";
+import { StrongroomError } from "@strongroom/runtime/errors";
 
 /** The text is not a valid policy. The message begins with the position; `problem` is the message without it. */
 export class PolicyParseError extends StrongroomError {

@@ -1,6 +1,6 @@
 /** Reads the values in the text of a policy. The functions throw `PolicyParseError` for a value of another type. */
 import type { HclEntry, HclNode, HclObject, Position } from "@strongroom/hcl";
-import { parseDuration } from "@strongroom/logical";
+import { parseDuration } from "@strongroom/runtime/duration";
 import { PolicyParseError } from "./errors.ts";
 
 export function objectsOf(node: HclNode, wanted: string): readonly HclObject[] {

@@ -22,7 +22,7 @@ export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
 export { describeFactors, gateOf, includesGate, joinedGate } from "./gate.ts";
 export { grantsNoMore, replacementGrantsNoMore } from "./grants-no-more.ts";
-export { LIST_FILTER_KEY } from "./list-filter.ts";
+export { LIST_FILTER_KEY } from "./list-filter-key.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";

@@ -9,8 +9,7 @@ import {
   type Template,
   TemplateError,
 } from "@strongroom/template";
-
-export const LIST_FILTER_KEY = "list_scan_response_keys_filter_path";
+import { LIST_FILTER_KEY } from "./list-filter-key.ts";
 
 const MAX_LENGTH = 1024;
 /** A list renders the template once for each key. */

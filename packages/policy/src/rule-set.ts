@@ -1,5 +1,5 @@
 /** Merged rules with their index: finds the rules that decide about a path. */
-import { BySpelling, respelled, type Spelling } from "@strongroom/logical";
+import { BySpelling, respelled, type Spelling } from "@strongroom/logical/spelling";
 import type { AclOperation } from "./decision.ts";
 import { MergedRule } from "./merged-rule.ts";
 import { PatternIndex } from "./pattern-index.ts";
