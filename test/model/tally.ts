@@ -20,6 +20,10 @@ const CASES = [
   "the approvals webhook is notified",
   "an invitation is accepted",
   "an invitation ends with its inviter's authority",
+  "a share gives access",
+  "a share is refused under a deny",
+  "a share ends by itself",
+  "a folder's switch gates a write",
 ] as const;
 
 export class Tally {

@@ -21,6 +21,7 @@ import { POLICY_STEPS } from "./policies.ts";
 import { READ_STEPS, WRITE } from "./reads.ts";
 import { REFERENCE_STEPS } from "./references.ts";
 import { SECRET_ID_STEPS } from "./secret-ids.ts";
+import { SHARING_STEPS } from "./sharing.ts";
 import { SNAPSHOT_STEPS } from "./snapshots.ts";
 import { LINK_STEPS, STANDING_STEPS, WEBHOOK_STEPS } from "./standing.ts";
 import type { StepKind } from "./step.ts";
@@ -64,8 +65,12 @@ const THEMES: Readonly<Record<string, readonly Group[]>> = {
   leavers: [OFFBOARDING_STEPS, SECRET_ID_STEPS, CREATION_STEPS, ...DELEGATIONS, WRAPPING_STEPS, NOTICE_STEPS],
 };
 
-/** Consecutive seeds take the themes in turn. */
+/** It has no guests and is no guest: the model knows one group with timed members, and each timed share is another. */
+const SHARING: readonly Group[] = [SHARING_STEPS, POLICY_STEPS, PEOPLE_STEPS, READ_STEPS, COPY_STEPS, WATCH_STEPS];
+
+/** Consecutive seeds take the themes in turn. Those that end in 5 share folders. */
 export function mixOf(seed: number): Mix {
+  if (seed % 10 === 5) return { theme: SHARING, groups: SHARING, kinds: [...ALWAYS, ...SHARING.flat()] };
   const random = new SeededRandom(seed);
   const themes = Object.values(THEMES);
   const inviting = seed % 10 === 8 ? INVITING[Math.floor(seed / 10) % INVITING.length] : undefined;

@@ -29,7 +29,7 @@ export const GENEROUS: Grants = { "secret/data/*": "all", "secret/metadata/*": "
 /** Shorter than the step `wait`, so that the policy ends within the next one. */
 const TTL_SECONDS = 20;
 
-const PATTERN = fc.constantFrom(
+export const PATTERN = fc.constantFrom(
   ...["*", "app/*", "app/db", "app/deep/*", "misc/*"].map((each) => `secret/data/${each}`),
   ...["*", "app/*", "app/deep/*"].map((each) => `secret/metadata/${each}`),
   "plain/*",

@@ -1,7 +1,7 @@
 /**
  * The state in which a run begins: users who may do nearly everything, their tokens and some secrets. If the run has steps
  * for them, there is also a snapshot, a webhook, a link and a reference. In a run about timed access, only members may
- * hand access on. A run about gates begins with one that no client has yet.
+ * hand access on. A run about gates begins with one that no client has yet. In one about sharing, users begin with little.
  */
 
 import { present } from "@strongroom/runtime";
@@ -19,6 +19,7 @@ import { GENEROUS, writePolicy } from "./policies.ts";
 import { writeTools } from "./powers.ts";
 import { writePlain, writeSecret } from "./reads.ts";
 import { REFERENCE_STEPS, writeReference } from "./references.ts";
+import { SHARING_STEPS } from "./sharing.ts";
 import { loadSnapshot, SNAPSHOT_STEPS } from "./snapshots.ts";
 import { LINK_STEPS, WEBHOOK_STEPS, writeLink, writeWebhook } from "./standing.ts";
 import { KEYS, USERS } from "./step.ts";
@@ -56,6 +57,7 @@ export async function setUp(world: World, { theme, groups }: Mix): Promise<void>
   // The reference has taken a value, which the first step must not make look forbidden.
   await world.judge();
   if (theme.includes(MEMBERSHIP_STEPS)) await writeTools(world, []);
+  if (theme.includes(SHARING_STEPS)) await writePolicy(world, "p1", { "plain/*": "all", "secret/data/misc/*": "deny" });
   if (theme.includes(APPROVAL_STEPS)) await writePolicy(world, "p2", { ...GENEROUS, "secret/data/*": "gated" });
 }
 

@@ -151,7 +151,8 @@ describe("a command", () => {
       harness.routes = { [request.replace(/\?.*/, "")]: [200, { data: {} }] };
       const { code, err } = await harness.run(line.split(" "), { environment: { VAULT_TOKEN: "t" } });
       expect([code, err]).toEqual([0, ""]);
-      const [seen] = harness.seen;
+      // A command that changes a mount first asks whether it is a KV engine, whose shares must follow.
+      const seen = harness.seen.find(({ url }) => !url.startsWith("/v1/sys/internal/ui/mounts/"));
       expect(`${seen?.method} ${seen?.url}`).toBe(request);
       expect(seen?.body === "" ? undefined : JSON.parse(seen?.body ?? "null")).toEqual(body);
     });

@@ -20,6 +20,8 @@ export interface Call {
   readonly exact?: boolean;
   /** Lets a gate hold the call for approval, with this reason. Otherwise a gate refuses it. */
   readonly approvalReason?: string;
+  /** Asks for a wrapped response that lasts this long. */
+  readonly wrapTtl?: string;
   readonly signal?: AbortSignal;
 }
 
@@ -90,6 +92,7 @@ export async function request<T = Envelope<unknown>>(call: Call): Promise<T> {
       : { "strongroom-reason": encodeURIComponent(approvalReason.toWellFormed()) }),
     ...(token !== "" && { "x-vault-token": token }),
     ...(namespace !== "" && { "x-vault-namespace": namespace }),
+    ...(call.wrapTtl !== undefined && { "x-vault-wrap-ttl": call.wrapTtl }),
     ...(body && { "content-type": operation === "patch" ? "application/merge-patch+json" : "application/json" }),
   });
   let response: Response;

@@ -261,8 +261,11 @@ export function mountMoveCommand(kind: Kind): Command {
     async run(context, { flags, positional }) {
       const prefix = kind.group === "auth" ? "auth/" : "";
       const [from = "", to = ""] = positional.map((path) => `${prefix}${trimmed(path).replace(/^auth\//, "")}/`);
-      const api = new ServerApi(connectionFrom(context, flags));
-      await api.call({ method: "POST", path: "sys/remount", body: JSON.stringify({ from, to }) });
+      const connection = connectionFrom(context, flags);
+      const remount = (): Promise<unknown> =>
+        new ServerApi(connection).call({ method: "POST", path: "sys/remount", body: JSON.stringify({ from, to }) });
+      if (kind.group === "auth") await remount();
+      else await (await import("./shared-folder.ts")).withShares(context, connection, { from, to }, remount);
       context.terminal.out(`Success! Moved ${from} to ${to}\n`);
       return EXIT.ok;
     },

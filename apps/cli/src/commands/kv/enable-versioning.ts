@@ -4,10 +4,11 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
+import { withShares } from "../common/shared-folder.ts";
 
 export const kvEnableVersioning: Command = defineCommand({
   usage: "[options] MOUNT",
-  description: `Turns a KV mount into one with versioned secrets. This cannot be undone. Existing data becomes version 1 of each secret. From then on policies must use the paths of KV version 2, such as data/ and metadata/.
+  description: `Turns a KV mount into one with versioned secrets. This cannot be undone. Existing data becomes version 1 of each secret. From then on policies must use the paths of KV version 2, such as data/ and metadata/. The command adapts those of shared folders.
 
   strongroom kv enable-versioning team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
@@ -16,11 +17,10 @@ export const kvEnableVersioning: Command = defineCommand({
     const format = formatFrom(context, flags.format);
     const mount = trimAround(positional[0] ?? "", "/");
     const body = JSON.stringify({ options: { version: "2" } });
-    await new ServerApi(connectionFrom(context, flags)).call({
-      method: "POST",
-      path: `sys/mounts/${mount}/tune`,
-      body,
-    });
+    const connection = connectionFrom(context, flags);
+    await withShares(context, connection, { from: `${mount}/`, to: `${mount}/` }, () =>
+      new ServerApi(connection).call({ method: "POST", path: `sys/mounts/${mount}/tune`, body }),
+    );
     return printDone(context, format, `Success! Tuned the secrets engine at: ${mount}/`);
   },
 });

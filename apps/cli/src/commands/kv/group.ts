@@ -71,6 +71,10 @@ export const KV_COMMANDS: Commands = {
     summary: "Change some keys of a secret",
     load: async () => (await import("./patch.ts")).kvPatch,
   },
+  "kv protect": {
+    summary: "Require approval for changes in a folder",
+    load: async () => (await import("./protect.ts")).kvProtect,
+  },
   "kv put": {
     summary: "Write a new version of a secret",
     load: async () => (await import("./put.ts")).kvPut,
@@ -115,9 +119,21 @@ export const KV_COMMANDS: Commands = {
     summary: "Find secrets by name",
     load: async () => (await import("./search.ts")).kvSearch,
   },
+  "kv share": {
+    summary: "Share a folder, or list who has access",
+    load: async () => (await import("./share.ts")).kvShare,
+  },
   "kv undelete": {
     summary: "Restore deleted versions",
     load: async () => (await import("./undelete.ts")).kvUndelete,
+  },
+  "kv unprotect": {
+    summary: "Stop requiring approval in a folder",
+    load: async () => (await import("./protect.ts")).kvUnprotect,
+  },
+  "kv unshare": {
+    summary: "Take a share back",
+    load: async () => (await import("./unshare.ts")).kvUnshare,
   },
   "kv watch": {
     summary: "Print changes of secrets as they happen",

@@ -8,9 +8,10 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, fullPath, type KvPath, kvPath, MOUNT_FLAG, namespaceOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { print } from "../../output/output.ts";
+import { print, printDone } from "../../output/output.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { copyThroughClient, lacksCopies } from "./client-copy.ts";
+import { prepareShares, SHARES_FLAG } from "./moved-shares.ts";
 
 const TOO_LARGE = 413;
 const WORDS = { copy: ["Copies", "copied"], move: ["Moves", "moved"] } as const;
@@ -19,7 +20,7 @@ export function kvTransferCommand(kind: "copy" | "move"): Command {
   const [verb, done] = WORDS[kind];
   return defineCommand({
     usage: "[options] SOURCE DESTINATION",
-    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : ""}
+    description: `${verb} a secret, or a folder if SOURCE ends in "/", with all versions and metadata, also to another KV engine with versions in the same namespace. The server does this in one atomic request, and the values do not leave it. A DESTINATION that ends in "/" is a folder. No secret is replaced.${kind === "copy" ? " Vault and OpenBao cannot do this, so there the command reads and writes each version itself." : " The shares and approvers of a folder go along, and a move that would shed a gate is refused."}
 
 The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ of the destination${kind === "move" ? ', and "delete" on metadata/ of the source' : ""}. A folder needs these for each secret, and "list". Deleted versions need "update" on undelete/ of the source. A token that may not read the source needs "sudo" on ${kind}/SOURCE; grant that only where you would grant "read".
 
@@ -29,6 +30,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       ...CONNECTION_FLAGS,
       ...FORMAT_FLAG,
       ...MOUNT_FLAG,
+      ...(kind === "move" && SHARES_FLAG),
       "one-by-one": {
         kind: "switch",
         help: `Use a request for each ${BATCH_WRITES} secrets, for a folder that is too large for one. If the command is interrupted, repeat it to continue.`,
@@ -55,6 +57,16 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       if (inSteps && `${fullPath(destination, flags.mount)}/`.startsWith(from.mount + from.name)) {
         throw new LocalError("DESTINATION is inside the folder SOURCE. Choose a folder outside it.");
       }
+      const choice = (flags as { readonly shares?: string }).shares;
+      const moving = {
+        source: from.mount + from.name,
+        destination: fullPath(destination + name, flags.mount),
+        isFolder: recursive,
+        choice,
+      };
+      const moveShares = kind === "move" ? await prepareShares(context, connection, moving) : undefined;
+      if (choice === "only")
+        return printDone(context, format, (await moveShares?.())?.trimEnd() || "There is no share to move.");
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
       const atServer = inSteps
         ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, skipExisting)
@@ -70,9 +82,10 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const { secrets = 0, skipped = 0 } = (body.data ?? {}) as Partial<Counts>;
       const left =
         skipped === 0 ? "" : ` ${skipped} existed at the destination and ${skipped === 1 ? "was" : "were"} left out.`;
+      const shares = (await moveShares?.()) ?? "";
       return print(context, format, {
         body,
-        table: () => `Success! ${secrets} ${secrets === 1 ? "secret was" : "secrets were"} ${done}.${left}\n`,
+        table: () => `Success! ${secrets} ${secrets === 1 ? "secret was" : "secrets were"} ${done}.${left}\n${shares}`,
       });
     },
   });

@@ -13,6 +13,7 @@ import { FilterInput } from "./filter-input.tsx";
 import { useNames } from "./names.ts";
 import { OpenPath } from "./open-path.tsx";
 import { Report } from "./report.tsx";
+import { ShareButton } from "./sharing/button.tsx";
 import { apiPath, commandFor, type Entry, hrefOf, isCubbyhole, useMayOn } from "./store.ts";
 import { TransferButton } from "./transfer-dialog.tsx";
 import { Tree } from "./tree.tsx";
@@ -28,6 +29,7 @@ export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
           Compare
         </Link>
       )}
+      <ShareButton entry={entry} />
       <TransferButton source={entry} />
       {pathsBelow(data, "create").includes("") && (
         <>

@@ -15,6 +15,8 @@ import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import { keepsVersions, mayWithin, type Transfer, type TransferKind, transfer } from "./transfer.ts";
 import { readConfig } from "./write-effects.tsx";
 
+const SHARES = { "": "Do not move", take: "Move anyway, and take them along", leave: "Move anyway, and leave them" };
+
 /** Offers to copy or move a secret or a folder, if the token can do that. */
 export function TransferButton({ source }: { readonly source: Entry }): ReactNode {
   const [isOpen, setOpen] = useState(false);
@@ -61,6 +63,9 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const [name, setName] = useState(source.name);
   const [skipsExisting, setSkipsExisting] = useState(false);
   const [wasRefused, setRefused] = useState(false);
+  // The destination for which the user has been shown what a move sheds, and the user's choice about that.
+  const [obstructed, setObstructed] = useState<string>();
+  const [shares, setShares] = useState<keyof typeof SHARES>("");
   const isFolder = source.path.endsWith("/");
   const mount = mounts.find(({ path }) => path === mountPath) ?? mounts[0] ?? source.mount;
   // As with `cp`, a secret keeps its name in a destination that ends in a slash.
@@ -70,8 +75,20 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const isWhole = !wasRefused && keepsVersions({ kind, source, target }, rules);
   const asked = { kind, source, target, skipsExisting, isWhole };
   const verb = kind === "copy" ? "Copy" : "Move";
+  const seesPolicies = rules.may("sys/policies/detailed/acl/", "list");
+  const isObstructed = kind === "move" && obstructed === target.path;
+  const choice = isObstructed ? shares : "";
   const run = async (): Promise<void> => {
     if (!mayWithin(rules, target, "data", "create")) throw new Error(`Your token may not create ${target.path}.`);
+    const moving =
+      kind === "move" && seesPolicies
+        ? await (await import("./sharing/moved-shares.ts")).prepareShares(source, target)
+        : undefined;
+    if (moving?.obstacles.length && choice === "") {
+      setObstructed(target.path);
+      setShares("");
+      throw new Error(`${moving.obstacles.join(" ")} Nothing was moved.`);
+    }
     const { count, warnings } = await transfer(asked, rules).catch((error: unknown) => {
       // Only the node's answer tells a token without known rules which way it may take.
       if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
@@ -79,10 +96,20 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       throw new Error(`Your token may not ${kind} all versions. Confirm again to ${kind} only the newest values.`);
     });
     const what = isFolder ? counted(count, "secret") : "the secret";
-    report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, warnings);
+    report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, [
+      ...warnings,
+      ...((await moving?.finish(choice !== "leave")) ?? []),
+    ]);
     goTo(hrefOf(target.path));
   };
-  const command = ["kv", kind, ...(skipsExisting ? ["-skip-existing"] : []), source.path, target.path];
+  const command = [
+    "kv",
+    kind,
+    ...(skipsExisting ? ["-skip-existing"] : []),
+    ...(choice ? [`-shares=${choice}`] : []),
+    source.path,
+    target.path,
+  ];
   return (
     <ActionDialog
       verb={`${verb} ${isFolder ? "folder" : "secret"}`}
@@ -111,6 +138,16 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
           <p key={text}>{text}</p>
         ))}
       </Notice>
+      {kind === "move" && isFolder && (
+        <p className="muted small">
+          {seesPolicies
+            ? "The folder's shares and approvers go along, unless the move has to wait for an approval."
+            : "Your token may not read policies. If the folder is shared or needs approval, that does not move along."}
+        </p>
+      )}
+      {isObstructed && (
+        <SelectField label="Shares and approvers" value={shares} options={SHARES} onChange={setShares} />
+      )}
       {target.hasVersions && <Losses {...asked} />}
     </ActionDialog>
   );

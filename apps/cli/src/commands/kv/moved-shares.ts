@@ -1,0 +1,69 @@
+/** What `kv move` does about the shares and the approvers of a folder. */
+import { type Move, moveShares, planMove } from "@strongroom/sharing";
+import { LocalError } from "../../errors.ts";
+import type { Connection } from "../../http/connection.ts";
+import type { Context } from "../../input/context.ts";
+import { explained, folderIfAny, linesOf, warn } from "../common/shared-folder.ts";
+
+export const SHARES_FLAG = {
+  shares: {
+    kind: "string",
+    value: "CHOICE",
+    values: ["take", "leave", "only"],
+    help: "Go on although a gate or a share is in the way: take the folder's shares and approvers along, or leave them. With only, they follow secrets that have moved already.",
+  },
+} as const;
+
+interface Moving {
+  /** Both paths have their mounts. */
+  readonly source: string;
+  readonly destination: string;
+  readonly isFolder: boolean;
+  readonly choice: string | undefined;
+}
+
+/**
+ * Looks at a move before the secrets go, and returns the function that moves the shares after them. That returns a sentence
+ * for each. Throws `LocalError` if the move would shed a gate or a share without the operator's choice.
+ */
+export async function prepareShares(
+  context: Context,
+  connection: Connection,
+  moving: Moving,
+): Promise<() => Promise<string>> {
+  const { choice, isFolder } = moving;
+  if (choice !== undefined && !SHARES_FLAG.shares.values.some((value) => value === choice)) {
+    throw new LocalError(`Invalid -shares "${choice}": use one of ${SHARES_FLAG.shares.values.join(", ")}.`);
+  }
+  const nothing = async (): Promise<string> => "";
+  const source = await folderIfAny(connection, moving.source);
+  const destination = source && (await folderIfAny(connection, moving.destination));
+  if (source === undefined || destination === undefined) return nothing;
+  const [from, to] = [source.folder, destination.folder].map((each) =>
+    isFolder ? each : { ...each, path: each.path.slice(0, -1) },
+  );
+  const move = { from, to } as Move;
+  const { carried, obstacles, notes } = await explained(planMove(source.api, move));
+  if (choice === undefined && obstacles.length > 0) {
+    throw new LocalError(
+      linesOf([...obstacles, "Nothing was moved. To move anyway, give -shares=take or -shares=leave."]).trimEnd(),
+    );
+  }
+  const left = choice === "leave" ? carried.map((share) => `The share with ${share} stays behind.`) : [];
+  const held = connection.approval && !connection.approval.waits && carried.length > 0 && choice !== "leave";
+  warn(context, [
+    ...obstacles,
+    ...notes,
+    ...left,
+    ...(held ? ["If this move is held, repeat it with -shares=only after it has run."] : []),
+  ]);
+  if (carried.length === 0 || choice === "leave") return nothing;
+  return async () => {
+    const outcome = await explained(moveShares(source.api, move)).catch((error: unknown) => {
+      warn(context, ["The secrets have moved, but not all of their shares. Repeat the command with -shares=only."]);
+      throw error;
+    });
+    warn(context, outcome.notes);
+    return linesOf(carried.map((share) => `Moved the share with ${share}.`));
+  };
+}

@@ -1,0 +1,47 @@
+/** The commands `kv protect` and `kv unprotect`. */
+import { accessTo, endApproval, requireApproval } from "@strongroom/sharing";
+import { type Command, defineCommand } from "../../command.ts";
+import { EXIT } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { MOUNT_FLAG } from "../../http/kv-path.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { print } from "../../output/output.ts";
+import { exitCodeOf } from "../../output/verdict.ts";
+import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
+import { approvalLines } from "./share.ts";
+
+export const kvProtect: Command = switchCommand(true);
+export const kvUnprotect: Command = switchCommand(false);
+
+function switchCommand(isOn: boolean): Command {
+  return defineCommand({
+    usage: isOn ? "[options] FOLDER [APPROVER…]" : "[options] FOLDER",
+    description: isOn
+      ? `Requires approval for changes in a folder and its subfolders. The command writes a gate into the policies of the editors that \`kv share\` has made, and later shares get it too. It then names those who can still write without approval.
+
+One APPROVER must approve each change. Each is a person or a group, and together they replace the present approvers. The first approver is by default the caller.
+
+  strongroom kv protect secret/shop/prod
+  strongroom kv protect secret/shop/prod ann security`
+      : `Lets the editors of a folder change it without approval again. The approvals that other folders require stay.
+
+  strongroom kv unprotect secret/shop/prod`,
+    flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG, ...PLAN_FLAG },
+    positional: { min: 1, max: isOn ? 64 : 1 },
+    async run(context, { flags, positional: [path = "", ...approvers] }) {
+      const format = formatFrom(context, flags.format);
+      const { api, folder } = await openFolder(connectionFrom(context, flags), path, flags.mount);
+      const wish = { folder, approvers, plans: flags.plan };
+      const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));
+      const access = flags.plan ? undefined : await explained(accessTo(api, folder));
+      const { verdict } = access ?? {};
+      warn(context, [...outcome.notes, ...(verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons)]);
+      const success = `Success! ${folder.path} ${isOn ? "requires" : "itself does not require"} approval for changes.`;
+      const text = (): string =>
+        outcomeText(outcome, flags.plan, success) + linesOf(access ? approvalLines(access) : []);
+      const data = { ...outcome, approvers: access?.approvers, ungated: access?.ungated, verdict };
+      await print(context, format, { body: { data }, table: text });
+      return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
+    },
+  });
+}

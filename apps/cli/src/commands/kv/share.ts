@@ -1,0 +1,160 @@
+/** The command `kv share`. */
+import {
+  type Access,
+  accessTo,
+  METHODS,
+  type Method,
+  named,
+  type OtherAccess,
+  share,
+  shareWithApplication,
+} from "@strongroom/sharing";
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import { addressesOf, CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { MOUNT_FLAG } from "../../http/kv-path.ts";
+import { durationFlagMs } from "../../input/duration-flag.ts";
+import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { displayMember, print, table } from "../../output/output.ts";
+import { withoutControls } from "../../output/stream-output.ts";
+import { exitCodeOf } from "../../output/verdict.ts";
+import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
+
+const YEAR_MS = 366 * 86_400_000;
+const METHOD_NAMES: readonly string[] = Object.keys(METHODS);
+
+export const kvShare: Command = defineCommand({
+  usage: "[options] FOLDER [NAME viewer|editor]",
+  description: `Shares a folder with a person or a group, or with -app with an application. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
+
+The command writes an ordinary policy and a group, and can be repeated. It keeps a gate that holds the recipient, is refused under a deny, and takes no right away. If a person and a group have the same NAME, give person:NAME or group:NAME.
+
+  strongroom kv share secret/shop ann editor
+  strongroom kv share -for=8h secret/shop support viewer
+  strongroom kv share -app=token secret/shop web viewer
+  strongroom kv share -app=kubernetes -subject=shop/web secret/shop web viewer
+  strongroom kv share secret/shop`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    ...FIELD_FLAG,
+    ...MOUNT_FLAG,
+    ...PLAN_FLAG,
+    for: { kind: "string", value: "DURATION", help: "End the share after this time, such as 8h." },
+    app: {
+      kind: "string",
+      value: "METHOD",
+      values: METHOD_NAMES,
+      help: `Give the application NAME a credential, and print the line that starts it: ${METHOD_NAMES.join(", ")}.`,
+    },
+    subject: {
+      kind: "string",
+      value: "TEXT",
+      help: "Who may log in: NAMESPACE/ACCOUNT for kubernetes, REPOSITORY_ID[@BRANCH] for github, PROJECT_ID for gitlab.",
+    },
+    path: {
+      kind: "string",
+      value: "PATH",
+      help: "Path of the application's auth method.",
+      default: "the value of -app",
+    },
+    "copy-rights": {
+      kind: "switch",
+      help: "Keep the wider rights that a person does not have through a group, as a copy that outlives their policy.",
+    },
+  },
+  positional: { min: 1, max: 3 },
+  async run(context, { flags, positional: [path = "", name, role] }) {
+    const format = formatFrom(context, flags.format);
+    const { app: method, subject, plan: plans, field } = flags;
+    const isList = name === undefined && (flags.for ?? method) === undefined;
+    if (!isList && (name === undefined || (role !== "viewer" && role !== "editor"))) {
+      throw new LocalError("Give a name and a role: strongroom kv share FOLDER NAME viewer|editor");
+    }
+    if (method === undefined && (subject ?? flags.path) !== undefined)
+      throw new LocalError("-subject and -path need -app=METHOD.");
+    if (method !== undefined && !METHOD_NAMES.includes(method)) {
+      throw new LocalError(`Invalid -app "${method}": use one of ${METHOD_NAMES.join(", ")}.`);
+    }
+    const forMs =
+      flags.for === undefined ? undefined : durationFlagMs("for", flags.for, { minMs: 1000, maxMs: YEAR_MS });
+    const ttlSeconds = forMs && Math.floor(forMs / 1000);
+    const connection = connectionFrom(context, flags);
+    const { api, folder, namespace } = await openFolder(connection, path, flags.mount);
+    if (name === undefined) {
+      const access = await explained(accessTo(api, folder));
+      warn(context, access.notes);
+      await print(context, format, { body: { data: { ...access } }, table: () => accessText(access) }, field);
+      return exitCodeOf(access.verdict);
+    }
+    const wish = { folder, name, role: role === "editor" ? role : "viewer", ttlSeconds, plans } as const;
+    const success = (whom: string, seconds: number | undefined): string =>
+      `Success! Shared ${folder.path} with ${whom} as ${wish.role}${seconds ? ` for ${displayMember("ttl", seconds)}` : ""}.`;
+    if (method === undefined) {
+      const shared = await explained(share(api, { ...wish, copiesRights: flags["copy-rights"] }));
+      warn(context, shared.notes);
+      const text = (): string => outcomeText(shared, plans, success(named(shared.to), ttlSeconds));
+      return print(context, format, { body: { data: { ...shared } }, table: text }, field);
+    }
+    const environment = {
+      VAULT_ADDR: addressesOf(connection)
+        .map(({ href }) => href.replace(/\/$/, ""))
+        .join(","),
+      ...(namespace !== "" && { VAULT_NAMESPACE: namespace }),
+    };
+    const asked = { ...wish, method: method as Method, mount: flags.path, subject, environment };
+    const made = await explained(shareWithApplication(api, asked));
+    const { steps, notes, credential, command } = made;
+    warn(context, notes);
+    const once = Object.keys(credential).length > 0 ? " It contains the credential, and is shown only once" : "";
+    const start = plans
+      ? []
+      : ["", `This line starts a program with the secrets.${once}`.replace(/\.?$/, ":"), "", `  ${command}`];
+    const text = (): string =>
+      outcomeText(made, plans, success(`the application ${name}`, made.ttlSeconds)) + linesOf(start);
+    const data = { steps, notes, ...credential, command, ttl: made.ttlSeconds ?? 0 };
+    return print(context, format, { body: { data }, table: text }, field);
+  },
+});
+
+function accessText(access: Access): string {
+  const rows = [
+    ...access.shares.map(({ name, kind, role, folder, method, end }) => [
+      name,
+      method === undefined ? kind : `${kind} (${method})`,
+      role,
+      `share of ${folder}`,
+      { never: "", over: "ended" }[end] ?? end.replace(/\.\d+/, ""),
+    ]),
+    ...access.others.map(({ name, kind, reads, writes, policies }) => [
+      name,
+      kind,
+      [...(reads ? ["read"] : []), ...(writes ? ["write"] : [])].join(", "),
+      `policy ${policies.join(", ") || "root"}`,
+    ]),
+  ];
+  const list = table(
+    ["Name", "Kind", "Access", "Through", "Until"],
+    rows.map((row) => row.map(withoutControls)),
+  );
+  const { verdict } = access;
+  const doubts =
+    verdict.answer === "yes" ? [] : [`Unknown: the list may be incomplete, because ${verdict.reasons.join("; ")}.`];
+  const more = [...approvalLines(access), ...doubts];
+  return list + (more.length > 0 ? linesOf(["", ...more]) : "");
+}
+
+/** Names the approvers, and those who can write without them. */
+export function approvalLines({ approvers, ungated }: Access): readonly string[] {
+  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
+    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
+  );
+  if (ungated === undefined) return gates;
+  const lineOf = ({ kind, name, policies }: OtherAccess): string =>
+    `  ${kind} ${name}, through ${policies.join(", ") || "root"}`;
+  return [
+    ...gates,
+    ungated.length === 0 ? "Nobody can write without it." : "These can still write without it:",
+    ...ungated.map(lineOf),
+  ];
+}

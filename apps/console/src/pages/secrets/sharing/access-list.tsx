@@ -1,0 +1,136 @@
+/** Lists who has access to a folder, and takes a share back. */
+import {
+  type Access,
+  type Folder,
+  type ListedShare,
+  markDue,
+  named,
+  type OtherAccess,
+  type Reads,
+  readsBy,
+  type Unshared,
+  unshare,
+} from "@strongroom/sharing";
+import { type ReactNode, useState } from "react";
+import { useAction } from "../../../api/queries.ts";
+import { Button } from "../../../components/button.tsx";
+import { ActionDialog } from "../../../components/dialog.tsx";
+import { Failure, Notice } from "../../../components/states.tsx";
+import { Table } from "../../../components/table.tsx";
+import { Ago } from "../../../components/time.tsx";
+import { counted } from "../retention.ts";
+import { api } from "./api.ts";
+import { Lines, Result } from "./result.tsx";
+
+type Row = ListedShare | OtherAccess;
+
+interface Ended extends Unshared {
+  readonly reads: Reads;
+}
+
+export function AccessList({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
+  const [ending, setEnding] = useState<ListedShare>();
+  const [ended, setEnded] = useState<Ended>();
+  const { shares, others, notes, verdict } = access;
+  const doubts = verdict.answer === "yes" ? [] : [`The list may be incomplete: ${verdict.reasons.join("; ")}.`];
+  const end = async ({ kind, id }: ListedShare): Promise<void> => {
+    setEnded(undefined);
+    const result = await unshare(api, { folder, name: `${kind}:${id}` });
+    const reads = await readsBy(api, folder, result.from).catch(
+      (error: Error): Reads => ({ versions: new Map(), verdict: { answer: "unknown", reasons: [error.message] } }),
+    );
+    setEnded({ ...result, reads });
+  };
+  return (
+    <>
+      <Table<Row>
+        label="Who has access"
+        wraps
+        rows={[...shares, ...others]}
+        keyOf={(row) => ("policy" in row ? row.policy : `${row.kind} ${row.name}`)}
+        columns={{
+          Name: (row) => (
+            <>
+              {row.name} <span className="muted small">{row.kind}</span>
+            </>
+          ),
+          Access: accessOf,
+          Through: (row) =>
+            "policy" in row
+              ? row.folder === folder.path
+                ? "this folder"
+                : row.folder
+              : `policy ${row.policies.join(", ") || "root"}`,
+          Actions: (row) =>
+            "policy" in row &&
+            row.folder === folder.path && (
+              <Button look="quiet" aria-label={`End the access of ${row.name}`} onClick={() => setEnding(row)}>
+                End
+              </Button>
+            ),
+        }}
+      />
+      {notes.length + doubts.length > 0 && (
+        <Notice tone={doubts.length > 0 ? "warn" : "info"}>
+          <Lines lines={[...notes, ...doubts]} />
+        </Notice>
+      )}
+      {ending && (
+        <ActionDialog
+          verb="End access"
+          title={`End the access of ${named(ending)}`}
+          dangerous
+          command={["kv", "unshare", folder.path, `${ending.kind}:${ending.name}`]}
+          run={() => end(ending)}
+          onClose={() => setEnding(undefined)}
+        >
+          <p>
+            The share of {folder.path} ends at once.
+            {ending.kind === "application" && " The application's credentials stop working for good."}
+          </p>
+        </ActionDialog>
+      )}
+      {ended && !ending && <EndResult folder={folder} ended={ended} />}
+    </>
+  );
+}
+
+function accessOf(row: Row): ReactNode {
+  if (!("policy" in row)) return [row.reads && "read", row.writes && "write"].filter(Boolean).join(", ");
+  if (row.end === "never" || row.end === "over") return row.end === "over" ? `${row.role}, ended` : row.role;
+  return (
+    <>
+      {row.role}, ends <Ago time={row.end} />
+    </>
+  );
+}
+
+function EndResult({ folder, ended }: { readonly folder: Folder; readonly ended: Ended }): ReactNode {
+  const { from, notes, verdict, reads } = ended;
+  const marking = useAction(() => markDue(api, folder, reads));
+  const ways = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
+  const lead = verdict?.answer === "no" ? "Another way remains" : "It is unknown whether another way remains";
+  const unknown =
+    reads.verdict.answer === "yes" ? [] : [`Not all reads are known: ${reads.verdict.reasons.join("; ")}.`];
+  return (
+    <Result
+      text={`Ended the access of ${named(from)}.${ways.length === 0 ? " No other way to the folder remains." : ""}`}
+      notes={[...notes, ...ways.map((way) => `${lead}: ${way}.`), ...unknown]}
+    >
+      {reads.versions.size > 0 && (
+        <>
+          <p>
+            Read by {named(from)}: {[...reads.versions.keys()].join(", ")}
+          </p>
+          <div>
+            <Button busy={marking.isPending} onClick={() => marking.mutate()}>
+              Mark as due
+            </Button>
+          </div>
+          {marking.data && <p>Due for new values: {counted(marking.data.length, "secret")}.</p>}
+          <Failure error={marking.error} />
+        </>
+      )}
+    </Result>
+  );
+}

@@ -1,0 +1,59 @@
+/** The switch that makes the changes of a folder need approval. */
+import { type Access, endApproval, type Folder, named, requireApproval } from "@strongroom/sharing";
+import { type ReactNode, useState } from "react";
+import { useAction } from "../../../api/queries.ts";
+import { Button } from "../../../components/button.tsx";
+import { Checkbox, Form, TextField } from "../../../components/form.tsx";
+import { Failure, Notice } from "../../../components/states.tsx";
+import { api } from "./api.ts";
+import { Lines } from "./result.tsx";
+
+export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; readonly access: Access }): ReactNode {
+  const [typed, setTyped] = useState("");
+  const approvers = typed.split(",").flatMap((name) => name.trim() || []);
+  const action = useAction(
+    (turnsOn: boolean) => (turnsOn ? requireApproval(api, { folder, approvers }) : endApproval(api, { folder })),
+    () => setTyped(""),
+  );
+  const isOn = access.approvers.some((each) => each.folder === folder.path);
+  const lines = [...linesOf(access), ...(action.data?.notes ?? [])];
+  return (
+    <Form onSubmit={() => action.isPending || action.mutate(true)}>
+      <Checkbox
+        label="Require approval for changes"
+        checked={isOn}
+        onChange={(turnsOn) => action.isPending || action.mutate(turnsOn)}
+      />
+      {lines.length > 0 && (
+        <Notice>
+          <Lines lines={lines} />
+        </Notice>
+      )}
+      <Failure error={action.error} />
+      {(isOn || action.variables === true) && (
+        <div className="row">
+          <TextField
+            label="Approvers"
+            grow
+            required
+            placeholder="People and groups, with commas"
+            value={typed}
+            onChange={setTyped}
+          />
+          <Button type="submit" busy={action.isPending}>
+            Set approvers
+          </Button>
+        </div>
+      )}
+    </Form>
+  );
+}
+
+function linesOf({ approvers, ungated }: Access): readonly string[] {
+  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
+    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
+  );
+  if (ungated === undefined) return gates;
+  const names = ungated.map(({ kind, name }) => `${kind} ${name}`).join(", ");
+  return [...gates, names === "" ? "Nobody can write without it." : `These can still write without it: ${names}.`];
+}

@@ -1,0 +1,190 @@
+/** The forms that share a folder with a person or a group, and with an application. */
+import {
+  type Folder,
+  METHODS,
+  type Method,
+  NAME_PREFIX,
+  named,
+  type Role,
+  share,
+  shareWithApplication,
+} from "@strongroom/sharing";
+import { type ReactNode, useId, useState } from "react";
+import { currentNamespace } from "../../../api/location.ts";
+import { useFoundPeople, useGroups } from "../../../api/people.ts";
+import { useAction } from "../../../api/queries.ts";
+import { useRules } from "../../../api/rules.ts";
+import { Button } from "../../../components/button.tsx";
+import { Command, Value } from "../../../components/copy.tsx";
+import { Checkbox, Form, SelectField, TextField } from "../../../components/form.tsx";
+import { Failure } from "../../../components/states.tsx";
+import { Moment } from "../../../components/time.tsx";
+import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
+import { api } from "./api.ts";
+import { Result } from "./result.tsx";
+
+const ROLES = { viewer: "Viewer: reads", editor: "Editor: also changes" };
+const TIMES = { "": "No end", "1h": "1 hour", "8h": "8 hours", "168h": "7 days", "720h": "30 days" };
+const TITLES = Object.fromEntries(Object.entries(METHODS).map(([method, { title }]) => [method, title])) as Record<
+  Method,
+  string
+>;
+const SUGGESTIONS = 20;
+
+/** Holds the role and the time, which both forms ask for. `longest` names the choice without a time. */
+function useTerms(longest: string): {
+  role: Role;
+  ttlSeconds: number | undefined;
+  flags: readonly string[];
+  fields: ReactNode;
+} {
+  const [role, setRole] = useState<Role>("viewer");
+  const [time, setTime] = useState<keyof typeof TIMES>("");
+  return {
+    role,
+    ttlSeconds: time === "" ? undefined : 3600 * Number.parseInt(time, 10),
+    flags: time === "" ? [] : [`-for=${time}`],
+    fields: (
+      <>
+        <SelectField label="Role" value={role} options={ROLES} onChange={setRole} />
+        <SelectField label="For" value={time} options={{ ...TIMES, "": longest }} onChange={setTime} />
+      </>
+    ),
+  };
+}
+
+export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
+  const [typed, setTyped] = useState("");
+  const [copiesRights, setCopiesRights] = useState(false);
+  const [isInviting, setInviting] = useState(false);
+  const { role, ttlSeconds, flags, fields } = useTerms(TIMES[""]);
+  const mayInvite = useRules().mayBelow(INVITATIONS, "create", "update");
+  const list = useId();
+  const name = typed.trim();
+  const people = useFoundPeople(name, { limit: SUGGESTIONS }).data?.items ?? [];
+  const groups = (useGroups().data ?? []).filter(
+    (group) => !group.name.startsWith(NAME_PREFIX) && group.name.includes(name),
+  );
+  const action = useAction(
+    async () => ({ ...(await share(api, { folder, name, role, ttlSeconds, copiesRights })), role }),
+    () => setCopiesRights(false),
+  );
+  const command = ["kv", "share", ...flags, ...(copiesRights ? ["-copy-rights"] : []), folder.path, name, role];
+  return (
+    <Form onSubmit={action.mutate}>
+      <div className="row">
+        <TextField label="Name" grow required list={list} value={typed} onChange={setTyped} />
+        {fields}
+      </div>
+      <datalist id={list}>
+        {[...people, ...groups.slice(0, SUGGESTIONS)].map((each) => (
+          <option key={each.id} value={each.name} />
+        ))}
+      </datalist>
+      <Failure error={action.error} />
+      {(copiesRights || action.error?.message.includes("allow a copy")) && (
+        <Checkbox
+          label="Copy these rights. The copy outlives the policy that gives them"
+          checked={copiesRights}
+          onChange={setCopiesRights}
+        />
+      )}
+      <Command words={name === "" ? [] : command} />
+      <div className="row end">
+        {mayInvite && <Button onClick={() => setInviting(true)}>Invite a person</Button>}
+        <Button type="submit" look="primary" busy={action.isPending}>
+          Share
+        </Button>
+      </div>
+      {action.data && (
+        <Result text={`Shared with ${named(action.data.to)} as ${action.data.role}.`} notes={action.data.notes} />
+      )}
+      {isInviting && (
+        <InviteDialog name={name} onInvited={(invited) => setTyped(invited.name)} onClose={() => setInviting(false)} />
+      )}
+    </Form>
+  );
+}
+
+export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactNode {
+  const [name, setName] = useState("");
+  const [method, setMethod] = useState<Method>("token");
+  const [given, setGiven] = useState({ subject: "", mount: "" });
+  const { role, ttlSeconds, flags, fields } = useTerms(method === "token" ? "As long as allowed" : TIMES[""]);
+  const { subject: format, type } = METHODS[method];
+  const [subject, mount] = [(format && given.subject.trim()) || undefined, (type && given.mount.trim()) || undefined];
+  const action = useAction(async () => {
+    const namespace = currentNamespace();
+    const environment = { VAULT_ADDR: location.origin, ...(namespace !== "" && { VAULT_NAMESPACE: namespace }) };
+    const made = await shareWithApplication(api, {
+      folder,
+      name,
+      role,
+      ttlSeconds,
+      method,
+      subject,
+      mount,
+      environment,
+    });
+    return { ...made, name, end: made.ttlSeconds && new Date(Date.now() + 1000 * made.ttlSeconds).toISOString() };
+  });
+  const options = [
+    `-app=${method}`,
+    ...(subject ? [`-subject=${subject}`] : []),
+    ...(mount ? [`-path=${mount}`] : []),
+    ...flags,
+  ];
+  const made = action.data;
+  const hasSecret = Object.keys(made?.credential ?? {}).length > 0;
+  return (
+    <Form onSubmit={action.mutate}>
+      <p className="muted">The application gets exactly this folder, and keeps it after you log out.</p>
+      <div className="row">
+        <TextField label="Name" grow required placeholder="shop-web" value={name} onChange={setName} />
+        {fields}
+      </div>
+      <div className="row">
+        <SelectField label="Logs in with" value={method} options={TITLES} onChange={setMethod} />
+        {format && (
+          <TextField
+            label={format.label}
+            grow
+            required
+            placeholder={format.example}
+            value={given.subject}
+            onChange={(text) => setGiven({ ...given, subject: text })}
+          />
+        )}
+        {type && (
+          <TextField
+            label="Auth method's path"
+            placeholder={method}
+            value={given.mount}
+            onChange={(text) => setGiven({ ...given, mount: text })}
+          />
+        )}
+      </div>
+      <Failure error={action.error} />
+      <Command words={name === "" ? [] : ["kv", "share", ...options, folder.path, name, role]} />
+      <div className="row end">
+        <Button type="submit" look="primary" busy={action.isPending}>
+          Create access
+        </Button>
+      </div>
+      {made && (
+        <Result
+          text={`This line starts ${made.name} with the secrets. Put your program in place of PROGRAM.`}
+          notes={made.notes}
+        >
+          <Value name="the line" text={made.command} masked={hasSecret} />
+          {hasSecret && <p>It contains the credential, and is shown only once.</p>}
+          {made.end ? (
+            <p>
+              It works until <Moment time={made.end} />. Repeat this for a new credential.
+            </p>
+          ) : null}
+        </Result>
+      )}
+    </Form>
+  );
+}

@@ -1,0 +1,25 @@
+/** Takes the shares and approvers of a folder along when the console moves it. */
+import { moveShares, planMove } from "@strongroom/sharing";
+import type { Entry } from "../store.ts";
+import { api, folderAt } from "./api.ts";
+
+/** Looks at a move before the secrets go. `finish` moves the shares after them, and returns what the user must know. */
+export async function prepareShares(
+  source: Entry,
+  target: Entry,
+): Promise<{ readonly obstacles: readonly string[]; finish(takes: boolean): Promise<readonly string[]> }> {
+  const move = { from: folderAt(source), to: folderAt(target) };
+  const { carried, obstacles, notes } = await planMove(api, move);
+  const carry = async (): Promise<readonly string[]> => {
+    try {
+      return [...carried.map((share) => `Moved the share with ${share}.`), ...(await moveShares(api, move)).notes];
+    } catch (error) {
+      return [`The secrets have moved, but not all of their shares: ${(error as Error).message}`];
+    }
+  };
+  const finish = async (takes: boolean): Promise<readonly string[]> => [
+    ...notes,
+    ...(takes && carried.length > 0 ? await carry() : carried.map((share) => `The share with ${share} stays behind.`)),
+  ];
+  return { obstacles, finish };
+}

@@ -1,0 +1,264 @@
+/** Gives an application a credential with exactly one folder: a token, or a role of an auth method. */
+import { shellQuoted } from "@strongroom/runtime/shell-quote";
+import { type Api, hasStatus, list, read, remove, SharingError, write } from "./api.ts";
+import { type Folder, listPath, requirePlainName } from "./folder.ts";
+import { type Outcome, planOf, run } from "./plan.ts";
+import { loginMounts } from "./recipients.ts";
+import { NAME_PREFIX, type NamedShare } from "./share.ts";
+import { emptiness, type Wish } from "./share-folder.ts";
+import { policyPath, State } from "./state.ts";
+
+export type Method = "token" | "approle" | "kubernetes" | "github" | "gitlab";
+
+export interface ApplicationWish extends Omit<Wish, "copiesRights"> {
+  readonly method: Method;
+  /** The path of the auth method below `auth/`. Default: the name of the method. */
+  readonly mount?: string | undefined;
+  /** Who may log in; see `METHODS`. */
+  readonly subject?: string | undefined;
+  /** The variables with which the command reaches the folder's namespace, such as `VAULT_ADDR`. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+export interface Application extends Outcome {
+  /** The secret, if there is one, under the name of its field. A plan has none. */
+  readonly credential: Readonly<Partial<Record<"token" | "role_id" | "secret_id", string>>>;
+  /** The line of a POSIX shell that starts PROGRAM with the folder's secrets. It contains the credential. */
+  readonly command: string;
+  /** The time for which the credential works; undefined if it has no end. */
+  readonly ttlSeconds: number | undefined;
+}
+
+interface MethodEntry {
+  readonly title: string;
+  /** The type of the auth method. A token needs none. */
+  readonly type?: string;
+  readonly subject?: { readonly label: string; readonly example: string; readonly pattern: RegExp };
+  /** Returns the settings of the role, from the groups of `subject.pattern`. */
+  readonly role?: (first: string, second: string | undefined) => object;
+  /** The file to which the job of the guide on pipelines writes its JWT. */
+  readonly jwtFile?: string;
+}
+
+const PIPELINE = { role_type: "jwt", bound_audiences: "strongroom", token_ttl: "10m", token_max_ttl: "1h" };
+
+/** The roles are those of the guides on AppRole, Kubernetes and pipelines. */
+export const METHODS: Readonly<Record<Method, MethodEntry>> = {
+  token: { title: "Token" },
+  approle: { title: "AppRole", type: "approle", role: () => ({ token_ttl: "1h", token_max_ttl: "24h" }) },
+  kubernetes: {
+    title: "Kubernetes",
+    type: "kubernetes",
+    subject: { label: "Namespace and service account", example: "shop/web", pattern: /^([a-z0-9-]+)\/([a-z0-9.-]+)$/ },
+    role: (namespace, account) => ({
+      bound_service_account_namespaces: namespace,
+      bound_service_account_names: account,
+      token_ttl: "20m",
+    }),
+  },
+  github: {
+    title: "GitHub Actions",
+    type: "jwt",
+    subject: { label: "Repository ID and branch", example: "4711@main", pattern: /^(\d+)(?:@([\w./-]+))?$/ },
+    role: (id, branch = "main") => ({
+      ...PIPELINE,
+      user_claim: "repository_id",
+      bound_claims: { repository_id: id, ref: `refs/heads/${branch}`, event_name: ["push", "workflow_dispatch"] },
+      claim_mappings: { run_id: "run_id" },
+    }),
+    jwtFile: '"$RUNNER_TEMP/jwt"',
+  },
+  gitlab: {
+    title: "GitLab CI",
+    type: "jwt",
+    subject: { label: "Project ID", example: "4711", pattern: /^(\d+)$/ },
+    role: (id) => ({
+      ...PIPELINE,
+      user_claim: "project_id",
+      bound_claims: { project_id: id, ref_type: "branch", ref_protected: "true" },
+      claim_mappings: { job_id: "job_id" },
+    }),
+    jwtFile: '"$jwt"',
+  },
+};
+
+/** The server gives a token less if its maximum is shorter. */
+const TOKEN_TTL_SECONDS = 366 * 86_400;
+const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
+const CLOCK_SKEW_MS = 300_000;
+const SECRETS_MAX = 100;
+
+/** A repeated call issues a further credential, and the earlier ones stay valid. Throws `SharingError`. */
+export async function shareWithApplication(api: Api, wish: ApplicationWish): Promise<Application> {
+  const { folder, name, method } = wish;
+  requirePlainName(folder);
+  if (!NAME.test(name))
+    throw new SharingError("The name of an application has small letters, digits and hyphens, such as shop-web.");
+  const settings = settingsOf(wish);
+  const mount = `auth/${(wish.mount ?? method).replace(/^auth\/|\/$/g, "")}/`;
+  const rolePath = settings && `${mount}role/${name}`;
+  const share = await shareOf(api, wish, rolePath);
+  const isEnabled = rolePath === undefined || (await hasMount(api, method, mount));
+  const isStray = rolePath !== undefined && isEnabled && (await isStrayRole(api, rolePath, share));
+  const store = (ttlSeconds: number): Promise<Outcome> =>
+    run(
+      api,
+      (state, done) => planOf(state, done, { store: folder, folders: [], wanted: [{ ...share, ttlSeconds }] }),
+      wish,
+    );
+  const asked = wish.ttlSeconds ?? 0;
+  const stored = await store(asked);
+  const steps = [
+    ...stored.steps,
+    ...(isEnabled ? [] : [`Enable ${mount}`]),
+    rolePath === undefined ? `Create the token ${tokenName(name)}` : `Write the role ${rolePath}`,
+  ];
+  const notes = [...stored.notes, ...(await emptiness(api, folder))];
+  if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds: wish.ttlSeconds };
+  const { sources, notes: more } = await sourcesIn(api, folder);
+  const result = (credential: Application["credential"], ttlSeconds: number | undefined): Application => {
+    const command = commandOf({ ...wish, mount: mount.slice("auth/".length, -1) }, credential, sources);
+    return { steps, notes: [...notes, ...more], credential, command, ttlSeconds };
+  };
+  if (rolePath === undefined) {
+    const body = {
+      policies: [share.name],
+      no_default_policy: true,
+      display_name: name,
+      ttl: asked || TOKEN_TTL_SECONDS,
+    };
+    const { auth } = await write(api, "auth/token/create-orphan", body);
+    if (!auth) throw new SharingError("The server has created no token.");
+    // The folder's list and `expiring` then show when the token ends.
+    await store(auth.lease_duration);
+    return result({ token: auth.client_token }, auth.lease_duration);
+  }
+  if (!isEnabled) await write(api, `sys/${mount.slice(0, -1)}`, { type: METHODS[method].type });
+  if (isStray) await remove(api, rolePath);
+  await write(api, rolePath, { ...settings, token_policies: [share.name], token_no_default_policy: true });
+  if (method !== "approle") return result({}, wish.ttlSeconds);
+  const ids = await read<{ role_id: string }>(api, `${rolePath}/role-id`);
+  const { data } = await write<{ secret_id: string }>(api, `${rolePath}/secret-id`, { ttl: asked });
+  return result({ role_id: ids?.role_id ?? "", secret_id: data?.secret_id ?? "" }, wish.ttlSeconds);
+}
+
+/** Returns the display name of an application's tokens. */
+export function tokenName(application: string): string {
+  return `token-${application}`;
+}
+
+/** Returns the settings of the application's role, or undefined for a token. */
+function settingsOf({ method, subject = "", mount }: ApplicationWish): object | undefined {
+  const { title, subject: format, role } = METHODS[method];
+  if (format === undefined && subject !== "") throw new SharingError(`The method ${title} takes no subject.`);
+  if (mount !== undefined && (role === undefined || !/^\w[\w./-]*$/.test(mount))) {
+    throw new SharingError(
+      role === undefined ? "A token needs no auth method." : "The path of the auth method is not valid.",
+    );
+  }
+  const [, first = "", second] = format?.pattern.exec(subject) ?? [];
+  if (format !== undefined && first === "")
+    throw new SharingError(`${title} needs a subject. ${format.label}: such as ${format.example}.`);
+  return role?.(first, second);
+}
+
+async function shareOf(
+  api: Api,
+  { folder, name, role, method, ttlSeconds }: ApplicationWish,
+  rolePath: string | undefined,
+): Promise<NamedShare> {
+  const state = await State.read(api);
+  const known = state.shares.find(
+    (each) => each.folder === folder.path && each.to.kind === "application" && each.to.name === name,
+  );
+  if (known !== undefined && (known.role !== role || known.login?.method !== method || known.login.role !== rolePath)) {
+    throw new SharingError(
+      `The application ${name} has another role or login for ${folder.path}. End that access first, or choose another name.`,
+    );
+  }
+  const { expiration } = known?.stored ?? {};
+  const endMs = api.nowMs() + 1000 * (ttlSeconds ?? 0) + CLOCK_SKEW_MS;
+  if (known !== undefined && ttlSeconds && (expiration === undefined || Date.parse(expiration) > endMs)) {
+    throw new SharingError(`That time would also end the earlier credentials of ${name}. Choose another name.`);
+  }
+  const login = { method, ...(rolePath !== undefined && { role: rolePath }) };
+  return state.named({
+    folder: folder.path,
+    role,
+    to: known?.to ?? { kind: "application", id: api.randomId(), name },
+    login,
+  });
+}
+
+/** Only AppRole works without settings, so no other method is enabled here. */
+async function hasMount(api: Api, method: Method, mount: string): Promise<boolean> {
+  const { title, type } = METHODS[method];
+  const found = (await loginMounts(api)).find(({ path }) => path === mount);
+  if (found?.type === type || (found === undefined && method === "approle")) return found !== undefined;
+  throw new SharingError(
+    `No ${type} auth method is at ${mount}. Set up the login for ${title} first, or name its path.`,
+  );
+}
+
+/** True for the role of a share that has expired. Its secret IDs must not come back. Throws for any other role of that name. */
+async function isStrayRole(api: Api, path: string, { name }: NamedShare): Promise<boolean> {
+  const { token_policies: policies } = (await read<{ token_policies: string[] }>(api, path)) ?? {};
+  if (policies === undefined) return false;
+  const [policy = ""] = policies;
+  if (policies.length === 1 && policy === name) return false;
+  if (policies.length === 1 && policy.startsWith(NAME_PREFIX) && (await read(api, policyPath(policy))) === undefined)
+    return true;
+  throw new SharingError(`The role ${path} exists, and gives other access. Choose another name for the application.`);
+}
+
+/** Returns the arguments of `run` for the secrets in the folder itself. Subfolders are often alternatives, such as dev and prod. */
+async function sourcesIn(api: Api, folder: Folder): Promise<{ sources: readonly string[]; notes: readonly string[] }> {
+  const orHidden = (error: unknown): undefined => {
+    if (!hasStatus(error, 403)) throw error;
+  };
+  const names = [...((await list(api, listPath(folder)).catch(orHidden))?.keys() ?? [])];
+  const secrets = names.filter((name) => !name.endsWith("/")).slice(0, SECRETS_MAX);
+  const sources: string[] = [];
+  for (const name of secrets) {
+    const outline = `${folder.mount}subkeys/${folder.path.slice(folder.mount.length)}${name}`;
+    const found = folder.hasVersions
+      ? await read<{ subkeys: object }>(api, outline).catch((error: unknown) => orHidden(error) ?? { subkeys: {} })
+      : { subkeys: {} };
+    // The newest version is deleted.
+    if (!found?.subkeys) continue;
+    // The console can store each variable of a file as a secret with the key `value`.
+    const isVariable = Object.keys(found.subkeys).join() === "value" && /^[A-Z_][A-Z0-9_]*$/.test(name);
+    sources.push(isVariable ? `${name}=${folder.path}${name}#value` : folder.path + name);
+  }
+  const isWhole = sources.length > 0 && secrets.length === names.length;
+  const notes = isWhole
+    ? []
+    : ["The line does not name every secret below the folder. Add those that the program needs."];
+  return { sources: sources.length > 0 ? sources : [`${folder.path}SECRET`], notes };
+}
+
+/** No secret is an argument of a program, where the list of processes would show it. */
+function commandOf(wish: ApplicationWish, credential: Application["credential"], sources: readonly string[]): string {
+  const { name, method, mount = method, environment } = wish;
+  const { type, jwtFile } = METHODS[method];
+  const { token, role_id: roleId, secret_id: secretId } = credential;
+  const variables = Object.entries({ ...environment, ...(token && { VAULT_TOKEN: token }) });
+  const file = `${name}.secret-id`;
+  const login =
+    secretId === undefined
+      ? [`-login=role=${name}`]
+      : [`-login=role_id=${word(roleId ?? "")}`, `-login=secret_id=@${file}`];
+  return [
+    ...(secretId === undefined ? [] : [`(umask 077; echo ${word(secretId)} > ${file}) &&`]),
+    ...variables.map(([key, value]) => `${key}=${word(value)}`),
+    "strongroom run",
+    ...(type === undefined ? [] : [`-method=${type}`, ...(mount === type ? [] : [`-path=${word(mount)}`]), ...login]),
+    ...(jwtFile === undefined ? [] : [`-login=jwt=@${jwtFile}`, "-mask"]),
+    ...sources.map(word),
+    "-- PROGRAM",
+  ].join(" ");
+}
+
+function word(text: string): string {
+  return /^[\w%+,./:@=-]+$/.test(text) ? text : shellQuoted(text);
+}

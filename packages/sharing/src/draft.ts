@@ -1,0 +1,241 @@
+/** Fits the rules of a share to those that its recipient has, so that it lifts no deny or gate and takes no right away. */
+import { type Gate, type MergedRule, mergeRules, type PathRule, RuleSet } from "@strongroom/policy/rules";
+import { type Keeping, KeptRights, type KeptShare } from "./kept-rights.ts";
+import { type Layout, mayOverride, type PlacedRule } from "./layout.ts";
+import { isSharedRole, type Login, Logins, meets } from "./logins.ts";
+import {
+  addsGate,
+  covers,
+  forbids,
+  hasConditions,
+  hidesNames,
+  lostTo,
+  type Overrides,
+  overridesOf,
+} from "./overrides.ts";
+import { givesAccess, type NamedShare, named, type Rule } from "./share.ts";
+
+export interface Draft {
+  readonly rules: readonly Rule[];
+  /** The further shares that restore what `rules` override. */
+  readonly kept: readonly KeptShare[];
+  /** The reasons for which the share may not be made. Of the rules in question, `rules` has only those that are stored. */
+  readonly obstacles: readonly string[];
+  /** The reasons for which the share of a subfolder would take rights of this one away. */
+  readonly conflicts: readonly string[];
+  readonly notes: readonly string[];
+}
+
+interface Drafting extends Keeping {
+  readonly layout: Layout;
+  /** The shares of the namespace as they are to be. */
+  readonly all: readonly NamedShare[];
+}
+
+/** A set of rules, with what a new rule does to it. */
+interface Met extends Login, Overrides {}
+
+const SELF: readonly Rule[] = [
+  { pattern: "auth/token/lookup-self", capabilities: ["read"] },
+  { pattern: "auth/token/renew-self", capabilities: ["update"] },
+  { pattern: "auth/token/revoke-self", capabilities: ["update"] },
+];
+
+export async function draftOf(drafting: Drafting): Promise<Draft> {
+  const { state, share, layout } = drafting;
+  // An application has no other policy, not even `default`.
+  if (share.to.kind === "application") {
+    const notes = state.handWritten().flatMap(({ rules }) => rules.flatMap((rule) => unheldGate(rule, drafting)));
+    const gated = layout.rules.find(({ gates = [] }) => gates.length > 0);
+    if (gated) notes.push(`An application cannot ask for approval, so it cannot write in ${gated.folder}.`);
+    return { rules: [...layout.rules, ...SELF], kept: [], obstacles: [], conflicts: [], notes: [...new Set(notes)] };
+  }
+  const logins = await Logins.read(state, (rule) => layout.rules.some((wanted) => matters(rule, wanted)));
+  return new Drafter(drafting, logins, await logins.of(share.to)).draft();
+}
+
+class Drafter {
+  readonly #drafting: Drafting;
+  readonly #all: Logins;
+  readonly #logins: readonly Login[];
+  readonly #kept: KeptRights;
+  readonly #rules: Rule[] = [];
+  readonly #obstacles = new Set<string>();
+  readonly #conflicts = new Set<string>();
+  readonly #notes = new Set<string>();
+
+  constructor(drafting: Drafting, all: Logins, logins: readonly Login[]) {
+    this.#drafting = drafting;
+    this.#all = all;
+    this.#logins = logins;
+    this.#kept = new KeptRights(drafting, all);
+  }
+
+  async draft(): Promise<Draft> {
+    for (const wanted of this.#drafting.layout.rules) {
+      const bySet = new Map<RuleSet, Overrides>();
+      const met: Met[] = [];
+      for (const login of this.#logins) {
+        const overrides = bySet.get(login.rules) ?? (await overridesOf(login.rules, wanted));
+        bySet.set(login.rules, overrides);
+        met.push({ ...login, ...overrides });
+      }
+      await (wanted.place === "above" ? this.#addFinding(wanted, met) : this.#addRoute(wanted, met));
+    }
+    this.#noteOtherRules();
+    const [obstacles, conflicts, notes] = [[...this.#obstacles], [...this.#conflicts], [...this.#notes]];
+    return {
+      rules: this.#rules,
+      kept: this.#kept.shares(),
+      obstacles,
+      conflicts,
+      notes: [...notes, ...this.#kept.notes()],
+    };
+  }
+
+  /** The list of an enclosing folder is only a convenience, so it gives way to every rule that it would disturb. */
+  async #addFinding(wanted: PlacedRule, met: readonly Met[]): Promise<void> {
+    const disturbs = (rule: MergedRule): boolean =>
+      forbids(rule) || hasConditions(rule) || rule.gates !== undefined || this.#isFiltered(rule);
+    const own = this.#drafting.layout.rules.find(({ place, isFiltered }) => place === "own" && isFiltered) ?? wanted;
+    const isDisturbing = met.some((each) => each.met.some(disturbs)) || (await this.#hides(met, wanted.pattern, own));
+    if (!isDisturbing) this.#rules.push(wanted);
+    else if (!met.every((each) => !each.hasGap && each.met.every((rule) => rule.grants("list")))) {
+      this.#notes.add(
+        `The share does not let its recipient list ${wanted.folder}, since other policies have rules for that.`,
+      );
+    }
+  }
+
+  async #addRoute(asked: PlacedRule, met: readonly Met[]): Promise<void> {
+    const hides = asked.isFiltered === true && (await this.#hides(met, asked.pattern.slice(0, -1), asked));
+    const capabilities = asked.capabilities.filter((each) => !hides || each !== "scan");
+    const gated = met.flatMap(({ replaced }) => replaced.filter(({ gates }) => gates !== undefined));
+    const gates = [...new Set(gated)].flatMap((rule) => rule.gates ?? []);
+    const wanted = { ...asked, capabilities, isFiltered: asked.isFiltered === true && !hides };
+    const rule = { ...wanted, gates: [...gates, ...(asked.gates ?? [])] };
+    const denial = firstOf(met, (old) => old.denies || (forbids(old) && old.pattern.key !== asked.pattern));
+    const limit = firstOf(met, (old) => hasConditions(old) && old.pattern.key !== asked.pattern);
+    const slowed =
+      firstOf(met, (old) => addsGate(gates, wanted, old)) ??
+      (gates.length > 0 ? await this.#slowedShare(gates, wanted) : undefined);
+    const losing = met.filter(({ replaced }) => replaced.some((old) => lostTo(wanted, old).length > 0));
+    if (denial === undefined && (limit ?? slowed ?? losing[0]) && met.every((each) => covers(each, wanted))) {
+      const policies = policiesOf(met.flatMap((each) => each.met));
+      const whom = named(this.#drafting.share.to);
+      this.#notes.add(`The share leaves out what ${whom} has through ${policies}. Share again if that is taken away.`);
+      return;
+    }
+    let obstacle: string | undefined;
+    if (denial) obstacle = `${denial.rule} denies that to ${denial.who}`;
+    else if (limit) obstacle = `${limit.rule} sets conditions for ${limit.who}, which the share would lift`;
+    else if (slowed)
+      obstacle = `the gate of ${policiesOf(gated)} would then also hold what ${slowed.rule} allows ${slowed.who}`;
+    else obstacle = await this.#kept.keep(wanted, losing);
+    if (obstacle === undefined) {
+      this.#rules.push(rule);
+      if (gates.length > 0) this.#notes.add(`The share keeps the gate of ${policiesOf(gated)}.`);
+    } else if (asked.isOptional && denial === undefined) {
+      if (asked.place === "own")
+        this.#notes.add(`The share leaves out ${asked.pattern}, so that other policies still apply there.`);
+    } else if (asked.place === "own") {
+      this.#obstacles.add(obstacle);
+      const stored = this.#drafting.state.policy(this.#drafting.share.name).rules;
+      if (stored.some(({ pattern }) => pattern === asked.pattern)) this.#rules.push(rule);
+    } else if (
+      !met.every((each) => each.met.every(forbids) && !each.hasGap) &&
+      (await this.#isOverridden(asked.folder))
+    ) {
+      this.#conflicts.add(`${named(this.#drafting.share.to)} would lose rights in ${asked.folder}: ${obstacle}`);
+    }
+  }
+
+  /** Finds another share of one of the logins whose rights the gates would hold, and do not hold now. */
+  async #slowedShare(gates: readonly Gate[], wanted: PlacedRule): Promise<ReturnType<typeof firstOf>> {
+    const { state, share } = this.#drafting;
+    for (const other of state.shares) {
+      if (other.name === share.name || !givesAccess(other) || !wanted.folder.startsWith(other.folder)) continue;
+      const rules = new RuleSet(mergeRules(state.policy(other.name).rules.map((rule) => [rule.pattern, rule])));
+      if (!(await overridesOf(rules, wanted)).met.some((old) => addsGate(gates, wanted, old))) continue;
+      const { people, groups } = await state.directory.membersOf(other.to);
+      const login = this.#logins.find(({ who }) => people.has(who.id) || groups.has(who.id));
+      if (login !== undefined) return { who: named(login.who), rule: `the share of ${other.folder}` };
+    }
+    return undefined;
+  }
+
+  /** True if a filter would hide names that one of the logins can list now. */
+  async #hides(met: readonly Met[], folder: string, own: PlacedRule): Promise<boolean> {
+    const listing = met.filter((each) => each.met.some((rule) => rule.grants("list") || rule.grants("scan")));
+    for (const rules of new Set(listing.map((each) => each.rules)))
+      if (await hidesNames(rules, folder, own)) return true;
+    return false;
+  }
+
+  #isFiltered({ sources }: MergedRule): boolean {
+    return sources.some(({ policy, pattern }) => this.#drafting.state.policy(policy).filtered.has(pattern));
+  }
+
+  /** True if someone has both this share and one of the subfolder that gives less. */
+  async #isOverridden(folder: string): Promise<boolean> {
+    const { state, share, all } = this.#drafting;
+    for (const other of all.filter((each) => each.folder === folder && mayOverride(each, share))) {
+      const { people, groups } = await state.directory.membersOf(other.to);
+      if (this.#logins.some(({ who }) => people.has(who.id) || groups.has(who.id))) return true;
+    }
+    return false;
+  }
+
+  /** Names the restrictions that the recipient does not have now, but that an operator may count on. */
+  #noteOtherRules(): void {
+    const { share, layout } = this.#drafting;
+    const held = new Set(this.#logins.flatMap(({ rules }) => rules.rules.flatMap(({ sources }) => sources)));
+    for (const rule of this.#all.policies.flatMap(({ rules }) => rules).filter((each) => !held.has(each))) {
+      for (const note of unheldGate(rule, this.#drafting)) this.#notes.add(note);
+      const roles = rule.capabilities.has("deny") ? this.#all.holding(rule.policy, "role").filter(isSharedRole) : [];
+      if (roles.length > 0 && layout.rules.some((wanted) => encloses(rule, wanted))) {
+        const through = roles.map(({ id }) => id).join(" or ");
+        this.#notes.add(
+          `If ${named(share.to)} logs in with ${through}, the share overrides a deny of the policy ${rule.policy}.`,
+        );
+      }
+    }
+  }
+}
+
+/** A filtered list also depends on the rules that withhold a name in it. */
+function matters(rule: PathRule, { pattern, place }: PlacedRule): boolean {
+  // A list also meets the rules for its path without the slash.
+  if (meets(rule, pattern) || meets(rule, pattern.replace(/\/\*?$/, ""))) return true;
+  const withholds = (capability: "read" | "list", name: string): boolean =>
+    !rule.capabilities.has(capability) && meets(rule, pattern + name);
+  return place === "above" && (withholds("read", "+") || withholds("list", "+/"));
+}
+
+function encloses(rule: PathRule, { place, pattern }: PlacedRule): boolean {
+  return (
+    place === "own" &&
+    rule.template.every((part) => typeof part === "string") &&
+    meets(rule, `${pattern.slice(0, -1)}\0`)
+  );
+}
+
+function unheldGate(rule: PathRule, { share, layout }: Drafting): readonly string[] {
+  if (rule.gate === undefined || !layout.rules.some((wanted) => encloses(rule, wanted))) return [];
+  return [`The policy ${rule.policy} has a gate here. It does not hold ${named(share.to)}, who lacks that policy.`];
+}
+
+/** Describes the first rule that `test` accepts, and the login that has it. */
+function firstOf(met: readonly Met[], test: (rule: MergedRule) => boolean): { who: string; rule: string } | undefined {
+  for (const { who, met: rules } of met) {
+    const rule = rules.find(test);
+    if (rule !== undefined)
+      return { who: named(who), rule: `the rule ${JSON.stringify(rule.pattern.key)} of ${policiesOf([rule])}` };
+  }
+  return undefined;
+}
+
+function policiesOf(rules: readonly MergedRule[]): string {
+  const names = [...new Set(rules.flatMap(({ sources }) => sources.map(({ policy }) => policy)))];
+  return `the ${names.length === 1 ? "policy" : "policies"} ${names.join(", ")}`;
+}

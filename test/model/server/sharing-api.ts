@@ -1,0 +1,40 @@
+/** Lets `@strongroom/sharing` call a core in this process, as the command calls a server. */
+
+import { wireStatus } from "@strongroom/api";
+import type { Api } from "@strongroom/sharing";
+import { authOf, bodyOf, type TestNode } from "@strongroom/system/testing";
+
+let ids = 0;
+
+/** `namespace` is empty or ends with a slash. The default token is the root token. */
+export function sharingApi(node: TestNode, namespace: string, ownToken?: string): Api {
+  return {
+    randomId: () => `id${++ids}`,
+    nowMs: () => node.store.clock.wallMs(),
+    async send({ operation, path, query = {}, body, token = ownToken ?? node.rootToken, wrapTtl }) {
+      const options = {
+        body,
+        token,
+        query: new Map(Object.entries(query).map(([name, value]) => [name, [value]])),
+        headers: { "strongroom-gate": ["refuse"] },
+        ...(wrapTtl !== undefined && { wrapTtlSeconds: Number.parseInt(wrapTtl, 10) }),
+      };
+      const result = await node.call(operation, namespace + path, options).catch((error: unknown) => {
+        const { http: status, text } = wireStatus(error);
+        if (status !== 404)
+          throw Object.assign(new Error(`${operation} ${path}: ${text}`, { cause: error }), { status });
+      });
+      if (result === undefined || result.kind === "not-found") return undefined;
+      if (result.kind !== "data") return {};
+      const auth = result.auth && authOf(result);
+      const reply = {
+        data: bodyOf(result),
+        warnings: result.warnings ?? null,
+        auth: auth
+          ? { client_token: auth.token, accessor: auth.accessor, lease_duration: auth.leaseDurationSeconds }
+          : null,
+      };
+      return result.status === 404 ? undefined : reply;
+    },
+  };
+}

@@ -1,0 +1,280 @@
+/** The laws of sharing, for random policies, names and orders. The server's own evaluator judges the stored policies. */
+import { type AclOperation, compileAcl, NO_IDENTITY, parsePolicy } from "@strongroom/policy";
+import {
+  type Api,
+  accessTo,
+  endApproval,
+  moveShares,
+  requireApproval,
+  SharingError,
+  share,
+  unshare,
+} from "@strongroom/sharing";
+import fc from "fast-check";
+import { describe, expect, it } from "vitest";
+import { ALL, folder, GATE, Office, rule } from "./office.ts";
+
+const PEOPLE = ["ann", "bob", "carl"];
+const SECRETS = ["top", "a/x", "a/b/x", "a/b/c/x", "a/d/x", "ab/x", "z/b/x"];
+const FOLDERS = ["", "a/", "a/b/", "a/b/c/", "a/d/", "ab/", "z/"];
+const RUNS = Number(process.env["SHARING_RUNS"] ?? 1);
+
+type Standing = "open" | "gated" | "denied" | "lacking";
+
+const GRANTS = fc.constantFrom(["read", "list"], ["list"], ["read", "update"], ["create", "update"], ALL, ALL, [
+  "deny",
+]);
+const RULE = fc.record({
+  section: fc.constantFrom("data/", "data/", "metadata/", "+/", ""),
+  rest: fc.constantFrom("*", "*", "*", "a/*", "a*", "a/b/*", "a/b/x", "+/b/*", "+/x", "a/b/c/*", "a/", "z/*"),
+  capabilities: GRANTS,
+  isGated: fc.constantFrom(false, false, false, true),
+});
+const HOLDER = fc.constantFrom("user ann", "user bob", "group staff", "group admins", "group admins");
+const WISH = fc.record({
+  at: fc.constantFrom("a/", "a/b/", "a/b/", "a/b/c/", ""),
+  name: fc.constantFrom("ann", "bob", "staff", "staff"),
+  role: fc.constantFrom("viewer", "editor"),
+});
+const MEMBERS: Record<string, readonly string[]> = {
+  ann: ["ann"],
+  bob: ["bob"],
+  staff: ["ann", "bob"],
+  admins: ["bob", "carl"],
+};
+
+async function inOffice(namespace: string, test: (office: Office) => Promise<void>): Promise<void> {
+  const office = await Office.start(namespace);
+  try {
+    await test(office);
+  } finally {
+    await office.cluster.close();
+  }
+}
+
+async function refusalOf(work: Promise<unknown>): Promise<string | undefined> {
+  return work.then(
+    () => undefined,
+    (error: unknown) => (error instanceof SharingError ? error.message : Promise.reject(error)),
+  );
+}
+
+/** Decides each request of each person, by a key such as `ann read a/x`. A listed name counts as a request too. */
+async function standings(office: Office, mount: string): Promise<Map<string, Standing>> {
+  const [values, names] = mount === "old/" ? [mount, mount] : [`${mount}data/`, `${mount}metadata/`];
+  const { data } = (await office.api.send({ operation: "list", path: "sys/policies/detailed/acl/" })) ?? {};
+  const texts = (data as { key_info: Record<string, { policy: string }> }).key_info;
+  const result = new Map<string, Standing>();
+  for (const who of PEOPLE) {
+    const self = await office.as(who).send({ operation: "read", path: "auth/token/lookup-self" });
+    const { policies, identity_policies: more = [] } = (self?.data ?? {}) as Record<string, string[]>;
+    const acl = compileAcl(
+      [...(policies ?? []), ...more].map((name) => parsePolicy(name, texts[name]?.policy ?? "")),
+      NO_IDENTITY,
+    );
+    const decide = (operation: AclOperation, path: string): Standing => {
+      const { outcome, reason } = acl.check({ path, operation });
+      if (outcome === "allowed") return "open";
+      return reason.type === "approval" ? "gated" : reason.type === "explicit-deny" ? "denied" : "lacking";
+    };
+    for (const name of SECRETS) {
+      result.set(`${who} describe ${name}`, decide("read", names + name));
+      for (const operation of ["read", "update", "delete", "recover"] as const)
+        result.set(`${who} ${operation} ${name}`, decide(operation, values + name));
+    }
+    for (const name of FOLDERS) {
+      const standing = decide("list", names + name);
+      result.set(`${who} list ${name}`, standing);
+      const shown = standing === "open" ? ((await office.names(who, names + name)) as string[]) : [];
+      const entries = [...SECRETS, ...FOLDERS].filter(
+        (each) => each.startsWith(name) && /^[^/]+\/?$/.test(each.slice(name.length)),
+      );
+      for (const each of entries)
+        result.set(`${who} see ${each}`, shown.includes(each.slice(name.length)) ? "open" : "lacking");
+    }
+  }
+  return result;
+}
+
+describe("any share", () => {
+  it("lifts no deny or gate, takes no right away, and gives only its folder to its recipient", async () => {
+    const reached = new Set<string>();
+    const policies = fc.array(fc.tuple(HOLDER, fc.array(RULE, { minLength: 1, maxLength: 2 })), { maxLength: 3 });
+    const wishes = fc.uniqueArray(WISH, { minLength: 2, maxLength: 3, selector: ({ at, name }) => at + name });
+    const property = fc.asyncProperty(
+      fc.constantFrom("", "bank/"),
+      fc.constantFrom("secret/", "secret/", "old/"),
+      policies,
+      wishes,
+      (namespace, mount, held, asked) =>
+        inOffice(namespace, async (office) => {
+          for (const name of SECRETS)
+            await office.write(`${mount}${mount === "old/" ? "" : "data/"}${name}`, { data: { a: "b" } });
+          for (const [i, [, rules]] of held.entries()) {
+            const texts = rules.map(({ section, rest, capabilities, isGated }) =>
+              rule(mount + (mount === "old/" ? "" : section) + rest, capabilities, isGated ? GATE : ""),
+            );
+            await office.policy(`p${i}`, ...texts);
+          }
+          const of = (holder: string) => held.flatMap(([each], i) => (each === holder ? `p${i}` : []));
+          for (const name of PEOPLE) await office.person(name, ...of(`user ${name}`));
+          for (const name of ["staff", "admins"])
+            await office.group(name, of(`group ${name}`), ...(MEMBERS[name] ?? []));
+          const first = await standings(office, mount);
+          let before = first;
+          for (const { at, name, role } of asked) {
+            const refusal = await refusalOf(share(office.api, { folder: folder(mount + at), name, role }));
+            const after = await standings(office, mount);
+            reached.add(refusal === undefined ? "shared" : refusal.includes("denies") ? "deny" : "refused");
+            if (refusal !== undefined) expect(after).toEqual(before);
+            for (const [key, now] of after) {
+              const [who = "", operation = "", path = ""] = key.split(" ");
+              const [was, context] = [before.get(key), `${key} after ${at} for ${name} as ${role}`];
+              const isTheirs = MEMBERS[name]?.includes(who) === true && refusal === undefined;
+              const isOfRole =
+                ["read", "describe", "list", "see"].includes(operation) ||
+                (role === "editor" && operation !== "recover");
+              if (now === "gated" && was === "gated" && isTheirs && path.startsWith(at)) reached.add("gate");
+              if (was === now) continue;
+              const couldOpen = /open|gated/.test(
+                before.get(`${who} ${path.endsWith("/") ? "list" : "describe"} ${path}`) ?? "",
+              );
+              // One share may show the name of what the person cannot open, and another hide it again.
+              if (operation === "see" && now === first.get(key) && !couldOpen) continue;
+              // A share may keep a gate for more paths and people than had it. Another share need not.
+              if (was !== "gated" || now !== "open") expect(was, context).toBe("lacking");
+              else expect(first.get(key), context).toBe("lacking");
+              // A list above the folder also shows what the person could open before, and the way to it.
+              const isOnTheWay =
+                (operation === "list" || operation === "see") &&
+                (at.startsWith(path) || (operation === "see" && couldOpen));
+              expect(isTheirs && ((path.startsWith(at) && isOfRole) || isOnTheWay), context).toBe(true);
+            }
+            if (refusal === undefined && held.length === 0) {
+              for (const path of SECRETS.filter((each) => each.startsWith(at)))
+                expect(after.get(`${MEMBERS[name]?.[0]} read ${path}`)).toBe("open");
+            }
+            before = after;
+          }
+          if ((await office.objects()).some((name) => name.includes("-kept-"))) reached.add("kept");
+          for (const { at, name } of asked) await unshare(office.api, { folder: folder(mount + at), name });
+          expect([await office.objects(), await standings(office, mount)]).toEqual([[], first]);
+        }),
+    );
+    await fc.assert(property, { numRuns: 25 * RUNS, endOnFailure: true });
+    expect([...reached].sort()).toEqual(["deny", "gate", "kept", "refused", "shared"]);
+  });
+
+  it("takes the name of a folder as text, or refuses it", async () => {
+    const parts = [
+      "*",
+      "+",
+      "{{",
+      "}}",
+      "{{identity.entity.name}}",
+      '"',
+      "'",
+      "${",
+      "}",
+      "#",
+      " ",
+      "%2F",
+      "\\",
+      "\n",
+      "/",
+      ".",
+      "ü",
+      "A",
+      "a",
+      "data",
+      '" {} path "*',
+    ];
+    const name = fc.array(fc.constantFrom(...parts), { minLength: 1, maxLength: 3 }).map((each) => each.join(""));
+    const office = await Office.open();
+    await office.person("ann");
+    let shared = 0;
+    const property = fc.asyncProperty(fc.constantFrom("secret/", "old/"), name, async (mount, text) => {
+      const wish = { folder: folder(`${mount}${text}/`), name: "ann", role: "editor" } as const;
+      if ((await refusalOf(share(office.api, wish))) !== undefined) {
+        expect(await office.objects()).toEqual([]);
+        return;
+      }
+      shared++;
+      const values = mount === "old/" ? mount : "secret/data/";
+      expect(await office.tries("ann", "update", `${values}${text}/x`)).toBe("allowed");
+      const others = ["shop/db", "payroll", `${text}x/x`, `x${text}/x`, `${text.toUpperCase()}z/x`];
+      for (const other of others) expect(await office.tries("ann", "read", values + other), other).toBe("denied");
+      expect((await accessTo(office.api, wish.folder)).notes).toEqual([]);
+      await unshare(office.api, wish);
+    });
+    const examples = ["*", "+", "{{", 'a"b', "c++", "${", "data"].map((text): [string, string] => ["old/", text]);
+    await fc.assert(property as never, { numRuns: 50 * RUNS, examples, endOnFailure: true });
+    expect(shared).toBeGreaterThan(10);
+  });
+
+  it("has its effect, however the requests of two administrators interleave", async () => {
+    const changes = {
+      "share with ann": (api: Api) => share(api, { folder: folder("secret/a"), name: "ann", role: "editor" }),
+      "share with ann again": (api: Api) => share(api, { folder: folder("secret/a"), name: "ann", role: "editor" }),
+      "share below with staff": (api: Api) =>
+        share(api, { folder: folder("secret/a/b"), name: "staff", role: "viewer" }),
+      protect: (api: Api) => requireApproval(api, { folder: folder("secret/a/b"), approvers: ["carl"] }),
+      unprotect: (api: Api) => endApproval(api, { folder: folder("secret/a/d") }),
+      unshare: (api: Api) => unshare(api, { folder: folder("secret/a"), name: "carl" }),
+    };
+    const pair = fc.shuffledSubarray(Object.keys(changes) as (keyof typeof changes)[], { minLength: 2, maxLength: 2 });
+    const result = async (office: Office, run: () => Promise<unknown>) => {
+      for (const name of PEOPLE) await office.person(name);
+      await office.group("staff", [], "ann", "bob");
+      for (const name of ["bob", "carl"]) await share(office.api, { folder: folder("secret/a"), name, role: "editor" });
+      await requireApproval(office.api, { folder: folder("secret/a/d"), approvers: ["carl"] });
+      await run();
+      return standings(office, "secret/");
+    };
+    const property = fc.asyncProperty(fc.scheduler(), pair, (scheduler, names) =>
+      inOffice("", (one) =>
+        inOffice("", async (other) => {
+          const racing: Api = {
+            ...one.api,
+            send: (call) => scheduler.schedule(Promise.resolve()).then(() => one.api.send(call)),
+          };
+          const together = await result(one, () =>
+            scheduler.waitFor(Promise.all(names.map((name) => changes[name](racing)))),
+          );
+          const inTurn = await result(other, async () => {
+            for (const name of names) await changes[name](other.api);
+          });
+          expect(together).toEqual(inTurn);
+        }),
+      ),
+    );
+    await fc.assert(property, { numRuns: 6 * RUNS, endOnFailure: true });
+  });
+
+  it("gives the same rights in a moved folder as before", async () => {
+    const wishes = fc.array(
+      WISH.filter(({ at }) => at.startsWith("a/b/")),
+      { minLength: 1, maxLength: 3 },
+    );
+    const property = fc.asyncProperty(wishes, fc.constantFrom("a/b/", "a/b/c/"), (asked, gated) =>
+      inOffice("", async (office) => {
+        for (const name of PEOPLE) await office.person(name);
+        await office.group("staff", [], "ann", "bob");
+        for (const { at, name, role } of asked) await share(office.api, { folder: folder(`secret/${at}`), name, role });
+        await requireApproval(office.api, { folder: folder(`secret/${gated}`), approvers: ["carl"] });
+        const before = await standings(office, "secret/");
+        await moveShares(office.api, { from: folder("secret/a/b"), to: folder("secret/z/b") });
+        const after = await standings(office, "secret/");
+        for (const request of PEOPLE.flatMap((who) => [`${who} read`, `${who} update`])) {
+          expect([after.get(`${request} z/b/x`), after.get(`${request} a/b/x`)]).toEqual([
+            before.get(`${request} a/b/x`),
+            "lacking",
+          ]);
+        }
+        await moveShares(office.api, { from: folder("secret/z/b"), to: folder("secret/a/b") });
+        expect(await standings(office, "secret/")).toEqual(before);
+      }),
+    );
+    await fc.assert(property, { numRuns: 4 * RUNS, endOnFailure: true });
+  });
+});
