@@ -39,7 +39,7 @@ const sameDisk: Drill = {
   plan: ONE_NODE,
   async run(site, onCall) {
     const path = "sys/storage/raft/snapshot-auto/config/near";
-    await site.write(path, { interval: "1h", storage_type: "local", path_prefix: join(site.directory, "backups") });
+    await site.write(path, { interval: "1h", storage_type: "local", path_prefix: join(site.diskPath(0), "backups") });
     const remedy = await onCall.paged("backup_shares_disk");
     await remedy.run("write", { values: { FOLDER: folderOnOtherDisk() } });
     await remedy.cleared();
