@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { launchChromium } from "@strongroom/bench/chromium";
 import { LocalCluster } from "@strongroom/cli";
-import { folderOnOtherDisk } from "../drills/plans.ts";
 
 const PICTURE = join(import.meta.dirname, "../../docs/guides/console/console.png");
 /** The charts then show a minute. */
@@ -18,7 +17,7 @@ const browser = await launchChromium();
 try {
   await cluster.up();
   const post = (path: string, body: object) => cluster.request(0, { method: "POST", path, body: JSON.stringify(body) });
-  const backups = { interval: "1h", retain: 24, storage_type: "local", path_prefix: folderOnOtherDisk() };
+  const backups = { interval: "1h", retain: 24, storage_type: "local", path_prefix: join(directory, "backups") };
   await post("secret/data/shop/payments", { data: { api_key: "example" } });
   await post("secret/rotation/shop/payments", { period: "216h" });
   await post("sys/storage/raft/snapshot-auto/config/hourly", backups);

@@ -5,7 +5,7 @@ import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Drill } from "./drill.ts";
-import { folderOnOtherDisk, ONE_NODE } from "./plans.ts";
+import { ONE_NODE } from "./plans.ts";
 
 const failing: Drill = {
   name: "the folder of the backups is gone for a quarter of an hour",
@@ -36,12 +36,14 @@ const failing: Drill = {
 const sameDisk: Drill = {
   name: "the backups lie beside the data",
   kinds: ["backup_shares_disk"],
+  // Only in a sandbox does the node have a disk of its own.
+  fillsDisk: true,
   plan: ONE_NODE,
   async run(site, onCall) {
     const path = "sys/storage/raft/snapshot-auto/config/near";
     await site.write(path, { interval: "1h", storage_type: "local", path_prefix: join(site.diskPath(0), "backups") });
     const remedy = await onCall.paged("backup_shares_disk");
-    await remedy.run("write", { values: { FOLDER: folderOnOtherDisk() } });
+    await remedy.run("write", { values: { FOLDER: join(site.directory, "other-disk") } });
     await remedy.cleared();
     await site.cluster.request(0, { method: "DELETE", path });
   },

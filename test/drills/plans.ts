@@ -1,5 +1,4 @@
 /** The sites that several drills share. */
-import { mkdtempSync, rmSync } from "node:fs";
 import type { Site, SitePlan } from "./site.ts";
 
 export const MIB = 1024 * 1024;
@@ -32,11 +31,4 @@ export async function startAlone(site: Site): Promise<void> {
   await site.cluster.waitUntilServing(0);
   await site.cluster.mountKv();
   await site.admitScraper();
-}
-
-/** Returns a folder on another file system than the nodes' data. It is removed when the process ends. */
-export function folderOnOtherDisk(): string {
-  const folder = mkdtempSync("/dev/shm/strongroom-drill-");
-  process.once("exit", () => rmSync(folder, { recursive: true, force: true }));
-  return folder;
 }

@@ -26,6 +26,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     ["-key-shares=2 -key-threshold=3", "-key-threshold"],
     ["-backups=relative", "absolute path"],
     [`-backups=${at("a/data/backups")}`, "in the data directory"],
+    ["-audit-file=/dev/stdout", "belongs to the system"],
     ["-admin=a/b", "administrator's name"],
     ["-join-ttl=1h", "from 1s to 10m"],
     ["-unseal=magic", "Invalid -unseal"],

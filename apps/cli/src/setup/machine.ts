@@ -1,6 +1,7 @@
 /** The node on this machine: its configuration, its data and its server. */
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join } from "node:path";
+import { checkFilePath } from "@strongroom/audit";
 import { CallError } from "@strongroom/client/api";
 import { DirectoryInUseError, discardNode, holdsData } from "@strongroom/cluster";
 import { formatHostPort, writeFileDurably } from "@strongroom/cluster/node";
@@ -91,8 +92,16 @@ export class Machine {
   /** Prints the plan, and asks at a terminal. `folders` are those to which the server writes. Throws `LocalError`. */
   async confirm(choices: NodeChoices | undefined, folders: readonly string[], rows: PlanRows): Promise<void> {
     const { terminal, flags } = this.#parts;
-    const inside = folders.find((folder) => !/^\.\.(?:\/|$)/.test(relative(this.dataDirectory, folder)));
-    if (inside !== undefined) throw new LocalError(`${inside} is in the data directory. Choose another folder.`);
+    // A written configuration may allow other places, which only its server checks.
+    const allowed = { directories: choices === undefined ? ["/"] : [], own: [this.dataDirectory] };
+    for (const folder of folders) {
+      try {
+        checkFilePath(join(folder, "file"), allowed);
+      } catch (cause) {
+        const reason = "it is in the data directory, or belongs to the system";
+        throw new LocalError(`The server does not write to ${folder}: ${reason}. Choose another folder.`, { cause });
+      }
+    }
     this.service.check(folders);
     this.#requireOwnSecrets(choices);
     const all: PlanRows = [
