@@ -32,6 +32,7 @@ export function releaseHost(
   return {
     publicAddress,
     lostDataText,
+    discardsAllNodes: true,
     readPhase: () => setupPhaseOf(release),
     writePhase: (phase) => release.setNote("setup", phase),
 
@@ -67,7 +68,7 @@ export function releaseHost(
     async addMembers(api) {
       // A pod that restarts has another address.
       if (memberUnseal) await write(api, "sys/member-unseal", { any_address: true });
-      const pods = release.podNames((await release.statefulSet()).spec.replicas);
+      const pods = await release.wantedPods();
       await steps.run("Let the other pods join, and wait until all are ready", () => joinPods(cluster, pods, api));
       return `\nTo reach the cluster from this machine, first run:\n\n${reachingLines(release)}`;
     },

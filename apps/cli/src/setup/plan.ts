@@ -40,6 +40,8 @@ export interface Administrator {
 export interface SetupHost {
   /** The address at which people reach the cluster, if that is not the connection's. An invitation names it. */
   readonly publicAddress?: URL | undefined;
+  /** `discardCluster` also empties the nodes that a key service has let join by themselves. */
+  readonly discardsAllNodes?: true;
   /** Reads the phase from a place that outlives the cluster's storage. Undefined if no set-up has begun here. */
   readPhase(): Promise<SetupPhase | undefined>;
   /** Resolves when the phase is durable. */

@@ -54,7 +54,7 @@ export async function setUpCluster(
     return reportConditions(terminal, await conditionsOf(connection));
   }
   const run: Run = { terminal, steps: new Steps(terminal), host, plan: await askPlan() };
-  if (initialized && !(phase === "begun" && (await isUnused(connection)))) {
+  if (initialized && !(phase === "begun" && (await isUnused(connection, host)))) {
     const token = await regainAuthority(terminal, connection);
     await host.writePhase("handed-over");
     return finish(run, { ...connection, token });
@@ -121,9 +121,9 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
 }
 
 /** False if the node does not say so. Somebody may have used the shares that an interrupted run has printed. */
-async function isUnused(connection: Connection): Promise<boolean> {
+async function isUnused(connection: Connection, host: SetupHost): Promise<boolean> {
   const { json } = await anonymous(connection).call({ method: "GET", path: "sys/setup-status" }, [403, 404, 503]);
-  return json?.["unused"] === true;
+  return json?.[host.discardsAllNodes ? "empty" : "unused"] === true;
 }
 
 function anonymous(connection: Connection): ServerApi {

@@ -1,6 +1,7 @@
 /** `sys/setup-status`: what a set-up must know about its node while it has no token. */
+import { MOUNTS_EPOCH } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { KEY_KIND, KEYRING_KEY, makeKey, prefixRange, type SnapshotReader } from "@strongroom/storage";
+import { KEY_KIND, KEYRING_KEY, makeKey, mapKey, prefixRange, type SnapshotReader } from "@strongroom/storage";
 
 /** Each setting raises an epoch, and each other write needs a token. Init writes one row of both kinds. */
 const WITNESSES = [KEY_KIND.epoch, KEY_KIND.token] as const;
@@ -21,8 +22,9 @@ export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependenci
           const voter = members.some((member) => member.nodeId === nodeId && member.voter);
           const snapshot = store.localSnapshot();
           try {
-            const unused = members.length <= 1 && (await isUnused(snapshot));
-            return { kind: "data", data: { unused, has_leader: leaderId !== 0, voter } };
+            const empty = await isEmpty(snapshot);
+            const unused = empty && members.length <= 1;
+            return { kind: "data", data: { empty, unused, has_leader: leaderId !== 0, voter } };
           } finally {
             snapshot.release();
           }
@@ -31,16 +33,18 @@ export function setupStatusPath({ dependencies }: Pick<CoreServices, "dependenci
     },
     synopsis: "The state of a node that is being set up.",
     description:
-      "An unused cluster has one member and its first root token, and has never had a mount, a policy or an audit device. A sealed node answers too.",
+      "An empty cluster has its first root token, and has never had a mount, a policy or an audit device. An unused one also has only one member. A sealed node answers too.",
   });
 }
 
-async function isUnused(snapshot: SnapshotReader): Promise<boolean> {
+async function isEmpty(snapshot: SnapshotReader): Promise<boolean> {
   const initIndex = snapshot.get(KEYRING_KEY)?.revision.index;
   for (const kind of WITNESSES) {
     const iterator = snapshot.iterate(prefixRange(makeKey(kind)));
     try {
-      const rows = [...(await iterator.next(1)), ...(await iterator.next(1))];
+      const first = [...(await iterator.next(1)), ...(await iterator.next(1)), ...(await iterator.next(1))];
+      // The leader raises this epoch by itself, when it splits the table. A change of a mount raises others too.
+      const rows = first.filter(({ key }) => mapKey(key) !== MOUNTS_EPOCH);
       if (rows.length !== 1 || rows[0]?.row.revision.index !== initIndex) return false;
     } finally {
       await iterator.close();
