@@ -88,6 +88,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
       invited.add(pod);
       await release.nudge(release.named(pod));
     }
+    if (state === "sealed" && !invited.has(pod)) return `${pod}, which is sealed. Run: ${release.command("unseal")}`;
     if (state !== "serving" || member === undefined) return `${pod}, which ${text}`;
     if (votes && !member.isVoter) return `${pod} to become a voter`;
     return isReady(await release.pod(pod)) ? undefined : `${pod} to be ready`;

@@ -93,7 +93,7 @@ export class PodCluster {
 
   /** Looks at the pods that the StatefulSet wants. Throws `LocalError` if they belong to different clusters. */
   async lookAtAll(): Promise<PodView[]> {
-    const pods = this.release.podNames((await this.release.statefulSet()).spec.replicas);
+    const pods = await this.release.wantedPods();
     const views = await Promise.all(pods.map((pod) => this.look(pod)));
     const serving = views.filter(({ state }) => state === "serving");
     if (new Set(serving.map(({ clusterId }) => clusterId)).size > 1) {
@@ -142,9 +142,10 @@ export class PodCluster {
     if (user !== undefined && this.#token === undefined) {
       const path = `auth/userpass/login/${user.name}`;
       const { auth } = await write(new ServerApi(connection), path, { password: user.password });
-      if (!auth?.["client_token"])
+      const token = auth?.["client_token"];
+      if (typeof token !== "string" || token === "")
         throw new LocalError("This login needs a second factor. Run strongroom login, and leave -username out.");
-      this.#token = String(auth["client_token"]);
+      this.#token = token;
     }
     return new ServerApi({ ...connection, token: this.#token });
   }
@@ -160,8 +161,11 @@ export function describe(views: readonly PodView[]): string {
   return views.map(({ pod, text }) => `${pod} ${text}`).join("; ") || "the release has no pods";
 }
 
-/** Throws `LocalError` with the remedy unless a pod serves. */
-export function requireServing({ release }: PodCluster, views: readonly PodView[]): void {
+/** Throws `LocalError` with the remedy unless a pod serves, and no recovery is under way. */
+export async function requireServing({ release }: PodCluster, views: readonly PodView[]): Promise<void> {
+  // A recovery that runs all pods again may need a replacement to finish.
+  const isStopped = (await release.note("recovery")) !== undefined && views.length <= 1;
+  if (isStopped) throw new LocalError(`A recovery is under way. Finish it: ${release.command("recover")}`);
   if (views.some(({ state }) => state === "serving")) return;
   const remedy = views.some(({ state }) => state === "sealed")
     ? `Unseal the cluster: ${release.command("unseal")}`

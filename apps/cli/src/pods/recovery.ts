@@ -6,7 +6,7 @@ import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { DATA_DIRECTORY, deletePod, discardClaim, isReady, OfflinePod } from "@strongroom/kubernetes/release";
-import { asError } from "@strongroom/runtime";
+import { asError, present } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import { joinPods, untilOthersHoldData } from "./membership.ts";
 import type { Plan, Step } from "./plan.ts";
@@ -15,7 +15,7 @@ import type { Unsealer } from "./unseal.ts";
 
 export interface RecoveryOptions {
   /** A backup on this machine, in place of the survivors. */
-  readonly snapshot: string | undefined;
+  readonly snapshot: { readonly file: string; readonly id: string } | undefined;
   readonly hold: boolean;
   /** The pods whose volumes cannot be read. */
   readonly lost: readonly string[];
@@ -36,9 +36,12 @@ interface Progress {
   readonly lost: readonly string[];
   /** The first node of the new cluster. From here on, the old cluster cannot start again. */
   readonly first?: string;
-  readonly isFromBackup?: boolean;
+  /** The ID of the backup that the first node has. */
+  readonly backup?: string;
   /** The volumes are ready for the start. */
-  readonly isPrepared?: true;
+  readonly isPrepared?: boolean;
+  /** The first node serves, and no volume has an old node that could start. */
+  readonly isJoining?: boolean;
 }
 
 const NOTE = "recovery";
@@ -64,9 +67,16 @@ export class Recovery {
     if (unknown !== undefined) throw new LocalError(`-lost=${unknown} is no pod of this release.`);
     if (progress.first !== undefined && options.lost.includes(progress.first))
       throw new LocalError(`${progress.first} is the first node of the new cluster, so it cannot be given up.`);
-    if (progress.isFromBackup && !progress.isPrepared && options.snapshot === undefined)
+    if (progress.backup !== undefined && !progress.isPrepared && options.snapshot === undefined)
       throw new LocalError("The interrupted run restored a backup. Give it again with -snapshot=FILE.");
-    const recovery = new Recovery(cluster, options, { ...progress, lost: [...progress.lost, ...options.lost] });
+    const lost = [...new Set([...progress.lost, ...options.lost])];
+    // Another backup is the way out of a new cluster that cannot be unsealed.
+    const again = options.snapshot !== undefined && options.snapshot.id !== progress.backup;
+    const recovery = new Recovery(cluster, options, {
+      ...progress,
+      lost,
+      ...(again && { isPrepared: false, isJoining: false }),
+    });
     const notice = noted
       ? "This resumes an interrupted recovery."
       : "No client is served until the new cluster is unsealed. Each volume keeps its old data directory.";
@@ -90,8 +100,8 @@ export class Recovery {
 
   #steps(): Step[] {
     const { snapshot, folder, hold } = this.#options;
-    const { first, isPrepared, lost } = this.#progress;
-    const source = snapshot ?? "the best survivor";
+    const { first, isPrepared, isJoining, lost } = this.#progress;
+    const source = snapshot?.file ?? "the best survivor";
     const offline: (Step | false)[] = [
       { title: "Stop all servers", run: () => this.#stop() },
       { title: "Start a pod on each claim", run: () => this.#mount() },
@@ -102,13 +112,18 @@ export class Recovery {
           talks: true,
           run: () => this.#compare(),
         },
+      snapshot !== undefined &&
+        first === undefined && {
+          title: `Save the volumes' state in ${folder}, as far as it can be read`,
+          run: () => this.#save(() => {}),
+        },
       { title: `Make a new cluster of ${source}`, run: () => this.#prepare() },
     ];
     const online: (Step | false)[] = [
-      { title: "Start the servers", run: () => this.#start() },
+      !isJoining && { title: "Start the first node alone", run: () => this.#start() },
       { title: "Unseal the first node", talks: true, run: () => this.#unseal() },
       lost.length > 0 && { title: `Delete the data claim of ${lost.join(", ")}`, run: () => this.#discardLost() },
-      { title: "Let the other pods join", run: () => this.#join() },
+      { title: "Start the other pods, and let them join", run: () => this.#join() },
     ];
     return [...(isPrepared ? [] : offline), ...online].filter((step) => step !== false);
   }
@@ -141,36 +156,42 @@ export class Recovery {
     await mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
   }
 
-  /** `hold reconcile` needs the records of the nodes, and those of a device on the audit volume. */
   async #copyAudit(): Promise<void> {
-    const device = this.#cluster.release.folderOf("audit");
+    for (const pod of this.#offline) await pod.saveAudit(join(this.#options.folder, "audit"));
+  }
+
+  /** Returns the pod of each file. The names have the time, so that no earlier file is replaced. */
+  async #save(onFailure: (pod: string, cause: unknown) => void): Promise<Map<string, OfflinePod>> {
+    const time = new Date(this.#cluster.release.parts.clock.wallMs()).toISOString().replaceAll(/[-:]|\.\d+/g, "");
+    const files = new Map<string, OfflinePod>();
     for (const pod of this.#offline) {
-      await pod.download(`${DATA_DIRECTORY}/audit`, join(this.#options.folder, "audit", pod.server));
-      if (device !== undefined) await pod.download(device, join(this.#options.folder, "audit", `${pod.server}-device`));
+      if (this.#progress.empty.includes(pod.server) || !(await pod.hasLog())) continue;
+      const file = join(this.#options.folder, `${pod.server}-${time}.snap`);
+      const stream = pod.strongroom("operator", "raft", "snapshot", "save", `-data-dir=${DATA_DIRECTORY}`, "-");
+      await this.#options.save(stream, file).then(
+        () => files.set(file, pod),
+        (cause: unknown) => onFailure(pod.server, cause),
+      );
     }
+    return files;
   }
 
   async #compare(): Promise<void> {
-    const { release } = this.#cluster;
-    const files = new Map<string, string>();
-    for (const pod of this.#offline) {
-      if (this.#progress.empty.includes(pod.server) || !(await pod.hasLog())) continue;
-      const file = join(this.#options.folder, `${pod.server}.snap`);
-      const stream = pod.strongroom("operator", "raft", "snapshot", "save", `-data-dir=${DATA_DIRECTORY}`, "-");
-      await this.#options.save(stream, file).catch((cause: unknown) => {
-        throw new LocalError(
-          `${asError(cause).message}\n${pod.server} may be the best survivor. Remove the cause, or give it up with -lost=${pod.server}. ${this.#abortHint()}`,
-          { cause },
-        );
-      });
-      files.set(file, pod.server);
-    }
-    if (files.size === 0)
-      throw new LocalError(`No volume has data. Restore a backup: ${release.command("recover", "-snapshot=FILE")}`);
+    const restore = this.#cluster.release.command("recover", "-snapshot=FILE");
+    const files = await this.#save((pod, cause) => {
+      const remedy = `${pod} may be the best survivor. Remove the cause, or give it up with -lost=${pod}.`;
+      throw new LocalError(`${asError(cause).message}\n${remedy} ${this.#abortHint()}`, { cause });
+    });
+    if (files.size === 0) throw new LocalError(`No volume has data. Restore a backup: ${restore}`);
     const best = await this.#options.choose([...files.keys()]).catch((cause: unknown) => {
       throw new LocalError(`${asError(cause).message} ${this.#abortHint()}`, { cause });
     });
-    await this.#note({ first: files.get(best) ?? "" });
+    const first = present(files.get(best), "the best survivor is one of them");
+    if (!(await text(first.strongroom("operator", "raft", "recover", "-help"))).includes("-in-place"))
+      throw new LocalError(
+        `The pods' image is too old to recover in place. With ${best} as FILE, run: ${restore} -accept-unsigned`,
+      );
+    await this.#note({ first: first.server });
   }
 
   /** The old nodes must never start again: two of them could elect a leader. */
@@ -185,8 +206,8 @@ export class Recovery {
     const holding = hold ? ["-hold"] : [];
     if (snapshot === undefined) await raft("recover", "-in-place", ...holding, DATA_DIRECTORY);
     else {
-      await first.withFile(snapshot, async (path) => {
-        await this.#note({ first: first.server, isFromBackup: true });
+      await first.withFile(snapshot.file, async (path) => {
+        await this.#note({ first: first.server, backup: snapshot.id });
         await first.setDataAside();
         await raft("snapshot", "restore", "-accept-unsigned", ...holding, `-data-dir=${DATA_DIRECTORY}`, path);
       });
@@ -196,12 +217,14 @@ export class Recovery {
     await this.#note({ isPrepared: true });
   }
 
+  /** A volume that was given up may come back with its old node. */
   async #start(): Promise<void> {
-    await this.#cluster.release.resize(this.#progress.replicas);
-    await this.#untilFirst(["sealed", "serving"]);
+    const { release } = this.#cluster;
+    await release.resize(1, release.ordinalOf(this.#progress.first ?? ""));
   }
 
   async #unseal(): Promise<void> {
+    await this.#untilFirst(["sealed", "serving"]);
     await this.#options.unsealer.one(this.#progress.first ?? "");
     await this.#untilFirst(["serving"]);
   }
@@ -216,6 +239,8 @@ export class Recovery {
 
   async #join(): Promise<void> {
     const { release } = this.#cluster;
+    await this.#note({ isJoining: true });
+    await release.resize(this.#progress.replicas);
     await joinPods(this.#cluster, release.podNames(this.#progress.replicas));
     await release.setNote(NOTE, null);
   }
@@ -247,9 +272,7 @@ async function firstProgress(cluster: PodCluster, { snapshot }: RecoveryOptions)
   const config = (await release.podConfig(`${release.name}-0`)) ?? "";
   if (config.includes("restore {"))
     throw new LocalError("Remove server.restore from the values first. With it, pod 0 would start a second cluster.");
-  const views = await Promise.all(
-    release.podNames((await release.statefulSet()).spec.replicas).map((pod) => cluster.look(pod)),
-  );
+  const views = await Promise.all((await release.wantedPods()).map((pod) => cluster.look(pod)));
   // A pod that this machine cannot reach may still serve its clients.
   const working = [];
   for (const { pod, state, hasLeader } of views)

@@ -12,7 +12,7 @@ export async function planReplacement(cluster: PodCluster, pod: string): Promise
   const own = views.find((view) => view.pod === pod);
   if (own === undefined)
     throw new LocalError(`Name a pod of this release: ${views.map((view) => view.pod).join(", ") || "it has none"}.`);
-  requireServing(cluster, views);
+  await requireServing(cluster, views);
   cluster.requireCredentials();
   const members = await membersIn(cluster);
   const member = members.find(({ name }) => name === pod);

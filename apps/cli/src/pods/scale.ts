@@ -23,7 +23,7 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
   };
   const isNew = views.length > 0 && views.every(({ state }) => state === "empty");
   if (isNew && (await setupPhaseOf(release)) === undefined) return { steps: [resize] };
-  requireServing(cluster, views);
+  await requireServing(cluster, views);
   cluster.requireCredentials();
 
   const members = await membersIn(cluster);

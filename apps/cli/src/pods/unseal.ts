@@ -19,8 +19,7 @@ export class Unsealer {
   readonly #terminal: Terminal;
   readonly #ask: AskShare;
   /** They stay in memory until the command ends. */
-  readonly #shares: string[] = [];
-  #givenMs = Number.NEGATIVE_INFINITY;
+  readonly #shares = new Set<string>();
 
   constructor(cluster: PodCluster, { terminal, ask }: { readonly terminal: Terminal; readonly ask: AskShare }) {
     this.#cluster = cluster;
@@ -60,13 +59,18 @@ export class Unsealer {
   async one(pod: string): Promise<void> {
     const { release } = this.#cluster;
     const api = new ServerApi(await this.#cluster.connection(pod));
+    let givenMs = Number.NEGATIVE_INFINITY;
+    const isSealed = async (): Promise<boolean> => (await this.#cluster.look(pod)).state === "sealed";
     await release.until(async () => {
-      if ((await this.#cluster.look(pod)).state !== "sealed") return undefined;
+      if (!(await isSealed())) return undefined;
       try {
         const { hasKeyService, problem } = await sealStateOf(api);
         if (hasKeyService) return `the key service to unseal ${pod}${problem ? `: ${problem}` : ""}`;
-        if (release.parts.clock.monotonicMs() - this.#givenMs > SETTLE_MS) await this.#give(api, pod);
-        return `${pod} to be unsealed${problem ? `: ${problem}` : ""}`;
+        if (release.parts.clock.monotonicMs() - givenMs > SETTLE_MS) {
+          await this.#give(api, pod);
+          givenMs = release.parts.clock.monotonicMs();
+        }
+        return (await isSealed()) ? `${pod} to be unsealed${problem ? `: ${problem}` : ""}` : undefined;
       } catch (error) {
         if (!isTemporary(error)) throw error;
         return `${pod}: ${error.message}`;
@@ -77,12 +81,16 @@ export class Unsealer {
   /** Repeats the shares that are known, and asks for more while the node wants some. */
   async #give(api: ServerApi, pod: string): Promise<void> {
     const send = async (key: string): Promise<boolean> => {
-      const { sealed, progress, t, nonce } = await write(api, "sys/unseal", { key, members: true });
-      if (this.#shares.includes(key)) return sealed === false || !progress || nonce === "";
-      this.#shares.push(key);
-      if (sealed === false || !progress || nonce === "") return true;
-      this.#terminal.out(`${pod} has ${Number(progress)} of ${Number(t)} shares.\n`);
-      return false;
+      const isNew = !this.#shares.has(key);
+      // A share whose request is lost is not asked for again.
+      this.#shares.add(key);
+      const { sealed, progress, t, nonce } = await write(api, "sys/unseal", { key, members: true }).catch((error) => {
+        if (!isTemporary(error)) this.#shares.delete(key);
+        throw error;
+      });
+      const isEnough = sealed === false || !progress || nonce === "";
+      if (isNew && !isEnough) this.#terminal.out(`${pod} has ${Number(progress)} of ${Number(t)} shares.\n`);
+      return isEnough;
     };
     let isEnough = false;
     for (const share of this.#shares) isEnough ||= await send(share);
@@ -92,7 +100,6 @@ export class Unsealer {
         throw new LocalError(`${error.message} ${pod} is still sealed. Shares that were given before still count.`);
       });
     }
-    this.#givenMs = this.#cluster.release.parts.clock.monotonicMs();
     this.#terminal.out(`${pod} has its shares.\n`);
   }
 

@@ -151,7 +151,7 @@ async function serve(served: Served, issuer: Identity): Promise<void> {
   const request = { title: "Strongroom", hosts, validity: validityOf(served, daysOf(served)), issuer };
   const { cert, key } = createIdentity(request, release.parts.entropy);
   await release.change(SECRETS, release.named(secret), { data: encoded({ "tls.crt": cert, "tls.key": key }) });
-  const pods = release.podNames((await release.statefulSet()).spec.replicas);
+  const pods = await release.wantedPods();
   const waiting = new Set(pods.filter((pod) => !options.skipped.includes(keyOf(release.named(pod)))));
   await release.until(async () => {
     for (const pod of waiting) {

@@ -14,7 +14,7 @@ const OVERDUE_MS = 15_000;
 export async function discardClaim(release: Release, pod: string): Promise<void> {
   const old = (await release.claim(pod))?.metadata;
   if (old !== undefined) await release.api.delete(CLAIMS, { ...release.named(old.name), uid: old.uid });
-  const isWanted = release.podNames((await release.statefulSet()).spec.replicas).includes(pod);
+  const isWanted = (await release.wantedPods()).includes(pod);
   await release.until(async () => {
     // In this order, a pod is never newer than the view of its claim.
     const live = await release.pod(pod);

@@ -31,6 +31,7 @@ const SCRIPTS = {
   exists: `console.log(fs.existsSync(a));`,
   rename: `if (fs.existsSync(a)) { fs.renameSync(a, b); fs.fsyncSync(fs.openSync(path.dirname(a))); }`,
   list: `console.log(JSON.stringify(fs.globSync("**", { cwd: a, exclude: ["lost+found"] }).filter((name) => fs.statSync(path.join(a, name)).isFile())));`,
+  auditFolders: `console.log(JSON.stringify(fs.globSync(["data*/audit", "data*/before-recovery-*/audit"], { cwd: a })));`,
   read: `fs.createReadStream(a).pipe(process.stdout);`,
   write: `const file = fs.openSync(a, "w", 0o600); let left = Number(b);
     process.stdin.on("data", (bytes) => { fs.writeFileSync(file, bytes); if ((left -= bytes.length) <= 0) process.exit(); });
@@ -97,8 +98,22 @@ export class OfflinePod {
     await text(this.#script("remove", [path]));
   }
 
-  /** Copies the files below a folder of the pod to a folder of this machine. Returns their number. */
-  async download(folder: string, target: string): Promise<number> {
+  /**
+   * Copies audit records to this machine: those of the node, of nodes that earlier recoveries have left, and of a device on the
+   * audit volume. Each source becomes a folder in `target`.
+   */
+  async saveAudit(target: string): Promise<void> {
+    const ofNodes = JSON.parse(await text(this.#script("auditFolders", [VOLUME]))) as readonly string[];
+    const device = (await this.#release.claim(this.server, "audit")) && this.#release.folderOf("audit");
+    for (const folder of ofNodes)
+      await this.#download(
+        `${VOLUME}/${folder}`,
+        join(target, `${this.server}-${dirname(folder).replaceAll("/", "-")}`),
+      );
+    if (device) await this.#download(device, join(target, `${this.server}-device`));
+  }
+
+  async #download(folder: string, target: string): Promise<void> {
     const names = JSON.parse(await text(this.#script("list", [folder]))) as readonly string[];
     for (const name of names) {
       const path = join(target, name);
@@ -106,7 +121,6 @@ export class OfflinePod {
       await mkdir(dirname(path), { recursive: true, mode: 0o700 });
       await pipeline(this.#script("read", [`${folder}/${name}`]), createWriteStream(path, { mode: 0o600 }));
     }
-    return names.length;
   }
 
   #script(name: keyof typeof SCRIPTS, args: readonly string[], input?: Execution["input"]): AsyncIterable<Uint8Array> {
@@ -139,7 +153,10 @@ export class OfflinePod {
           {
             name: "strongroom",
             command: commandOf("idle"),
-            ...{ image, imagePullPolicy, securityContext, resources },
+            image,
+            imagePullPolicy,
+            securityContext,
+            resources,
             volumeMounts: [...claims, ["tmp", "/tmp"]].map(([name, mountPath]) => ({ name, mountPath })),
           },
         ],

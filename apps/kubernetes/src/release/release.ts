@@ -102,6 +102,12 @@ export class Release {
     return Array.from({ length: count }, (_, ordinal) => `${this.name}-${ordinal}`);
   }
 
+  /** Returns the pods that the StatefulSet runs, or tries to. */
+  async wantedPods(): Promise<string[]> {
+    const { replicas, ordinals: { start = 0 } = {} } = (await this.statefulSet()).spec;
+    return this.podNames(start + replicas).slice(start);
+  }
+
   /** Returns undefined for a name that no pod of this release can have. */
   ordinalOf(pod: string): number | undefined {
     const rest = pod.slice(this.name.length);
@@ -168,11 +174,12 @@ export class Release {
     return secret && { ...secret, texts: Object.fromEntries(texts) };
   }
 
-  /** Sets the number of pods, and the disruption budget that follows from it. The members must be ready for that. */
-  async resize(replicas: number): Promise<void> {
+  /** Sets the number of pods, and the ordinal of the first. The members must be ready for that. */
+  async resize(replicas: number, start = 0): Promise<void> {
     // The chart's admission policy lets this annotation through.
     const annotations = { "strongroom.io/shrink-to": `${replicas}` };
-    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations }, spec: { replicas } });
+    const spec = { replicas, ordinals: start === 0 ? null : { start } };
+    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations }, spec });
     await this.setNote("shrink-to", null);
   }
 

@@ -40,6 +40,7 @@ export interface Claim extends KubeObject {
 export interface StatefulSet extends KubeObject {
   readonly spec: {
     readonly replicas: number;
+    readonly ordinals?: { readonly start?: number };
     readonly updateStrategy: { readonly type: string };
     readonly template: { readonly spec: PodSpec };
   };

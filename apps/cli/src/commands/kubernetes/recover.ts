@@ -1,7 +1,7 @@
-import { createReadStream, rmSync } from "node:fs";
+import { createReadStream } from "node:fs";
 import { join } from "node:path";
 import { inspectSnapshot } from "@strongroom/cluster";
-import { asError } from "@strongroom/runtime";
+import { asError, toHex } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import type { Terminal } from "../../input/terminal.ts";
@@ -46,21 +46,21 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
-    const { snapshot, lost } = flags;
+    const { snapshot: file, lost } = flags;
     if (!flags.yes && !flags.plan && terminal.ask === undefined)
       throw new LocalError("A recovery stops all servers, and may lose writes. Without a terminal, add -yes.");
-    if (snapshot !== undefined) await checkBackup(snapshot, flags["accept-unsigned"]);
+    const snapshot = file === undefined ? undefined : { file, id: await backupId(file, flags["accept-unsigned"]) };
     const [folder, hold] = [flags.folder || "strongroom-recovery", flags.hold || snapshot !== undefined];
     return withPods(context, flags, async (cluster) => {
       if (flags.abort) return carryOut(terminal, await Recovery.planAbort(cluster), flags).then(() => EXIT.ok);
-      cluster.requireCredentials();
+      if (!flags.plan) cluster.requireCredentials();
       const plan = await Recovery.plan(cluster, {
-        ...{ snapshot, hold, lost, folder },
+        snapshot,
+        hold,
+        lost,
+        folder,
         unsealer: unsealerOf(context, cluster),
-        save(stream, file) {
-          rmSync(`${file}.part`, { force: true });
-          return saveSnapshot(stream, snapshotTarget(file), async () => {});
-        },
+        save: (stream, target) => saveSnapshot(stream, snapshotTarget(target), async () => {}),
         choose: (files) => choose(terminal, files, { folder, asks: !flags.yes }),
       });
       if (!(await carryOut(terminal, plan, flags))) return EXIT.ok;
@@ -71,13 +71,14 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
   },
 });
 
-/** A file that is of no use must not stop the servers. */
-async function checkBackup(file: string, acceptsUnsigned: boolean): Promise<void> {
-  const { trailer } = await inspectSnapshot(createReadStream(file)).catch((cause: unknown) => {
+/** Reads the whole file, because one that is of no use must not stop the servers. */
+async function backupId(file: string, acceptsUnsigned: boolean): Promise<string> {
+  const { header, trailer } = await inspectSnapshot(createReadStream(file)).catch((cause: unknown) => {
     throw new LocalError(`Cannot use ${file}: ${asError(cause).message}`, { cause });
   });
   if (trailer.mac.length === 0 && !acceptsUnsigned)
     throw new LocalError(`${file} has no signature. Add -accept-unsigned if you trust where it comes from.`);
+  return `${toHex(header.clusterId)}-${header.metadata.index}`;
 }
 
 async function choose(
