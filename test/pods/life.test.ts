@@ -159,6 +159,13 @@ describe("a release", () => {
     expect(await asAdmin("scale 3")).toContain("Nothing is left to do");
   });
 
+  it("takes a pod back whose member was removed by hand", async () => {
+    await machine.shell(`strongroom operator raft remove-peer strongroom-2
+      kubectl -n secrets wait --for=condition=Ready=false --timeout=5m pod/strongroom-2`);
+    await shop.whileWriting(() => asAdmin("scale 3"));
+    await shop.expectSize(3);
+  });
+
   it("replaces a sound leader", async () => {
     const claim = () => machine.field("-n secrets pvc/data-strongroom-1", ".metadata.uid");
     const before = await claim();
@@ -187,8 +194,6 @@ describe("a release", () => {
   });
 
   it("recovers from a lost majority with all writes, also after an interruption", async () => {
-    await machine.shell("strongroom operator raft snapshot save backup.snap");
-    await shop.whileWriting(() => machine.shell("sleep 2"));
     // As fsGroup does at a later mount.
     await machine.shell(`chmod -R g+rwX '${await machine.volumeOf("data-strongroom-2")}'`);
     const broken = await machine.volumeOf("data-strongroom-1");
@@ -199,6 +204,7 @@ describe("a release", () => {
     const recover = `${block("Recover from a lost majority")} -yes`;
     await expect(machine.shell(`${recover} -timeout=40s`, [PASSWORD])).rejects.toThrow("-lost=strongroom-1");
     await expect(machine.shell(UPGRADE)).rejects.toThrow("A recovery has stopped the pods");
+    await expect(asAdmin("scale 1")).rejects.toThrow("A recovery is under way");
     const printed = await machine.shell(`${recover} -lost=strongroom-1`, [PASSWORD, ...shop.shares]);
     expect(printed).toMatch(/The most advanced survivor is \S+strongroom-2/);
     await shop.expectSize(3);
@@ -214,7 +220,12 @@ describe("a release", () => {
     const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
     await restore();
     await lookUp();
-    await machine.shell(block("Recover from a lost majority", 2));
+    const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
+    // The records on the volumes that earlier steps have lost are missing.
+    await expect(machine.shell(reconcile)).rejects.toThrow(
+      /^exit code 2.*Revoked again:\n.*responses: 1\n.*no records/s,
+    );
+    await machine.shell(release);
     await expect(lookUp()).rejects.toThrow("exit code 2");
 
     for (const pod of ["strongroom-0", "strongroom-1", "strongroom-2"]) await loseData(pod);

@@ -41,10 +41,9 @@ beforeAll(async () => {
 afterAll(() => machine?.stop());
 
 describe("a release with a seal", () => {
-  it("is set up by the same command", async () => {
+  it("is set up by the same command, which begins the empty cluster of an interrupted run again", async () => {
     const values = {
       server: {
-        ha: { replicas: 1 },
         seal: `seal "static" {\n current_key_id = "test"\n current_key = "${randomBytes(32).toString("base64")}"\n}`,
         backupStorage: { claimName: "backups" },
       },
@@ -59,7 +58,10 @@ describe("a release with a seal", () => {
       metadata: { name: "backups", namespace: "secrets" },
       spec: { accessModes: ["ReadWriteMany"], resources: { requests: { storage: "1Gi" } } },
     });
-    await shop.init();
+    await machine.shell(`kubectl -n secrets annotate statefulset strongroom strongroom.io/setup=begun
+      until kubectl -n secrets exec strongroom-0 -- strongroom operator init; do sleep 2; done
+      kubectl -n secrets wait --for=condition=Ready --timeout=5m pod -l app.kubernetes.io/name=strongroom`);
+    expect(await shop.init()).toContain("Discard the empty cluster");
     await shop.logIn();
     await shop.deploy();
     await put(1);
@@ -260,10 +262,11 @@ describe("the DaemonSets", () => {
 });
 
 describe("the servers", () => {
-  it("grow and are replaced without a join token", async () => {
+  it("shrink, grow and are replaced without a join token", async () => {
     const command = (words: string) =>
       machine.shell(`strongroom kubernetes ${words} -n secrets -username=admin`, [PASSWORD]);
     await shop.whileWriting(async () => {
+      await command("scale 2");
       await command("scale 3");
       await command("replace strongroom-0");
     });

@@ -12,7 +12,7 @@ export const PASSWORD = "a password for tests";
 export const RESTRICTED = "pod-security.kubernetes.io/enforce=restricted";
 
 /** Like `expect.poll`, for looks that each start a program. */
-export function soon<Value>(look: () => Promise<Value>) {
+export function soon<Value>(look: () => Promise<Value>): ReturnType<typeof expect.poll<Value>> {
   return expect.poll(look, { interval: 1500, timeout: 300_000 });
 }
 
@@ -126,7 +126,7 @@ export class Shop {
   /** The voters are the pods from 0 up to `count`. Each is ready and has a claim, and no join token is left. */
   async expectSize(count: number): Promise<void> {
     const pods = Array.from({ length: count }, (_, ordinal) => `strongroom-${ordinal}`);
-    expect((await this.members()).map(({ node_id, voter }) => voter && node_id).sort()).toEqual(pods);
+    expect((await this.members()).map(({ node_id, voter }) => (voter ? node_id : "")).sort()).toEqual(pods);
     const claims = await this.#machine.field("-n secrets pvc", ".items[*].metadata.name");
     expect(claims.split(" ").filter((name) => name.startsWith("data-"))).toEqual(pods.map((pod) => `data-${pod}`));
     expect(await this.#machine.field("-n secrets statefulset/strongroom", ".status.readyReplicas")).toBe(`${count}`);

@@ -1,4 +1,5 @@
 /** Tests of what flags turn on: Password generators, the openBao provider, and a CA for stores that name none. */
+import { issue } from "@strongroom/network/testing";
 import { beforeAll, expect, it } from "vitest";
 import {
   APP,
@@ -84,6 +85,11 @@ export function testOptions(): void {
       dataFrom: [{ find: { path: "flat", name: { regexp: "." } } }],
     };
     expect(await synced("bao", spec)).toEqual({ n: "below", flat_a: '{"n":"1"}' });
+  });
+
+  it("trusts the operator's CA for a server beside a store's outdated one", async () => {
+    await addStore(shop, "outdated", { caBundle: btoa(issue("old CA").cert) });
+    expect(await synced("outdated", { ...extract("fixed"), secretStoreRef: { name: "outdated" } })).toEqual(APP);
   });
 
   it("logs in with a password or a client certificate", async () => {
