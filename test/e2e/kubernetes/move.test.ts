@@ -71,7 +71,6 @@ beforeAll(async () => {
     ["write", "auth/kubernetes/config", ...cluster, `token_reviewer_jwt=${reviewer}`, "disable_local_ca_jwt=true"],
     ["write", "auth/kubernetes/role/web", ...role],
     ["write", "sys/policies/acl/web", 'policy=path "secret/data/shop/*" { capabilities = ["read"] }'],
-    ["secrets", "enable", "-path=secret", "kv-v2"],
   ]) {
     await world.strongroom(...command);
   }

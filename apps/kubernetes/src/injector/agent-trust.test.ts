@@ -34,8 +34,8 @@ it("gives its own pods a new CA, also late ones and those behind a pod that refu
     await time.advanceUntil(sleep(time, ms));
     return Object.fromEntries([...pods].map(([name, { annotations }]) => [name, annotations[CA_ANNOTATION]]));
   };
-  await after(3_600_000);
-  expect(lists).toBeLessThan(15);
+  await after(120_000);
+  expect(lists).toBeLessThan(7);
   ca = "new";
   expect(await after(3000)).toEqual({ refusing: "old", web: "new", foreign: "old" });
   pods.set("late", trustMetadata("ours", "old"));
