@@ -83,7 +83,7 @@ async function measure(options: {
 }): Promise<Figures> {
   const { launcher, peer, size, changed, basePort } = options;
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
-  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 1, basePort });
+  const cluster = await LocalCluster.create({ directory, temporary: true, nodes: 1, basePort, launcher });
   let source: RaftPeer | undefined;
   try {
     await cluster.up();

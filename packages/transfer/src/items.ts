@@ -114,8 +114,8 @@ export interface Target {
   putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]>;
   /** Writes secrets that do not exist in one request. Returns the warnings of those that it has written, by name. */
   putNewSecrets?(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>>;
-  /** True if neither end has changed the secret since it was last verified. It is then not read. */
-  isUnchanged?(mount: KvMount, name: string): Promise<boolean>;
+  /** Returns the names of the secrets that neither end has changed since they were last verified. They are then not read. */
+  unchangedAmong?(mount: KvMount, names: readonly string[]): Promise<readonly string[]>;
   /** Is told of each secret that is equal at both ends, with the copy and the `stampOf` of the original. */
   verified?(path: string, copy: Secret, original: Stamp): void;
   /** Completes the transfer, and returns what was stored for comparison. A file records `missing`. */

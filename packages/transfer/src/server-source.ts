@@ -57,28 +57,32 @@ export class ServerSource implements Source {
   /** Reads a secret with one request. If it has versions, they lack their data. */
   async withoutVersions(mount: KvMount, name: string): Promise<Secret | undefined> {
     const { status, json } = await this.#get(kvPath(mount, "metadata", name));
-    if (status === 404) return undefined;
-    if (!mount.versioned) return { name, data: json?.data ?? {} };
-    const metadata = json?.data as unknown as Omit<VersionedSecret, "name">;
-    const { created_time, updated_time, max_versions, cas_required, delete_version_after, custom_metadata } = metadata;
-    const versions = Object.entries(metadata.versions ?? {}).map(
-      ([number, { created_time, deletion_time, destroyed }]) => [number, { created_time, deletion_time, destroyed }],
-    );
-    const secret = {
-      name,
-      created_time,
-      updated_time,
-      max_versions,
-      cas_required,
-      delete_version_after,
-      custom_metadata,
-      versions: Object.fromEntries(versions) as VersionedSecret["versions"],
-    };
-    const lost = otherSettings(json?.data ?? {}, [...Object.keys(secret), ...COMPUTED]);
-    return { ...secret, ...(lost.length > 0 && { lost }) };
+    return status === 404 ? undefined : secretWithoutVersions(mount, name, json?.data ?? {});
   }
 
   #get(path: string, query: NonNullable<ApiRequest["query"]> = {}): Promise<ApiResponse> {
     return this.#api.call({ method: "GET", path, query }, [404]);
   }
+}
+
+/** `data` is the answer to a read of the metadata, or of the secret in a mount without versions. */
+export function secretWithoutVersions(mount: KvMount, name: string, data: Body): Secret {
+  if (!mount.versioned) return { name, data };
+  const metadata = data as unknown as Omit<VersionedSecret, "name">;
+  const { created_time, updated_time, max_versions, cas_required, delete_version_after, custom_metadata } = metadata;
+  const versions = Object.entries(metadata.versions ?? {}).map(
+    ([number, { created_time, deletion_time, destroyed }]) => [number, { created_time, deletion_time, destroyed }],
+  );
+  const secret = {
+    name,
+    created_time,
+    updated_time,
+    max_versions,
+    cas_required,
+    delete_version_after,
+    custom_metadata,
+    versions: Object.fromEntries(versions) as VersionedSecret["versions"],
+  };
+  const lost = otherSettings(data, [...Object.keys(secret), ...COMPUTED]);
+  return { ...secret, ...(lost.length > 0 && { lost }) };
 }

@@ -17,8 +17,8 @@ import {
 import { NewSecrets } from "./new-secrets.ts";
 import type { Selection } from "./selection.ts";
 
-/** Checks are small, and should reach the rate also at a distant server. */
-const CHECKS_AT_ONCE = 32;
+/** The destination answers for a group in one request. */
+const CHECKS_PER_GROUP = 250;
 const DEFAULT_POLICY_PATH = "sys/policies/acl/default";
 
 /** Begins to show how many of `total` steps are done. */
@@ -169,18 +169,22 @@ interface Original {
 /** The paths of the secrets that need no transfer. A secret whose check fails is transferred, which reports the reason. */
 async function unchangedSecrets(target: Target, { mounts }: Plan, progress: Progress): Promise<ReadonlySet<string>> {
   const unchanged = new Set<string>();
-  const isUnchanged = target.isUnchanged?.bind(target);
-  if (isUnchanged === undefined) return unchanged;
-  const copied = mounts.flatMap(({ mount, names, existing }) =>
-    names.filter((name) => existing.has(name)).map((name) => ({ mount, name })),
-  );
-  const bar = progress("Looking for changes", copied.length);
-  const check = async ({ mount, name }: (typeof copied)[number]): Promise<void> => {
-    if (await new Failures().attempt(mount.path + name, () => isUnchanged(mount, name)))
-      unchanged.add(mount.path + name);
-    bar.add();
-  };
-  await forEachAtOnce(copied, check, CHECKS_AT_ONCE);
+  const unchangedAmong = target.unchangedAmong?.bind(target);
+  if (unchangedAmong === undefined) return unchanged;
+  const copied = mounts.map(({ mount, names, existing }) => ({
+    mount,
+    names: names.filter((name) => existing.has(name)),
+  }));
+  const total = copied.reduce((sum, { names }) => sum + names.length, 0);
+  const bar = progress("Looking for changes", total);
+  for (const { mount, names } of copied) {
+    for (let at = 0; at < names.length; at += CHECKS_PER_GROUP) {
+      const group = names.slice(at, at + CHECKS_PER_GROUP);
+      const found = await new Failures().attempt(mount.path, () => unchangedAmong(mount, group));
+      for (const name of found ?? []) unchanged.add(mount.path + name);
+      bar.add(group.length);
+    }
+  }
   bar.end();
   return unchanged;
 }

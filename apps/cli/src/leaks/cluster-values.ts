@@ -1,6 +1,6 @@
 /** Reads the values that `leaks scan -match` searches for: all versions of all secrets that the token may read. */
 
-import { scan } from "@strongroom/client/commands";
+import { BATCH_READS, type ReadResult, SecretReader, scan } from "@strongroom/client/commands";
 import { StoredValues } from "@strongroom/leaks";
 import { RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
@@ -8,7 +8,6 @@ import { endpoint, type KvPath, kvPath } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
-import { BATCH_READS, type ReadResult, SecretReader } from "./secret-reader.ts";
 
 /** Each has a connection of its own, so several of the server's workers read while the client takes in a result. */
 const BATCHES_AT_ONCE = 4;

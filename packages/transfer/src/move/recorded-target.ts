@@ -2,21 +2,28 @@
  * Writes secrets as `ServerTarget` does. With the record it skips those that neither end has changed, and replaces those
  * that only the source has changed.
  */
+import { SecretReader } from "@strongroom/client/commands";
 import { nodeClock } from "@strongroom/runtime/node";
+import { forEachAtOnce } from "../at-once.ts";
 import { Failures } from "../failures.ts";
-import { digestOf, type KvMount, type Secret, type Stamp, stampOf } from "../items.ts";
-import { ServerSource } from "../server-source.ts";
+import { digestOf, type KvMount, kvPath, type Secret, type Stamp, stampOf } from "../items.ts";
+import { ServerSource, secretWithoutVersions } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
 import type { Ends } from "./copier.ts";
 import type { ImportRecord } from "./record.ts";
 
+/** Checks are small, and should reach the rate also at a distant source. */
+const CHECKS_AT_ONCE = 32;
+
 export class RecordedTarget extends ServerTarget {
   readonly #ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">;
   readonly #source: ServerSource;
+  readonly #copies: SecretReader;
 
   constructor(ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">, source: ServerSource) {
     super(ends.target);
     this.#source = source;
+    this.#copies = new SecretReader(ends.target);
     this.#ends = ends;
   }
 
@@ -26,18 +33,26 @@ export class RecordedTarget extends ServerTarget {
     return mount.namespace ? new Failures().attempt(mount.path, list) : list();
   }
 
-  async isUnchanged(mount: KvMount, name: string): Promise<boolean> {
-    const { record, target } = this.#ends;
-    const path = mount.path + name;
-    const { there, here, until = Number.POSITIVE_INFINITY } = record.get(secretKey(path)) ?? {};
-    if (there === undefined || nodeClock.wallMs() >= until) return false;
-    const [original, copy] = await Promise.all(
-      [this.#source, new ServerSource(target)].map(async (end) => {
-        const secret = await end.withoutVersions(mount, name);
-        return secret && record.digest(path, stampOf(secret).hash);
-      }),
+  async unchangedAmong(mount: KvMount, names: readonly string[]): Promise<readonly string[]> {
+    const { record } = this.#ends;
+    const stamped = names.flatMap((name) => {
+      const { there, here, until = Number.POSITIVE_INFINITY } = record.get(secretKey(mount.path + name)) ?? {};
+      return there === undefined || nodeClock.wallMs() >= until ? [] : { name, there, here };
+    });
+    const copies = await this.#copies.read(
+      stamped.map(({ name }) => ({ path: kvPath(mount, "metadata", name), version: 0 })),
     );
-    return original === there && copy === here;
+    const unchanged: string[] = [];
+    const check = async ([index, { name, there, here }]: [number, (typeof stamped)[number]]): Promise<void> => {
+      const path = mount.path + name;
+      const digest = (secret: Secret | undefined) => secret && record.digest(path, stampOf(secret).hash);
+      const copy = copies[index];
+      if (typeof copy !== "object" || digest(secretWithoutVersions(mount, name, copy)) !== here) return;
+      const original = await new Failures().attempt(path, () => this.#source.withoutVersions(mount, name));
+      if (digest(original) === there) unchanged.push(name);
+    };
+    await forEachAtOnce([...stamped.entries()], check, CHECKS_AT_ONCE);
+    return unchanged;
   }
 
   override async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {

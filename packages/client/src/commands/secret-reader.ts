@@ -1,5 +1,5 @@
 /** Reads many KV secrets: in batches, or one by one where the server or the token has none. */
-import type { ServerApi } from "../http/server-api.ts";
+import type { Api } from "./api.ts";
 
 /** The most that `sys/batch-read` takes. */
 export const BATCH_READS = 1000;
@@ -24,10 +24,10 @@ interface BatchResult {
 }
 
 export class SecretReader {
-  readonly #api: ServerApi;
+  readonly #api: Pick<Api, "call">;
   #hasBatches = true;
 
-  constructor(api: ServerApi) {
+  constructor(api: Pick<Api, "call">) {
     this.#api = api;
   }
 
