@@ -108,16 +108,14 @@ function pastEscapedQuotes(words: DataView, from: number): number {
   const last = words.byteLength - 5;
   let at = from;
   for (; at <= last; at += 4) {
-    const backslashes = zeroBytesOf(words.getInt32(at, true) ^ 0x5c5c5c5c);
-    const quotes = zeroBytesOf(words.getInt32(at + 1, true) ^ 0x22222222);
-    if ((backslashes & ~quotes) !== 0) break;
+    const backslashes = words.getInt32(at, true) ^ 0x5c5c5c5c;
+    const quotes = words.getInt32(at + 1, true) ^ 0x22222222;
+    // A byte of these words is zero where the text has the character. The sum sets the top bit of each other byte.
+    const others = ((quotes & 0x7f7f7f7f) + 0x7f7f7f7f) | quotes;
+    // A borrow can also mark the byte after a backslash, which only ends the loop early.
+    if (((backslashes - 0x01010101) & ~backslashes & others & 0x80808080) !== 0) break;
   }
   return at;
-}
-
-/** Returns a word with the top bit of each byte that is zero. */
-function zeroBytesOf(word: number): number {
-  return ~(((word & 0x7f7f7f7f) + 0x7f7f7f7f) | word | 0x7f7f7f7f);
 }
 
 /** `text` begins with the marker of the escaping. */
