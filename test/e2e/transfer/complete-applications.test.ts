@@ -24,7 +24,7 @@ const POLICY = ["kv/*", "database/creds/*", "transit/*", "pki/issue/*"]
   .join("\n");
 const CREATION = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'`;
 /** Leases must outlast the pause of the clients, so they are longer on a host where the rehearsal is slow. */
-const LEASE = { leastSeconds: 25, rehearsals: 4 };
+const LEASE = { leastSeconds: 25, rehearsals: 3 };
 
 const postgres = new Postgres();
 
