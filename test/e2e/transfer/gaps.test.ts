@@ -1,13 +1,13 @@
 /** What a plain import from Vault leaves behind, and the checks of `cut-over`. The tests build on each other. */
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VAULTS } from "@strongroom/bench/peers";
 import { run } from "@strongroom/cli/testing";
-import { freePort, SERVICE_START_MS } from "@strongroom/network/testing";
+import { freePort, issue, SERVICE_START_MS } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { DevServer } from "../dev-process.ts";
 
@@ -150,7 +150,10 @@ describe("the backup of an HMAC key", () => {
 
 describe("the cut-over of a complete move", () => {
   let reply: readonly [status: number, body: Body] = [200, {}];
-  const standby = createServer((_request, response) => response.writeHead(reply[0]).end(JSON.stringify(reply[1])));
+  const { cert, key } = issue("old");
+  const standby = createServer({ cert, key }, (_request, response) =>
+    response.writeHead(reply[0]).end(JSON.stringify(reply[1])),
+  );
   const prove = (ageMs: number) =>
     here("sys/move/proof", { snapshot_time: new Date(Date.now() - ageMs).toISOString() });
   const refusal = async (flags = "") => {
@@ -163,7 +166,7 @@ describe("the cut-over of a complete move", () => {
   beforeAll(async () => {
     await once(standby.listen(0, "127.0.0.1"), "listening");
     const ports = [await freePort(), (standby.address() as AddressInfo).port];
-    move = { source: "old/", addresses: ports.map((port) => `http://127.0.0.1:${port}`) };
+    move = { source: "old/", ca_cert: cert, addresses: ports.map((port) => `https://127.0.0.1:${port}`) };
     await here("sys/move", move);
     return () => void standby.close();
   });

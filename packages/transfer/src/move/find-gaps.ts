@@ -1,11 +1,13 @@
 /** Turns what an import has left out, withheld or failed to copy into gaps. Paths are those of the destination. */
+import type { Selection } from "../selection.ts";
+import type { Outcome, Plan } from "../transfer.ts";
+import type { CertificatesOutcome, MountCertificates } from "./certificates.ts";
 import type { Copier, Ends } from "./copier.ts";
 import { credentialsOf } from "./credentials.ts";
 import type { Gap } from "./gaps.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Body, type Item, secretsOf } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
-import type { MoveOutcome, MovePlan } from "./move.ts";
 import { isSet } from "./settings.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
@@ -16,12 +18,30 @@ export interface FoundGap extends Gap {
   readonly isUnentered?: boolean;
 }
 
+/** The parts of an import's plan that gaps follow from. */
+export interface Planned {
+  readonly ends: Ends;
+  readonly selection: Selection;
+  readonly copier: Copier;
+  readonly secrets: Plan;
+  readonly certificates: readonly MountCertificates[];
+}
+
+/** The parts of its outcome that they follow from. */
+export interface Copied {
+  readonly copier: Copier;
+  readonly secrets: Outcome;
+  readonly certificates: CertificatesOutcome;
+  readonly bridge: ReadonlyMap<string, string>;
+  readonly disabled: ReadonlyMap<string, string>;
+}
+
 const NAMES_SHOWN = 3;
 
 /** Returns the gaps, and the paths of the credentials that have come from the snapshot. */
 export async function findGaps(
-  plan: MovePlan,
-  outcome: MoveOutcome,
+  plan: Planned,
+  outcome: Copied,
 ): Promise<{ readonly open: readonly FoundGap[]; readonly mended: readonly string[] }> {
   const { ends } = plan;
   const { copier } = outcome;
@@ -57,7 +77,7 @@ export function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly 
 /** `isCovered`: if the object is left out, another gap stands for it, or it has come from the snapshot. */
 function gapsOf(
   item: Item,
-  { copier, disabled }: MoveOutcome,
+  { copier, disabled }: Copied,
   { ends, isCovered }: { readonly ends: Ends; readonly isCovered: boolean },
 ): readonly FoundGap[] {
   const path = nameOf(item, copier);
@@ -78,7 +98,7 @@ function gapsOf(
 }
 
 /** A mount may have a million secrets or certificates, so one gap stands for all that failed. */
-function gapsInContents(plan: MovePlan, { secrets, certificates }: MoveOutcome): readonly Gap[] {
+function gapsInContents(plan: Planned, { secrets, certificates }: Copied): readonly Gap[] {
   const mounts = [...plan.ends.from.kvMounts.map(({ path }) => path), ...plan.certificates.map(({ mount }) => mount)];
   const failed = [...secrets.failed.keys(), ...certificates.failed.keys()];
   const lossy = secrets.lost.flatMap(({ names }) => names);

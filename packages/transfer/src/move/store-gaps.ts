@@ -3,14 +3,15 @@ import { RemoteError } from "@strongroom/client/commands";
 import { trimEnd } from "@strongroom/runtime";
 import { RefusedError } from "../failures.ts";
 import type { Ends } from "./copier.ts";
-import { type FoundGap, findGaps } from "./find-gaps.ts";
+import { type Copied, type FoundGap, findGaps, type Planned } from "./find-gaps.ts";
 import { mountPathOf } from "./inventory.ts";
 import { put } from "./kind.ts";
-import type { MoveOutcome, MovePlan } from "./move.ts";
 
 /** The last segment of the gap that stands for an import which has begun. It concerns everything beside it. */
 export const UNFINISHED = "unfinished-import";
 
+/** The gap of a source that has changed since its snapshot. It lies in no mount, and a dismissal holds for one import. */
+const OUTDATED = "snapshot";
 const GAPS = "sys/import-record/gaps";
 const GAPS_PER_REQUEST = 200;
 const REASON_LENGTH_MAX = 2000;
@@ -23,7 +24,7 @@ interface Stored {
 }
 
 /** An import that is interrupted stores no other gap, so this one precedes its first write. */
-export function markUnfinished({ ends, selection }: MovePlan): Promise<void> {
+export function markUnfinished({ ends, selection }: Planned): Promise<void> {
   const reason = "An import has not reached its end: repeat it";
   const places = selection.isEverything ? [""] : selection.places.map((place) => `${trimEnd(place, "/")}/`);
   const open = places.map((place) => ({ path: place + UNFINISHED, reason }));
@@ -31,7 +32,7 @@ export function markUnfinished({ ends, selection }: MovePlan): Promise<void> {
 }
 
 /** Opens the gaps that the import has found, and withdraws those that it no longer finds in the places that it covers. */
-export function storeGaps(plan: MovePlan, outcome: MoveOutcome): Promise<void> {
+export function storeGaps(plan: Planned, outcome: Copied): Promise<void> {
   const { ends } = plan;
   return attempt(ends, async () => {
     const listed = (await put(ends.target, `${GAPS}/list`, {}))["gaps"] as readonly Stored[];
@@ -57,8 +58,8 @@ export function storeGaps(plan: MovePlan, outcome: MoveOutcome): Promise<void> {
   });
 }
 
-function isOpen({ reason, isUnentered }: FoundGap, stored: Stored | undefined): boolean {
-  if (stored === undefined || stored.state === "open" || isUnentered === true) return true;
+function isOpen({ path, reason, isUnentered }: FoundGap, stored: Stored | undefined): boolean {
+  if (stored === undefined || stored.state === "open" || isUnentered === true || path === OUTDATED) return true;
   return stored.state === "mended" ? isUnentered === undefined : reason !== stored.reason;
 }
 
@@ -74,11 +75,10 @@ function merged(gaps: readonly FoundGap[]): readonly FoundGap[] {
   }));
 }
 
-function coverage({ ends, selection }: MovePlan): (path: string) => boolean {
+function coverage({ ends, selection }: Planned): (path: string) => boolean {
   if (selection.isEverything) return () => true;
   const mounts = [...ends.from.items.values()].filter(({ kind, selected }) => selected && kind.stage === "mount");
-  // The gap of an outdated snapshot lies in no mount.
-  const places = ["snapshot", ...selection.places, ...mounts.map(mountPathOf), ...ends.from.covered];
+  const places = [OUTDATED, ...selection.places, ...mounts.map(mountPathOf), ...ends.from.covered];
   const folders = places.map((place) => `${trimEnd(place, "/")}/`);
   return (path) => folders.some((folder) => `${path}/`.startsWith(folder));
 }

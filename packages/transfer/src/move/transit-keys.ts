@@ -54,7 +54,7 @@ export const TRANSIT_KEYS: Kind = {
     const { remote_versions: remote, first_own_version: filled } = found?.body ?? {};
     const own = remote === undefined ? filled : Number(remote) + 1;
     if (own !== undefined && own !== Number(body["latest_version"]) + 1) {
-      throw new RemoteError(`version ${String(own)} was made here, and does not follow the source's latest`, 409);
+      throw new RemoteError(`version ${Number(own)} was made here, and does not follow the source's latest`, 409);
     }
     if (
       found !== undefined &&
