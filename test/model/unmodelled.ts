@@ -14,7 +14,11 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "pki/sign-verbatim",
     "ssh/sign/:role",
   ],
-  "The credential gives no access to the API.": ["pki/acme/new-eab", "sys/storage/raft/join-token"],
+  "The credential gives no access to the API.": [
+    "pki/acme/import/eab/:key_id",
+    "pki/acme/new-eab",
+    "sys/storage/raft/join-token",
+  ],
   "The pipeline grants its lease as it does the model's.": ["ldap/library/*name/check-out"],
   "It hands on only what the client has sent, or the client's own token.": [
     "sys/websocket-ticket",
@@ -22,10 +26,12 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
   ],
   "It is another spelling of a step of the model.": ["secret/links/:name/sync", "sys/namespaces/api-lock/unlock"],
   "It configures tokens for other systems.": [
+    "identity/import/oidc-key/:name",
     "identity/oidc/assignment/:name",
     "identity/oidc/client/:name",
     "identity/oidc/config",
     "identity/oidc/key/:name",
+    "identity/oidc/key/:name/pause",
     "identity/oidc/key/:name/rotate",
     "identity/oidc/provider/:name",
     "identity/oidc/role/:name",
@@ -36,6 +42,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "identity/group-alias/id/:id",
     "identity/import/entity",
     "identity/import/group",
+    "identity/import/totp",
     "identity/mfa/login-enforcement/:name",
     "identity/mfa/method/duo/:method_id",
     "identity/mfa/method/okta/:method_id",

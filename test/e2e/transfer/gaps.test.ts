@@ -127,7 +127,7 @@ describe("a gap of a plain import", () => {
   });
 
   it("belongs to its namespace, and is seen from above", async () => {
-    await imported("-ns=team -only=ssh/");
+    await imported("-ns=team -only=ssh/ -only=sys/");
     expect([await gaps(), await gaps(" -ns=team")]).toEqual([["team/ssh/config/ca"], ["ssh/config/ca"]]);
     expect((await command("cut-over -only=ssh/")).code).toBe(0);
     await command("bridge dismiss team/");

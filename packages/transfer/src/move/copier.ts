@@ -176,6 +176,9 @@ export class Copier {
     }
     if (obstacle !== undefined) return obstacle;
     if (!item.selected) return { state: "left out", reason: "-only excludes it" };
+    // A namespace cannot take what the source has made for its whole cluster by itself.
+    if (kind.clusterWide && this.#ends.target.inNamespace && kind.builtIn?.includes(item.name))
+      return { state: "default" };
     if (isDefault && kind.clusterWide && (found === undefined || earlier === undefined)) return { state: "default" };
     if (restricting.length > 0) {
       return { state: "withheld", reason: `Strongroom lacks its settings ${restricting.join(", ")}` };
