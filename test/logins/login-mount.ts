@@ -48,7 +48,7 @@ export async function openMount(type: string) {
     login: async (path: string, options: CallOptions) => authOf(await send("update", path, options)),
     renew: async (options: CallOptions) => authOf(await world.call("update", "auth/token/renew-self", options)),
     /** Brings the token that Vault would have given for such a login, and returns it. */
-    async moved({ policies, metadata }: Pick<ReturnType<typeof authOf>, "metadata" | "policies">) {
+    async moved(this: void, { policies, metadata }: Pick<ReturnType<typeof authOf>, "metadata" | "policies">) {
       for (const node of world.nodes) await setClusterVersion(node, 10);
       await world.call("update", "sys/move", { body: { source: "old/", addresses: ["http://127.0.0.1:1"] } });
       const nowMs = Math.floor(world.store.logTimeMs());

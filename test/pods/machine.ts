@@ -9,7 +9,7 @@ import { until } from "@strongroom/runtime/testing";
 import { shellEnvironment } from "../docs/guide.ts";
 import { tool } from "../e2e/kubernetes/kubernetes-clients.ts";
 
-export const CHECKOUT = resolve(import.meta.dirname, "../..");
+const CHECKOUT = resolve(import.meta.dirname, "../..");
 const SERVICES = join(CHECKOUT, "test/services");
 const run = promisify(execFile);
 

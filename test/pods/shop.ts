@@ -9,7 +9,7 @@ import type { Written } from "./writer.ts";
 
 export const IMAGE = "registry.example.com/strongroom";
 export const PASSWORD = "a password for tests";
-export const RESTRICTED = "pod-security.kubernetes.io/enforce=restricted";
+const RESTRICTED = "pod-security.kubernetes.io/enforce=restricted";
 
 /** Like `expect.poll`, for looks that each start a program. */
 export function soon<Value>(look: () => Promise<Value>): ReturnType<typeof expect.poll<Value>> {

@@ -221,7 +221,8 @@ describe.each(moveSources())("applications that move from %s", { timeout: 4 * SE
   it("keeps dead what the old server had revoked", async () => {
     const pem = (await at(ours, "pki/cert/crl", {}, "GET")).data["certificate"] ?? "";
     const { entries } = readCrl(Buffer.from(pem.replace(/-----[A-Z0-9 ]{1,20}-----/g, ""), "base64"));
-    expect(entries.map(({ serial }) => serial).sort()).toEqual(revoked.map(({ serial }) => parseSerial(serial)).sort());
+    const serials = revoked.map(({ serial }) => parseSerial(serial));
+    expect(new Set(entries.map(({ serial }) => serial))).toEqual(new Set(serials));
     for (const { logins, token, lease, secret } of revoked) {
       await expect(call(place, token, "GET", "auth/token/lookup-self")).rejects.toThrow("403");
       for (const login of logins) await expect(at(ours, "auth/approle/login", login)).rejects.toThrow("invalid");

@@ -90,8 +90,8 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
   it("changes nothing for a wrong or missing share, or for a cut or altered file", async () => {
     const [first = "", second = ""] = source.shares;
     const wrong = (second.startsWith("A") ? "B" : "A") + second.slice(1);
-    await expectRefusal("at least one is wrong", { ...source, shares: [first, wrong] });
-    await expectRefusal("share 2 is missing", { ...source, shares: [first] });
+    await expectRefusal("at least one is wrong", { address: source.address, shares: [first, wrong] });
+    await expectRefusal("share 2 is missing", { address: source.address, shares: [first] });
     await expectRefusal("is cut short", source, `-snapshot=${saved(early.subarray(0, -100))}`);
     const altered = Buffer.from(early.map((byte, index) => (index === early.length - 6 ? byte ^ 1 : byte)));
     await expectRefusal("was altered or damaged", source, `-snapshot=${saved(altered)}`);
@@ -251,7 +251,10 @@ describe("a complete import", { timeout: SERVICE_START_MS }, () => {
       for (const key of made.key_shares) await other.ask("POST", "team/sys/namespaces/bank/unseal", { key });
       await other.ask("POST", "team/bank/sys/mounts/kv", { type: "kv" });
       await other.ask("POST", "team/bank/kv/app", { value: "inner" });
-      const { mounts } = await imported({ ...other, shares: made.key_shares }, `-seal-config=${other.configFile}`);
+      const { mounts } = await imported(
+        { address: other.address, shares: made.key_shares },
+        `-seal-config=${other.configFile}`,
+      );
       expect(mounts).toContainEqual({ mount: "team/bank/kv/", what: "secrets", proven: 1, copied: 0, left: 0 });
     } finally {
       await Promise.all([vault.close(), other.close()]);

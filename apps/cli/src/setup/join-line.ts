@@ -33,7 +33,7 @@ export async function createJoinLine(
 
 /** Throws `LocalError` or `JoinTokenError`; neither quotes the text. */
 export function parseJoinLine(text: string): JoinLine {
-  const [, facts, token = ""] = /^srsetup\.([\w-]*)\.?(.*)$/.exec(text.replaceAll(/\s/g, "")) ?? [];
+  const [, facts, token = ""] = /^srsetup\.([^.]*)(?:\.(.*))?$/.exec(text.replaceAll(/\s/g, "")) ?? [];
   if (facts === undefined)
     throw new LocalError(
       `A join line begins with "${PREFIX}". An administrator gets one with: strongroom setup join-line`,

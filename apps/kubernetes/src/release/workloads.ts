@@ -13,7 +13,7 @@ export interface PodSpec {
   readonly [setting: string]: unknown;
 }
 
-export interface PodContainer extends Container {
+interface PodContainer extends Container {
   readonly args?: readonly string[];
   readonly [setting: string]: unknown;
 }

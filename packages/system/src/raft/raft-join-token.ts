@@ -15,7 +15,11 @@ export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependen
     run: "effect",
     reply: "envelope",
     fields: {
-      ttl: { type: "duration", description: "Lifetime. One above ten minutes is shortened to that.", default: DEFAULT_TTL_SECONDS },
+      ttl: {
+        type: "duration",
+        description: "Lifetime. One above ten minutes is shortened to that.",
+        default: DEFAULT_TTL_SECONDS,
+      },
       name: { type: "string", description: "Restricts the token to this node name." },
       cidr: { type: "string", description: "Restricts the token to this network." },
       open: { type: "bool", description: "Unseal the node when it joins.", default: false },

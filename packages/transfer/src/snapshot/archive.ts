@@ -48,7 +48,11 @@ export async function readArchive(
     if (magic.length < 2) throw cutError();
     if (magic.readUInt16BE() !== 0x1f8b) throw foreignError();
     const tar = new Input(gunzipped(file.rest()));
-    return await readMembers(tar, store, progress).finally(() => tar.close());
+    try {
+      return await readMembers(tar, store, progress);
+    } finally {
+      await tar.close();
+    }
   } catch (error) {
     store.close();
     throw error instanceof RowError ? alteredError("a member of its archive is malformed", { cause: error }) : error;

@@ -7,4 +7,4 @@ export const ROW_BYTES_MAX: number = 32 * MEBIBYTE;
 /** The path of a row. */
 export const PATH_BYTES_MAX = 32_768;
 /** Each other member of the archive, and what follows the last one. */
-export const MEMBER_BYTES_MAX: number = MEBIBYTE;
+export const MEMBER_BYTES_MAX: number = 1 * MEBIBYTE;

@@ -12,7 +12,7 @@ import { Moment } from "../../components/time.tsx";
 
 export const INVITATIONS = "identity/invitation/";
 
-export interface Invited {
+interface Invited {
   readonly name: string;
   readonly entity_id: string;
   readonly expire_time: string;
