@@ -15,7 +15,7 @@ beforeAll(async () => {
   api = await startApi((request) => {
     // A request of the test before may still arrive.
     if (request.headers["x-vault-token"] === token) requests.push(request);
-    return { status: 200, json: { auth } };
+    return { status: 200, json: { auth, data: { ciphertext: "vault:v1:AA==" } } };
   });
 });
 
@@ -30,9 +30,9 @@ const startPkcs11Process = () => {
   throw new Error("no HSM is needed");
 };
 
-function connect(more: Readonly<Record<string, string>> = {}, logger = silentLogger) {
+function connect(more: Readonly<Record<string, string>> = {}, logger = silentLogger, environment = {}) {
   const time = new VirtualTime();
-  const settings = new KeyServiceSettings({ address: api.url, token, key_name: "k", ...more }, {});
+  const settings = new KeyServiceSettings({ address: api.url, token, key_name: "k", ...more }, environment);
   const parts = {
     settings,
     clock: time,
@@ -63,6 +63,32 @@ describe("the token of a transit seal", () => {
     const before = requests.length;
     time.advance(3_600_000);
     expect(requests).toHaveLength(before);
+  });
+
+  it.each([
+    ["could not be renewed", { lease_duration: 0, renewable: false }],
+    ["had a long period", { lease_duration: 86_400, renewable: true }],
+  ])("is renewed from its first use if it replaces one that %s", async (_, first) => {
+    auth = first;
+    const environment = { TOKEN: token };
+    const { time, service } = connect({ token: "env://TOKEN" }, silentLogger, environment);
+    const encrypt = () => service.encrypt(Uint8Array.of(1), AbortSignal.timeout(20_000));
+    const renewed = () => requests.filter(({ url }) => url.pathname.endsWith("renew-self"));
+    await encrypt();
+    await expect.poll(renewed).toHaveLength(1);
+    requests.length = 0;
+    auth = { lease_duration: 60, renewable: true };
+    token += "-next";
+    environment.TOKEN = token;
+    await encrypt();
+    await encrypt();
+    await expect.poll(renewed).toHaveLength(1);
+    const step = (): void => {
+      time.advance(1_000);
+      expect(renewed()).toHaveLength(2);
+    };
+    await vi.waitFor(step, { interval: 2, timeout: 20_000 });
+    service.close();
   });
 
   it("is left alone if it cannot be renewed, or if another program renews it", async () => {

@@ -25,6 +25,8 @@ export class TransitKeyService implements KeyService {
   readonly #key: string;
   readonly #closed = new AbortController();
   #cancelRenewal: Cancel = () => {};
+  /** The token that the latest renewal was for. */
+  #renewed: string | undefined;
 
   constructor(parts: KeyServiceParts) {
     const { settings } = parts;
@@ -39,8 +41,7 @@ export class TransitKeyService implements KeyService {
         "the transit seal does not verify the server's certificate, so its token and the unseal key can be intercepted; remove tls_skip_verify and VAULT_SKIP_VERIFY",
         { address: this.#address },
       );
-    // Without a token of its own, the seal talks to a proxy that adds and renews one.
-    if (!settings.boolean("disable_renewal") && settings.has("token")) void this.#renew();
+    if (this.#renews()) void this.#renew();
   }
 
   async encrypt(plaintext: Uint8Array, signal: AbortSignal): Promise<EncryptedBytes> {
@@ -62,6 +63,8 @@ export class TransitKeyService implements KeyService {
   /** The text that `operation` returns. */
   async #use(operation: "encrypt" | "decrypt", body: object, signal: AbortSignal): Promise<string> {
     const path = `${this.#mount}/${operation}/${encodeURIComponent(this.#key)}`;
+    // A new token has a lifetime of its own, which may end before the next renewal of the old one.
+    if (this.#renews() && this.#parts.settings.required("token") !== this.#renewed) void this.#renew();
     const text = objectOf((await this.#send(path, body, signal))["data"])[
       operation === "encrypt" ? "ciphertext" : "plaintext"
     ];
@@ -100,13 +103,25 @@ export class TransitKeyService implements KeyService {
     };
   }
 
+  /** Without a token of its own, the seal talks to a proxy that adds and renews one. */
+  #renews(): boolean {
+    const { settings } = this.#parts;
+    return !settings.boolean("disable_renewal") && settings.has("token");
+  }
+
   /** Repeats itself until the service is closed, or the token turns out to live as long as it can. Never rejects. */
   async #renew(): Promise<void> {
-    const { timers, logger } = this.#parts;
+    const { settings, timers, logger } = this.#parts;
+    let isReplaced = false;
+    this.#cancelRenewal();
+    this.#cancelRenewal = () => {
+      isReplaced = true;
+    };
     const timeout = new AbortController();
     const cancel = timers.after(RENEWAL_TIMEOUT_MS, () => timeout.abort(new Error("no answer")));
     let nextMs = RENEWAL_RETRY_MS;
     try {
+      this.#renewed = settings.required("token");
       const signal = AbortSignal.any([timeout.signal, this.#closed.signal]);
       const response = await this.#send("auth/token/renew-self", {}, signal);
       const auth = response["auth"] as { lease_duration?: number; renewable?: boolean } | undefined;
@@ -114,7 +129,7 @@ export class TransitKeyService implements KeyService {
       if (lifetimeMs === 0 || auth?.renewable !== true) return;
       nextMs = Math.min(RENEWAL_MAX_MS, Math.max(RENEWAL_MIN_MS, lifetimeMs * RENEWAL_PART));
     } catch (thrown) {
-      if (this.#closed.signal.aborted) return;
+      if (isReplaced) return;
       logger.warn("the token of the transit seal was not renewed; when it expires, this node cannot unseal itself", {
         address: this.#address,
         reason: asError(thrown).message,
@@ -122,6 +137,7 @@ export class TransitKeyService implements KeyService {
     } finally {
       cancel();
     }
-    if (!this.#closed.signal.aborted) this.#cancelRenewal = timers.after(nextMs, () => void this.#renew());
+    if (!isReplaced && !this.#closed.signal.aborted)
+      this.#cancelRenewal = timers.after(nextMs, () => void this.#renew());
   }
 }
