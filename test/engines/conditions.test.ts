@@ -199,6 +199,27 @@ describe("the conditions of the cluster", () => {
     await expect.poll(later, { interval: 1, timeout: 20_000 }).toEqual([]);
   });
 
+  it("count and list a lease from its first failure on, and no lease that is only due soon", async () => {
+    await write("sys/mounts/db", { type: "lease-test" });
+    await write("db/roles/app", { ttl: "10s" });
+    await write("db/roles/later", { ttl: "100s" });
+    for (const role of ["app", "later"]) await node.call("read", `db/creds/${role}`);
+    const listed = async () => bodyOf(await node.call("read", "sys/leases"));
+    expect([await list(), await listed()]).toEqual([[], { lease_count: 0, leases: [] }]);
+    outside.failing = true;
+    time.advance(11_000);
+    await node.core.background.run("lease-expiry");
+    await expect.poll(list).toEqual(["revocation_failing 1 db/"]);
+    const lease = { lease_id: expect.stringContaining("db/creds/app/"), error: expect.stringContaining("not answer") };
+    expect(await listed()).toEqual({ lease_count: 0, leases: [], retried_leases: [lease] });
+    // The condition has no gap, however long the pause before the next attempt is.
+    for (let step = 0; step < 40; step++) {
+      time.advance(10_000);
+      await node.core.background.run("lease-expiry");
+      if (step > 10) await expect.poll(list).toEqual(["revocation_failing 2 db/"]);
+    }
+  });
+
   it("include a backup that fails, and one that is old", async () => {
     const destination = { type: "local", pathPrefix: "/backups", maxBytes: 0 } as const;
     const createdMs = Math.floor(node.store.logTimeMs());

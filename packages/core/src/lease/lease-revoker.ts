@@ -33,6 +33,8 @@ const REVOKE_LIMIT_MS = 30_000;
 /** A token's tree is marked long before that; this is for a node that died meanwhile. */
 const TOKEN_CLAIM_MS = 60_000;
 export const LONGEST_RETRY_MS: number = retryMs(MAX_ATTEMPTS - 1);
+/** A lease that has failed, and is not irrevocable yet, is due within this time, also during its next attempt. */
+export const RETRY_WITHIN_MS: number = REVOKE_LIMIT_MS + LONGEST_RETRY_MS;
 const LEASES_PER_COMMAND = 128;
 const AT_A_TIME = 32;
 const MAX_ERROR_LENGTH = 500;

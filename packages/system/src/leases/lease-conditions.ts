@@ -4,6 +4,7 @@ import { MOST_ROWS, pathTo, visitRows } from "@strongroom/core/expiring";
 import { DUE_LEASES, irrevocableRange, leaseOwner, mountUuidOf } from "@strongroom/core/lease";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 import type { KeyedRow } from "@strongroom/storage";
+import { visitRetried } from "./retried-leases.ts";
 
 type Services = Pick<CoreServices, "leases" | "mounts" | "namespaces">;
 
@@ -30,11 +31,11 @@ export function leaseConditions(services: Services): ConditionSource {
         byMount.set(mountUuidOf(first.key), found);
         found.count++;
       };
+      let isComplete = await visitRetried(services, survey, tally);
       // A hold parks leases on purpose, and is a condition of its own.
-      for (const range of isHeld(tx) ? [irrevocableRange()] : [irrevocableRange(), DUE_LEASES.parked]) {
-        if (await visitRows(tx, range, tally)) continue;
-        survey.doubt(REVOCATION_FAILING, `only the first ${MOST_ROWS} leases were examined`);
-      }
+      for (const range of isHeld(tx) ? [irrevocableRange()] : [irrevocableRange(), DUE_LEASES.parked])
+        if (!(await visitRows(tx, range, tally))) isComplete = false;
+      if (!isComplete) survey.doubt(REVOCATION_FAILING, `only the first ${MOST_ROWS} leases were examined`);
       for (const { first, count } of byMount.values()) {
         addMount(services, survey, first, count);
         await tx.pacer.step();

@@ -5,8 +5,9 @@ import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroo
 import { addLeaseTask, DUE_LEASES, irrevocableRange, mountUuidOf } from "@strongroom/core/lease";
 import type { MountEntry } from "@strongroom/core/mounts";
 import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
-import type { Transaction } from "@strongroom/storage";
+import type { KeyedRow, Transaction } from "@strongroom/storage";
 import { leaseConditions } from "./lease-conditions.ts";
+import { visitRetried } from "./retried-leases.ts";
 
 type Services = Pick<CoreServices, "mounts" | "namespaces">;
 
@@ -35,26 +36,32 @@ export function leasesPath(services: Pick<CoreServices, "leases" | "mounts" | "n
         handler: async (context, fields) => {
           checkType(fields.get("type"));
           const limit = Math.min(MAX_LISTED, Math.max(0, fields.get("limit")));
-          const { transaction } = context;
+          const { transaction, nowMs } = context;
           const visible = mountsInView(services, transaction, fields.get("include_child_namespaces"));
           const shown: JsonValue[] = [];
+          const retried: JsonValue[] = [];
           let count = 0;
-          for await (const row of transaction.rows(irrevocableRange())) {
+          const addTo = (list: JsonValue[], row: KeyedRow): void => {
             const mount = visible.get(mountUuidOf(row.key));
-            if (mount === undefined || count++ >= limit) continue;
+            if (mount === undefined || count++ >= limit) return;
             const ref = leases.rows.refOf(row);
             const error = leases.rows.get(transaction, ref)?.error ?? "";
-            shown.push({ error, lease_id: mount.path + ref.path });
-          }
-          const data = { lease_count: count, leases: shown };
+            list.push({ error, lease_id: mount.path + ref.path });
+          };
+          for await (const row of transaction.rows(irrevocableRange())) addTo(shown, row);
+          const irrevocable = { lease_count: count, leases: shown };
+          const isComplete = await visitRetried(services, { tx: transaction, nowMs }, (row) => addTo(retried, row));
+          const data = { ...irrevocable, ...(retried.length > 0 && { retried_leases: retried }) };
           const warnings = await parkedWarnings(transaction, visible);
-          if (shown.length < count) warnings.push(`${count - shown.length} more are not shown`);
+          if (count > limit) warnings.push(`${count - limit} more are not shown`);
+          if (!isComplete) warnings.push("too many leases are due soon to find all retried_leases");
           return { kind: "data", data, warnings };
         },
       },
     },
     synopsis: "Leases that could not be revoked.",
-    description: "Their revocation failed six times. It is retried until it works, or until they are revoked by force.",
+    description:
+      "Their revocation failed six times, or fewer for those in retried_leases. It is retried until it works, or until they are revoked by force.",
   });
 }
 
