@@ -74,6 +74,25 @@ describe.each([15, 18])("PostgreSQL %i without a superuser", (version) => {
     expect(await postgres.query(owner, { database: "other" })).toEqual(["vault-admin"]);
   });
 
+  it("drops a user whose privileges on a sequence and a table are none on their columns, in each database", async () => {
+    const grants = (grantee: string) => [
+      `GRANT USAGE ON SEQUENCE "Next id" TO "${grantee}" WITH GRANT OPTION`,
+      `GRANT DELETE, TRUNCATE ON queue TO "${grantee}" WITH GRANT OPTION`,
+    ];
+    const inBoth = async (statements: readonly string[]) => {
+      for (const database of ["postgres", "other"])
+        for (const statement of statements) await postgres.query(statement, { database });
+    };
+    await inBoth(['CREATE SEQUENCE "Next id"', "CREATE TABLE queue (id int)", ...grants("vault-admin")]);
+    const login = await newUser([CREATE, ...grants("{{name}}")].join(";"));
+    expect(await postgres.query(`SELECT nextval('"Next id"')::int`, login)).toEqual([1]);
+    for (const statement of grants(login.user))
+      await postgres.query(statement, { user: "vault-admin", password: "change-me", database: "other" });
+    await mount.revoke(mount.lease);
+    expect(await postgres.users()).toEqual([]);
+    await inBoth(['DROP SEQUENCE "Next id"', "DROP TABLE queue"]);
+  });
+
   it("locks a user out and names the database if its objects cannot be taken over, and keeps no membership", async () => {
     const login = await newUser(CREATE);
     await postgres.query("CREATE TABLE closed ()", { ...login, database: "other" });

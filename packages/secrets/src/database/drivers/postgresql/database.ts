@@ -13,12 +13,14 @@ import { fillStatement, readStatements, statementValues } from "../../statements
 import { limitsOf, SessionPool } from "../session-pool.ts";
 import { isConcurrent, isRolledBack, isStaleSession, PostgresqlError } from "./errors.ts";
 import { MAY_CONNECT, PRIVILEGES } from "./privileges.ts";
-import { DISOWN, DROP, END_SESSIONS, findRole, LOCKOUT, type Role } from "./removal.ts";
+import { DISOWN, DROP, END_SESSIONS, findRole, LOCKOUT, REVOKE_GRANTED, type Role } from "./removal.ts";
 import { scramVerifier } from "./scram.ts";
 import type { PostgresqlSessions } from "./sessions.ts";
 
 type User = DatabaseUser & { readonly credential?: Credential };
 type NewUser = User & { readonly credential: Credential };
+/** The other statements of a transaction. */
+type Around = Record<"after" | "before", readonly string[]>;
 
 const RENEWAL = [`ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`];
 const ROTATION = [`ALTER ROLE "{{username}}" WITH PASSWORD '{{password}}'`];
@@ -114,9 +116,10 @@ export class PostgresqlDatabase implements Database {
       (await this.#change(user, [], wait).then(() => this.#lockOut(user, wait)));
     if (role === undefined) return false;
     const { borrow, giveBack, databases } = role;
-    for (const name of databases) await this.#changeIn(name, user, [...borrow, ...DISOWN, ...giveBack], wait);
+    for (const name of databases) await this.#disownIn(name, user, { before: borrow, after: giveBack }, wait);
     // A session that was still logging in at the lockout has appeared by now.
-    await this.#change(user, [...borrow, END_SESSIONS, ...DISOWN, DROP], wait).catch(this.#unlessGone(user, wait));
+    const around = { before: [...borrow, END_SESSIONS], after: [DROP] };
+    await this.#disown(user, around, wait).catch(this.#unlessGone(user, wait));
     return true;
   }
 
@@ -182,11 +185,21 @@ export class PostgresqlDatabase implements Database {
     return grants ? this.#change(user, statements, wait) : this.#transaction(user, [...statements, "COMMIT"], wait);
   }
 
-  /** Makes a change in another database of the server, on a session that is closed afterwards. */
-  async #changeIn(name: string, user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void> {
+  /** Takes over the user's objects and revokes its privileges. The second attempt needs PL/pgSQL, which a server may forbid. */
+  async #disown(user: DatabaseUser, { before, after }: Around, wait: Wait): Promise<void> {
+    try {
+      await this.#change(user, [...before, ...DISOWN, ...after], wait);
+    } catch (error) {
+      if (!(error instanceof PostgresqlError) || error.sqlState !== INSUFFICIENT_PRIVILEGE) throw error;
+      await this.#change(user, [...before, ...REVOKE_GRANTED, ...DISOWN, ...after], wait);
+    }
+  }
+
+  /** As `#disown`, in another database of the server, on a session that is closed afterwards. */
+  async #disownIn(name: string, user: DatabaseUser, around: Around, wait: Wait): Promise<void> {
     const other = new PostgresqlDatabase(this.#settings, this.#sessions.with({ database: name }), this.#entropy);
     try {
-      await other.#change(user, statements, wait);
+      await other.#disown(user, around, wait);
     } catch (error) {
       if (!(error instanceof PostgresqlError)) throw error;
       const reason = `the user is locked out, but has objects or privileges in the database ${JSON.stringify(name)}`;

@@ -28,6 +28,26 @@ export const LOCKOUT: readonly string[] = ["SET LOCAL lock_timeout = 2000", `ALT
 export const END_SESSIONS = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{{name}}'";
 /** What the user has made stays, and belongs to the user of the connection. */
 export const DISOWN: readonly string[] = [`REASSIGN OWNED BY "{{name}}" TO CURRENT_USER`, `DROP OWNED BY "{{name}}"`];
+/**
+ * `DROP OWNED` revokes all privileges on a relation, and so those on its columns. That is refused if the connection's user has
+ * none on the columns, as with only `USAGE` on a sequence or `DELETE` on a table. These statements revoke just what was granted.
+ * They name the schema of each function, because the user may have created namesakes.
+ */
+export const REVOKE_GRANTED: readonly string[] = [
+  "SET LOCAL strongroom.grantee = '{{name}}'",
+  `DO $$
+DECLARE
+  grantee_name name := pg_catalog.current_setting('strongroom.grantee');
+  granted record;
+BEGIN
+  FOR granted IN
+    SELECT a.privilege_type, c.oid::regclass AS relation FROM pg_class c, pg_catalog.aclexplode(c.relacl) a, pg_roles r
+    WHERE r.rolname = grantee_name AND a.grantee = r.oid AND c.relowner <> r.oid AND pg_catalog.pg_has_role(a.grantor, 'USAGE')
+  LOOP
+    EXECUTE pg_catalog.format('REVOKE %s ON %s FROM %I CASCADE', granted.privilege_type, granted.relation, grantee_name);
+  END LOOP;
+END $$`,
+];
 export const DROP = `DROP ROLE "{{name}}"`;
 
 const FIND = `SELECT
