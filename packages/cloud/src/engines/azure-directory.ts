@@ -76,11 +76,19 @@ export class AzureDirectory {
 
   /** Returns the object ID of the application of a service principal, whatever their names are. */
   async applicationBehind(principalId: string): Promise<string | undefined> {
-    const principal = await this.find("servicePrincipals", principalId);
-    const [application] = principal
-      ? await this.search("applications", ["appId", requiredText(principal, "appId")])
-      : [];
+    const [principal] = await searched(this.#work, async () =>
+      objectsOf([await this.find("servicePrincipals", principalId)].filter(Boolean)),
+    );
+    if (principal === undefined) return undefined;
+    const filter = ["appId", requiredText(principal, "appId")] as const;
+    const [application] = await searched(this.#work, () => this.search("applications", filter));
     return application && requiredText(application, "id");
+  }
+
+  /** Returns true if the deleted items have the application. Not every mount may read them. */
+  async hasDeleted(mark: string): Promise<boolean> {
+    const search = this.search("directory/deletedItems/microsoft.graph.application", ["displayName", mark]);
+    return (await search.catch(() => [])).length > 0;
   }
 
   /** Deletes an application, and so its principal and passwords. The result is false if there is none. */

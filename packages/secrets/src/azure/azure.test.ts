@@ -160,6 +160,57 @@ describe("a new application", () => {
     expect(world.mount.logged).toEqual([expect.stringMatching(/no ID of the application vault-.*by hand/)]);
   });
 
+  describe("of a lease of release 0.4.0", () => {
+    async function leased(role: object) {
+      await world.must("POST roles/app", role);
+      world.mount.amendsLeases = false;
+      const credentials = await world.must("GET creds/app");
+      await world.recover();
+      const { storesIds: _, ...internal } = world.mount.lease.internal;
+      const all = [...world.cloud.directory.values()].filter(({ appId }) => appId === credentials["client_id"]);
+      return {
+        credentials,
+        mark: all[0]?.displayName,
+        change: (members: object) => all.map((object) => Object.assign(object, members)),
+        revoke: () => world.mount.revoke({ ...world.mount.lease, internal }),
+      };
+    }
+    const member = () => ({ azure_groups: [{ object_id: world.cloud.add("group", "shop").id }] });
+
+    it("does not count as revoked while it has another name and no role assignment", async () => {
+      const { credentials, mark, change, revoke } = await leased(member());
+      change({ displayName: "renamed" });
+      await expect(revoke()).rejects.toThrow(`does not find the application ${mark}: restore that name`);
+      change({ displayName: mark });
+      await revoke();
+      expect([works(credentials), world.mount.leases.size]).toEqual([false, 0]);
+    });
+
+    it("is found through its second role assignment, although the first answers are stale", async () => {
+      const { credentials, change, revoke } = await leased({ azure_roles: roles("Reader", "Owner") });
+      change({ displayName: "renamed" });
+      world.cloud.assignments.delete([...world.cloud.assignments.keys()][0] ?? "");
+      const asked = new Set<string>();
+      world.cloud.fault = ({ method, url }) => {
+        if (method !== "GET" || !url.pathname.startsWith("/v1.0/") || asked.has(url.href)) return undefined;
+        asked.add(url.href);
+        return url.search ? { status: 200, json: { value: [] } } : { status: 404, json: {} };
+      };
+      await revoke();
+      expect([works(credentials), world.cloud.assignments.size]).toEqual([false, 0]);
+    });
+
+    it.each([
+      ["the deleted items have it", member, {}],
+      ["only its role assignment is left", () => ({ azure_roles: roles("Reader") }), { displayName: "renamed" }],
+    ])("counts as revoked if %s", async (_, role, members) => {
+      const { change, revoke } = await leased(role());
+      change({ ...members, isDeleted: true });
+      await revoke();
+      expect(world.mount.leases.size).toBe(0);
+    });
+  });
+
   it("is deleted if the mount may not assign its role", async () => {
     const azure_roles = [{ role_name: "Owner", scope: "/subscriptions/other" }];
     await world.must("POST roles/app", { azure_roles, permanently_delete: true });

@@ -5,6 +5,7 @@ import {
   type EffectResponse,
   type HeldLease,
   type LeaseGrant,
+  LogicalError,
   type MovedLeaseHooks,
   type PathDefinition,
   type RequestContext,
@@ -28,6 +29,8 @@ type Leased = {
   readonly lifetimeSeconds: number;
   /** Azure has confirmed the creation of each object. */
   readonly isWhole?: true;
+  /** A client has got the credential only if its ID is stored. That does not hold for the leases of release 0.4.0. */
+  readonly storesIds?: true;
 };
 
 const TEN_YEARS_SECONDS = 3650 * 86_400;
@@ -86,19 +89,27 @@ export function renewCredential({ storage }: RequestContext, lease: HeldLease): 
 
 export async function revokeCredential(context: RevokeContext, lease: HeldLease, connect: Connect): Promise<void> {
   const [leased, work] = [lease.internal as Leased, boundedWork(context)];
+  const [credential] = leased.objects;
   const deletions: boolean[] = [];
+  // Nobody can change the name of a password, but that of an application.
+  let mayBeRenamed = credential?.kind === "application" && !hasId(credential) && !leased.storesIds;
   await RETIRED.revoke(context.storage, lease, async (config) => {
     const azure = connect(config, work);
     const removed: boolean[] = [];
-    for (const object of await identified(azure, leased.objects))
-      removed.push(await remove(azure, object).orRepeated());
+    const { objects, isGone } = await identified(azure, leased.objects);
+    for (const object of objects) removed.push(await remove(azure, object).orRepeated());
+    if (mayBeRenamed && credential && !removed[0])
+      mayBeRenamed = !isGone && !(await azure.directory.hasDeleted(credential.mark));
     deletions.push(leased.isWhole ? !removed.includes(false) : removed[0] === true);
     return deletions.includes(true);
   });
   // The passwords of a role's former application are deleted with it.
   const endsWithApplication = hasLostApplication(ROLES.read(context.storage, leased.role), leased);
   if (deletions.includes(true) || endsWithApplication) return;
-  const [credential] = leased.objects;
+  if (mayBeRenamed) {
+    const remedy = "restore that name if it was changed, or delete the application and revoke the lease by force";
+    throw new LogicalError("external_error", `a search does not find the ${credential?.id}: ${remedy}`);
+  }
   requireSettled(context, lease, credential && !hasId(credential) ? credential.id : undefined);
 }
 
@@ -106,13 +117,24 @@ function hasId(object: AzureObject): boolean {
   return object.kind === "application" ? object.objectId !== undefined : "keyId" in object;
 }
 
-/** Finds the IDs of an application whose lease lacks them through a role assignment, which a new name does not change. */
-async function identified({ directory, assignments }: Azure, objects: Leased["objects"]): Promise<Leased["objects"]> {
-  const [application, assignment] = objects;
-  if (application?.kind !== "application" || hasId(application) || assignment?.kind !== "assignment") return objects;
-  const principalId = await assignments.principalOf(assignment);
-  const objectId = principalId === "" ? undefined : await directory.applicationBehind(principalId);
-  return objectId === undefined ? objects : objects.with(0, { ...application, objectId, principalId });
+/**
+ * Finds the IDs of an application whose lease lacks them through a role assignment, which a new name does not change.
+ * `isGone` means that the assignment has outlived the application.
+ */
+async function identified(
+  { directory, assignments }: Azure,
+  objects: Leased["objects"],
+): Promise<{ readonly objects: Leased["objects"]; readonly isGone?: true }> {
+  const [application] = objects;
+  if (application?.kind !== "application" || hasId(application)) return { objects };
+  for (const assignment of objects.filter((object) => object.kind === "assignment")) {
+    const principalId = await assignments.principalOf(assignment);
+    if (principalId === "") continue;
+    const objectId = await directory.applicationBehind(principalId);
+    if (objectId === undefined) return { objects, isGone: true };
+    return { objects: objects.with(0, { ...application, objectId, principalId }) };
+  }
+  return { objects };
 }
 
 function create(context: RequestContext, name: string, connect: Connect): EffectResponse {
@@ -126,7 +148,8 @@ function create(context: RequestContext, name: string, connect: Connect): Effect
   const objects = password ? [password] : objectsOf(owned, { mark });
   const lifetimeSeconds = Math.min(role.explicit_max_ttl || Infinity, TEN_YEARS_SECONDS);
   const server = RETIRED.markOf(context, config);
-  const leased = { role: name, objects, persisted: role.persisted?.mark ?? "", lifetimeSeconds, ...server };
+  const persisted = role.persisted?.mark ?? "";
+  const leased = { role: name, objects, persisted, lifetimeSeconds, storesIds: true, ...server } as const;
   return {
     kind: "effect",
     lease: grantFor(role, leased),

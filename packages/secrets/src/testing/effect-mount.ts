@@ -35,7 +35,7 @@ export class EffectMount extends TestMount {
   beforeCommit: () => void = () => undefined;
   /** Called between the commit of a request and its effect. */
   beforeEffect: () => Promise<unknown> = () => Promise.resolve();
-  /** While false, a lease keeps the data that it was committed with, as in release 0.4.0. */
+  /** While false, a lease keeps the data that it was committed with, and so lacks the IDs of its objects. */
   amendsLeases = true;
   readonly #factory: BackendFactory;
   #made = 0;
