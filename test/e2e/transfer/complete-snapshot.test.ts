@@ -9,6 +9,7 @@ import { run } from "@strongroom/cli/testing";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { exampleOf, runScript } from "../../docs/guide.ts";
 import { DevServer } from "../dev-process.ts";
 import { importComplete } from "./complete-move.ts";
 
@@ -101,6 +102,9 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
   it("plans without writing", async () => {
     const { mounts } = await imported(source, "-plan");
     expect(mounts).toContainEqual({ mount: `${kv}/`, what: "secrets", proven: 0, copied: 2, left: 0 });
+    const script = exampleOf("operate/vault-snapshot.md", { "https://old-vault:8200": source.address });
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root", VAULT_REMOTE_TOKEN: "root" };
+    expect(await runScript(script, { environment, input: source.shares.join("\n") })).toContain(`${kv}/`);
     expect(await ours.ask("GET", "sys/mounts")).not.toHaveProperty(`${kv}/`);
     await expect(ours.ask("GET", "sys/move")).rejects.toThrow("404");
   });
