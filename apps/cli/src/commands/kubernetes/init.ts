@@ -16,7 +16,7 @@ export const kubernetesInit: Command = defineCommand({
   description: `Sets up the cluster of a new release of the Helm chart, from your own machine. It hands over the key shares, lets all pods join, and adds a KV mount, audit, scheduled backups and an administrator. No root token is left, and no token or share is stored in a pod.
 
   strongroom kubernetes init -n secrets
-  strongroom kubernetes init -n secrets -pgp-keys=ana.asc,bo.asc,cy.asc -backups=s3://backups/strongroom
+  strongroom kubernetes init -n secrets -pgp-keys=ana.asc,bo.asc,cy.asc
 
 Audit records go to the volume of server.auditStorage, or else to the pods' logs. Backups go to the claim of server.backupStorage, or else to the leader's own volume.
 
