@@ -79,8 +79,8 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     const spy = vi.spyOn(ServerApi.prototype, "send").mockImplementation(async function (this: ServerApi, request) {
       const response = await send.call(this, request);
       if (typeof response.json?.["root_token"] === "string") rootTokens.add(response.json["root_token"]);
-      // The test above stops at init. An abandoned ceremony ends only after ten minutes.
-      const isExempt = request.method !== "POST" || /^sys\/init|generate-root/.test(request.path);
+      // The test above stops at init.
+      const isExempt = request.method !== "POST" || request.path === "sys/init";
       if (isExempt || interrupted.has(request.path)) return response;
       interrupted.add(request.path);
       throw new Error("interrupted");
@@ -92,15 +92,18 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     expect((await setUpHere("a", FLAGS, custodians(abandoned))).code).toBe(2);
     expect((await setUpHere("a", FLAGS, custodians([]))).err).toContain("needs 2 different shares");
     let result = first;
+    // A terminal asks again after a mistyped share, another cluster's, and the same one in another spelling.
+    const [one = "", two = ""] = shares;
+    const typos = ["x!", abandoned[0] ?? "", one, Buffer.from(one, "base64").toString("hex"), two];
     while (result.err.endsWith("interrupted\n")) {
-      result = await setUpHere("a", FLAGS, custodians());
+      result = await setUpHere("a", FLAGS, { ...custodians(typos), answer: "" });
       expect(sharesIn(result.out)).toEqual([]);
       // A wrong share must not leave a ceremony that blocks the next run.
       if (interrupted.size === 3) await setUpHere("a", FLAGS, custodians([shares[0] ?? "", abandoned[0] ?? ""]));
     }
     expect(result, result.err).toMatchObject({ code: 0 });
     expect([...interrupted]).toEqual(
-      expect.arrayContaining(["sys/unseal", "sys/mounts/secret", "auth/token/revoke-self"]),
+      expect.arrayContaining(["sys/unseal", "sys/ceremony/generate-root", "sys/mounts/secret", "auth/token/revoke-self"]),
     );
     printed = result.out;
     expect(filesWith([...shares, ...rootTokens, PASSWORD])).toEqual([]);
@@ -140,6 +143,9 @@ describe("setup -join", { timeout: 180_000 }, () => {
 
   it("refuses a damaged line and an expired one", async () => {
     expect((await setUpHere("b", "-join", { typed: line(0).slice(0, -3) })).err).toContain("incomplete");
+    const [prefix, facts = "", ...rest] = line(0).split(".");
+    const other = Buffer.from(Buffer.from(facts, "base64url").toString().replace("/log", "/lof")).toString("base64url");
+    expect((await setUpHere("b", "-join", { typed: [prefix, other, ...rest].join(".") })).err).toContain("mistyped");
     const short = (await admin("setup join-line -join-ttl=1s")).out;
     await expect.poll(Date.now, { timeout: 10_000 }).toBeGreaterThan(Date.now() + 1000);
     const refused = await setUp("b", `-join ${await address(1)}`, short);
@@ -155,6 +161,7 @@ describe("setup -join", { timeout: 180_000 }, () => {
     expect(joined, joined.err).toMatchObject({ code: 0, out: expect.stringContaining("voting member") });
     await expect.poll(voters).toEqual(Array(2).fill(expect.stringMatching(/ true +false$/)));
     expect(filesWith([line(0).replace(/.*srjoin/, "")])).toEqual([]);
+    expect((await setUpHere("b", "-join", { typed: line(1) })).out).toContain("no join line was read");
   });
 
   it("refuses a line that a finished join has spent", async () => {

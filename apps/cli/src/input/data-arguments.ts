@@ -58,8 +58,9 @@ export function jsonOf(members: Members): string {
   return `{${[...members].map(([key, value]) => `${JSON.stringify(key)}:${JSON.stringify(value)}`).join(",")}}`;
 }
 
-/** Warns on a terminal about values that the shell's history and the process list show. */
+/** Warns on a terminal about values that the shell's history and the process list show, unless one is prompted for. */
 export function warnOfHistory({ terminal }: Context, args: readonly string[]): void {
+  if (args.some((argument) => /^[^=]+=-$/.test(argument))) return;
   if (!terminal.interactive || !args.some((argument) => /^[^=]+=(?!@|-$)/.test(argument))) return;
   terminal.error(
     "WARNING! A value given as key=value stays in the shell's history. For a secret, give key=- to be prompted, key=@file or @file.json.\n",

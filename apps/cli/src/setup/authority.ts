@@ -2,6 +2,7 @@
  * The authority of a set-up. The root token exists only in the memory of one run. A later run gets a new one from the
  * custodians' shares, and the last run revokes all of them.
  */
+import { StrongroomError, toHex, utf8 } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
 import { decodeRootToken, proveShareAt } from "../http/ceremony.ts";
 import type { Connection } from "../http/connection.ts";
@@ -16,17 +17,18 @@ import { patiently, sealStateOf, unsealWith, write } from "./cluster-calls.ts";
 export async function regainAuthority(terminal: Terminal, connection: Connection): Promise<string> {
   const api = new ServerApi({ ...connection, token: undefined });
   const { sealed, hasKeyService, threshold } = await sealStateOf(api);
-  const shares = sealed && !hasKeyService ? await askShares(terminal, threshold) : undefined;
+  const unseal = (key: string): Promise<ApiBody> =>
+    patiently("the node to take a share", () => write(api, "sys/unseal", { key }));
+  const shares = sealed && !hasKeyService ? await askShares(terminal, threshold, unseal) : undefined;
   if (shares !== undefined) await unsealWith(api, shares);
   await untilUnsealed(api);
   if (connection.token !== undefined && (await isRoot(new ServerApi(connection)))) return connection.token;
-  const [first, ...others] = shares ?? (await askShares(terminal, threshold));
-  // An abandoned ceremony blocks the next one for ten minutes, so it starts only with enough good shares.
-  for (const share of [first ?? "", ...others]) await requireShare(api, share);
-  const started = await write(api, "sys/ceremony/generate-root", { key: first });
-  let last: ApiBody = started;
-  for (const key of others) last = await write(api, "sys/generate-root/update", { key, nonce: started["nonce"] });
-  return decodeRootToken(String(last["encoded_token"]), String(started["otp"]));
+  const [key, ...others] = shares ?? (await askShares(terminal, threshold, (share) => requireShare(api, share)));
+  // An abandoned ceremony blocks the next one for ten minutes, so one request has all shares.
+  const made = await patiently("a root token", () =>
+    write(api, "sys/ceremony/generate-root", { key, more_keys: others }),
+  );
+  return decodeRootToken(String(made["encoded_token"]), String(made["otp"]));
 }
 
 /** Waits until a key service has unsealed the node. A timeout names the reason that the node gives. */
@@ -61,20 +63,40 @@ function hasRootPolicy(body: ApiBody | undefined): boolean {
   return (body?.data?.["policies"] as readonly string[] | undefined)?.includes("root") === true;
 }
 
-async function askShares(terminal: Terminal, threshold: number): Promise<readonly string[]> {
+/** Returns different shares in hexadecimal. At a terminal it asks again for one that is mistyped, or that `check` refuses. */
+async function askShares(
+  terminal: Terminal,
+  threshold: number,
+  check: (share: string) => Promise<unknown>,
+): Promise<readonly string[]> {
+  const { parseShare } = await import("@strongroom/seal");
   terminal.error(`The set-up was interrupted, and no root token was kept. ${threshold} shares let it continue.\n`);
   const shares = new Set<string>();
   while (shares.size < threshold) {
-    const share = (await terminal.promptHidden(`Share ${shares.size + 1} of ${threshold} (will be hidden): `)).trim();
-    if (share === "") {
+    const typed = (await terminal.promptHidden(`Share ${shares.size + 1} of ${threshold} (will be hidden): `)).trim();
+    if (typed === "") {
       throw new LocalError(
         `The set-up needs ${threshold} different shares: at the prompt, or one on each line of standard input. Custodians elsewhere can give theirs to \`strongroom ceremony start generate-root -with-share\`; then log in with that token, and run this command again.`,
       );
     }
-    if (shares.has(share)) terminal.error("That share was given already.\n");
-    shares.add(share);
+    try {
+      const share = toHex(parseShare(utf8(typed)));
+      if (shares.has(share)) terminal.error("That share was given already.\n");
+      else await check(share);
+      shares.add(share);
+    } catch (cause) {
+      if (!isBadShare(cause)) throw cause;
+      if (terminal.ask === undefined)
+        throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
+      terminal.error("That is no share of this cluster. The shares that were given before still count.\n");
+    }
   }
   return [...shares];
+}
+
+function isBadShare(error: unknown): boolean {
+  const code = error instanceof RemoteError ? error.refusal?.code : error instanceof StrongroomError && error.code;
+  return code === "wrong_share" || code === "invalid_share";
 }
 
 /** Any other refusal is of the challenge, and the next one may be accepted. */
@@ -83,9 +105,8 @@ async function requireShare(api: ServerApi, share: string): Promise<void> {
     proveShareAt(api, share).then(
       () => true,
       (cause: unknown) => {
-        if (!(cause instanceof RemoteError) || cause.status !== 400) throw cause;
-        if (cause.refusal?.code !== "wrong_share") throw new RemoteError(cause.message, 503, { cause });
-        throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
+        if (!(cause instanceof RemoteError) || cause.status !== 400 || isBadShare(cause)) throw cause;
+        throw new RemoteError(cause.message, 503, { cause });
       },
     ),
   );

@@ -95,8 +95,7 @@ export function usageText(machine: Machine): string {
   const trust = caFile
     ? `  export STRONGROOM_CA_FINGERPRINT=${fingerprint}\n\nOther clients and browsers need a copy of ${caFile}.`
     : "";
-  const { pid } = machine.node;
-  const advice = pid !== undefined && machine.service.runs(pid) ? `${machine.service.advice}\n` : "";
+  const advice = machine.service.pid() === undefined ? "" : `${machine.service.advice}\n`;
   return `\nThe console is at ${apiAddress}/ui/. The command line needs:\n\n  export VAULT_ADDR=${apiAddress}\n${trust}\n${advice}`;
 }
 

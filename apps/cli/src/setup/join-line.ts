@@ -1,4 +1,5 @@
 /** A join line: a join token that also unseals its node, behind the facts that a new machine needs before it can start. */
+import { hash } from "node:crypto";
 import { dirname } from "node:path";
 import { decodeJoinToken } from "@strongroom/cluster";
 import { LocalError } from "../errors.ts";
@@ -28,17 +29,19 @@ export async function createJoinLine(
 ): Promise<{ readonly line: string; readonly expiration: string }> {
   const facts = Buffer.from(JSON.stringify({ folders: await foldersOf(api), seal })).toString("base64url");
   const { token, expiration } = await joinToken(api, { open: true, ttl: ttl ?? JOIN_TTL_FLAG["join-ttl"].default });
-  return { line: `${PREFIX}${facts}.${token}`, expiration };
+  return { line: `${PREFIX}${facts}.${checksumOf(facts)}.${token}`, expiration };
 }
 
 /** Throws `LocalError` or `JoinTokenError`; neither quotes the text. */
 export function parseJoinLine(text: string): JoinLine {
-  const [, facts, token = ""] = /^srsetup\.([^.]*)(?:\.(.*))?$/.exec(text.replaceAll(/\s/g, "")) ?? [];
-  if (facts === undefined)
+  const [name, facts, checksum, ...rest] = text.replaceAll(/\s/g, "").split(".");
+  const token = rest.join(".");
+  if (`${name}.` !== PREFIX || facts === undefined)
     throw new LocalError(
       `A join line begins with "${PREFIX}". An administrator gets one with: strongroom setup join-line`,
     );
   const damaged = new LocalError("The join line is incomplete or mistyped. Copy it again.");
+  if (checksum !== checksumOf(facts)) throw damaged;
   let parsed: { readonly folders?: unknown; readonly seal?: Partial<SealChoice> };
   try {
     parsed = { ...(JSON.parse(Buffer.from(facts, "base64url").toString()) as object) };
@@ -58,6 +61,11 @@ export function parseJoinLine(text: string): JoinLine {
   )
     throw damaged;
   return { token, folders: folders as string[], seal: { type, settings } };
+}
+
+/** The token has a checksum of its own. */
+function checksumOf(facts: string): string {
+  return hash("sha256", facts).slice(0, 8);
 }
 
 async function foldersOf(api: ServerApi): Promise<readonly string[]> {

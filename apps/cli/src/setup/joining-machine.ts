@@ -31,7 +31,13 @@ export async function joinMachine(
   const { terminal, layout } = machine;
   const phase = readPhase(layout);
   const hasData = await machine.holdsData();
-  if (hasData && phase === "finished") return runFinished(machine, token);
+  if (hasData && phase === "finished") {
+    const code = await runFinished(machine, token);
+    terminal.out(
+      `\nThis machine keeps its node, so no join line was read. To join as a new node, such as after a restore, stop the server and move ${machine.dataDirectory} away.\n`,
+    );
+    return code;
+  }
   if (hasData && phase === undefined) throw otherData(machine);
   if (hasData && phase !== "joining" && phase !== "rejoining")
     throw new LocalError(
@@ -49,7 +55,10 @@ export async function joinMachine(
     );
   const localHost = await reach(addresses);
   const choices = await machine.askChoices({ hasData: hasState, cluster: { localHost, seal: line.seal } });
-  await machine.confirm(choices, line.folders, [["Joins", addresses.join(", ")]]);
+  await machine.confirm(choices, line.folders, [
+    ["Also writes to", line.folders.join(", ") || "no other folder"],
+    ["Joins", addresses.join(", ")],
+  ]);
 
   const steps = new Steps(terminal);
   const joinFile = await steps.run("Prepare this machine", async () => {
@@ -61,8 +70,8 @@ export async function joinMachine(
   try {
     await steps.run("Start the server, and join", () => machine.connect().then(() => untilVoter(machine, patienceMs)));
   } catch (error) {
-    const { pid, dataDirectory } = machine.node;
-    if (pid !== undefined && machine.service.runs(pid) && !hasSnapshotState(dataDirectory)) await machine.stop();
+    const pid = machine.service.pid();
+    if (pid !== undefined && !hasSnapshotState(machine.dataDirectory)) await machine.service.stop(pid);
     rmSync(joinFile, { force: true });
     throw error;
   }
@@ -82,7 +91,7 @@ async function prepareJoin(machine: Machine, token: string, hasState: boolean): 
   const { config } = machine.layout;
   const { joinFile, pid } = machine.node;
   // A server that someone else has started waits for its token, if it has a file for that.
-  const isWaiting = joinFile !== undefined && pid !== undefined && !machine.service.runs(pid);
+  const isWaiting = joinFile !== undefined && pid !== undefined && machine.service.pid() !== pid;
   if (!hasState && !isWaiting) await machine.discard();
   // A server asks to be unsealed only after its start.
   else if (!isWaiting && pid !== undefined && (await sealStateOf(new ServerApi(await machine.connect()))).sealed)

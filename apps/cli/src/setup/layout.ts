@@ -1,7 +1,7 @@
 /** The folders of a node on its machine, and the record of its set-up. */
 import { hash } from "node:crypto";
 import { once } from "node:events";
-import { accessSync, chownSync, constants, existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
+import { accessSync, chmodSync, chownSync, constants, existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join, resolve } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
@@ -102,7 +102,7 @@ export function writePhase(layout: Layout, phase: MachinePhase): void {
 /** Creates a private folder for the server. Throws `LocalError` if it exists, and the server could not write to it. */
 export function provideFolder(folder: string, owner: Owner | undefined): void {
   if (!existsSync(folder)) {
-    mkdirSync(dirname(folder), { recursive: true, mode: 0o755 });
+    provideParent(folder);
     mkdirSync(folder, { mode: 0o700 });
     if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
   }
@@ -110,6 +110,15 @@ export function provideFolder(folder: string, owner: Owner | undefined): void {
     const advice = owner === undefined ? "" : ` Run: chown ${owner.uid}:${owner.gid} ${folder}`;
     throw new LocalError(`${folder} is no folder to which the server can write.${advice}`);
   }
+}
+
+/** The server's user must pass through the new folders, whatever the operator's umask. */
+function provideParent(folder: string): void {
+  const parent = dirname(folder);
+  if (existsSync(parent)) return;
+  provideParent(parent);
+  mkdirSync(parent);
+  chmodSync(parent, 0o755);
 }
 
 function isWritable(folder: string, owner: Owner | undefined): boolean {

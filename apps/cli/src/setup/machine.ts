@@ -47,7 +47,9 @@ export class Machine {
 
   /** Reads the configuration anew. Throws its errors. */
   get node(): ConfiguredNode {
-    return configuredNode(this.layout.config);
+    const node = configuredNode(this.layout.config);
+    // The system does not show a server as such in the first moments of its start.
+    return { ...node, pid: node.pid ?? this.service.pid() };
   }
 
   get dataDirectory(): string {
@@ -149,7 +151,7 @@ export class Machine {
   async stop(): Promise<void> {
     const pid = this.#configured?.pid;
     if (pid === undefined) return;
-    if (!this.service.runs(pid))
+    if (this.service.pid() !== pid)
       throw new LocalError(
         `The server (pid ${pid}) must be stopped, but this command has not started it. Stop it, and run this command again.`,
       );

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { isNodeName, NODE_NAME_RULE } from "@strongroom/cluster";
 import { formatHostPort, type HostPort, isWildcardHost } from "@strongroom/cluster/node";
 import { asError } from "@strongroom/runtime";
@@ -72,7 +72,10 @@ export function givenNodeFlags(flags: NodeFlags): readonly string[] {
   return names.filter((name) => (flags[name]?.length ?? 0) > 0).map((name) => `-${name}`);
 }
 
-/** Takes each answer from its flag, an earlier run, the terminal or its default. Throws `LocalError`. */
+/**
+ * Takes each answer from its flag, an earlier run, the terminal or its default. A run that has left no data may have failed
+ * for one of its answers, so those are only defaults. Throws `LocalError`.
+ */
 export async function askNodeChoices(
   terminal: Terminal,
   flags: NodeFlags,
@@ -81,9 +84,9 @@ export async function askNodeChoices(
   const { earlier, hasData, cluster } = defaults;
   const own = ownAddresses();
   const text = await answerOf(terminal, {
-    given: flags.address ?? earlier?.apiAddress,
+    given: flags.address ?? (hasData ? earlier?.apiAddress : undefined),
     question: `Name or IP address at which the other machines reach this one${own.length > 1 ? ` (it has ${own.join(", ")})` : ""}`,
-    fallback: cluster?.localHost ?? (own.length === 1 ? own.join() : ""),
+    fallback: earlier?.apiAddress ?? cluster?.localHost ?? (own.length === 1 ? own.join() : ""),
     asks: !flags.yes,
   });
   if (text === "")
@@ -122,14 +125,14 @@ export function publicSeal({ type, settings }: SealChoice): SealChoice {
 async function askSeal(
   terminal: Terminal,
   flags: NodeFlags,
-  { earlier, cluster, configFolder }: NodeDefaults,
+  { earlier, hasData, cluster, configFolder }: NodeDefaults,
 ): Promise<Pick<NodeChoices, "seal" | "secrets">> {
   const types = [...KEY_SERVICE_KINDS.keys()].join(", ");
   const known = (cluster ?? (earlier && { seal: earlier.keyService }))?.seal?.type ?? CUSTODIANS;
   const type = await answerOf(terminal, {
-    given: flags.unseal ?? ((cluster ?? earlier) && known),
+    given: flags.unseal ?? (cluster !== undefined || (hasData && earlier !== undefined) ? known : undefined),
     question: `How do restarts unseal? By ${CUSTODIANS}, or by a key service (${types})`,
-    fallback: CUSTODIANS,
+    fallback: known,
     asks: !flags.yes,
   });
   if (cluster !== undefined && type !== known)
@@ -158,19 +161,25 @@ async function askSeal(
       throw new LocalError(
         `${key} is a secret, which other users could see in an argument. Give ${key}=@FILE, or ${key}=- to be prompted.`,
       );
-    values.set(key, value);
+    // The server starts in another directory than this command.
+    if (value.startsWith(FILE)) values.set(key, `${FILE}${resolve(value.slice(FILE.length))}`);
+    else values.set(key, sources[key]?.file && value !== "" && !isReference(value) ? resolve(value) : value);
   };
   flags["seal-option"].forEach(take);
   const ask = flags.yes ? undefined : terminal.ask;
-  const asksMore = values.size === 0;
+  const asksMore = values.size === 0 || (!hasData && earlier !== undefined && flags["seal-option"].length === 0);
   for (const [key, { required, secret, description }] of Object.entries(sources)) {
     if (!required || values.has(key)) continue;
     const value = secret ? "-" : (await ask?.(`${key}. ${description} `))?.trim();
     if (!value) throw new LocalError(`The key service ${type} needs -seal-option ${key}=VALUE.`);
     values.set(key, value);
   }
+  if (asksMore && ask !== undefined) {
+    const shown = publicSeal({ type, settings: Object.fromEntries(values) }).settings;
+    for (const key of Object.keys(sources)) terminal.error(`  ${key}${shown[key] ? `=${shown[key]}` : ""}\n`);
+  }
   while (asksMore && ask !== undefined) {
-    const option = (await ask("A further setting as KEY=VALUE, or KEY=- for a secret [none]: ")).trim();
+    const option = (await ask("Set one of these as KEY=VALUE, or KEY=- for a secret [none]: ")).trim();
     if (option === "") break;
     take(option);
   }

@@ -5,6 +5,7 @@ import type { SetupPlan } from "./plan.ts";
 
 const SCHEDULE = "sys/storage/raft/snapshot-auto/config/main";
 const STATUS = "sys/storage/raft/snapshot-auto/status/main";
+const EARLIER_TIMEOUT_MS = 30_000;
 
 /** Returns false if the cluster has a device already, such as one from its configuration. */
 export async function enableAudit(api: ServerApi, file: string): Promise<boolean> {
@@ -13,16 +14,26 @@ export async function enableAudit(api: ServerApi, file: string): Promise<boolean
   return true;
 }
 
-/** Keeps a schedule that has saved a backup. Returns the reason if the first backup has failed. */
-export async function scheduleBackups(api: ServerApi, fields: SetupPlan["backups"]): Promise<string | undefined> {
-  const before = await read(api, STATUS);
-  if (before?.["last_success_start"]) return undefined;
-  // The failures of an earlier run must not count for these settings.
-  if (before !== undefined) await api.call({ method: "DELETE", path: SCHEDULE });
+export interface FirstBackup {
+  /** False if the schedule of an earlier run stays as it is. */
+  readonly isNew: boolean;
+  readonly failure: string | undefined;
+}
+
+/** Keeps a schedule that has saved a backup. */
+export async function scheduleBackups(api: ServerApi, fields: SetupPlan["backups"]): Promise<FirstBackup> {
+  const ended = async (): Promise<Readonly<Record<string, unknown>> | undefined> => {
+    const status = await read(api, STATUS);
+    return status?.["last_snapshot_end"] ? status : undefined;
+  };
+  if ((await read(api, STATUS)) !== undefined) {
+    // The backup of an interrupted run may still be running. One that hangs is replaced like one that has failed.
+    const before = await patiently("the earlier backup", ended, EARLIER_TIMEOUT_MS).catch(() => undefined);
+    if (before?.["last_success_start"]) return { isNew: false, failure: undefined };
+    // The failures of an earlier run must not count for these settings.
+    await api.call({ method: "DELETE", path: SCHEDULE });
+  }
   await write(api, SCHEDULE, fields);
-  const status = await patiently("the first backup", async () => {
-    const now = await read(api, STATUS);
-    return now?.["last_snapshot_end"] ? now : undefined;
-  });
-  return status["last_success_start"] ? undefined : String(status["last_snapshot_error"]);
+  const status = await patiently("the first backup", ended);
+  return { isNew: true, failure: status["last_success_start"] ? undefined : String(status["last_snapshot_error"]) };
 }

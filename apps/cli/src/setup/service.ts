@@ -1,6 +1,6 @@
 /** The two ways to run a node's server: as a unit of systemd, or as a process that outlives this command. */
 import { execFileSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chmodSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { asError } from "@strongroom/runtime";
@@ -22,8 +22,8 @@ export interface Service {
   /** Lets the server write to the folders. Returns true if a running server must be restarted for that. */
   install(folders: readonly string[]): boolean;
   start(): void;
-  /** True if this service has started the process. */
-  runs(pid: number): boolean;
+  /** Returns the process that this service has started, from its first moment until it ends. */
+  pid(): number | undefined;
   stop(pid: number): Promise<void>;
   /** Throws `LocalError` if the server that this run has started has ended. */
   assertRunning(): void;
@@ -97,8 +97,8 @@ class SystemdService implements Service {
     program("systemctl", "start", "--no-block", UNIT);
   }
 
-  runs(pid: number): boolean {
-    return Number(property("MainPID")) === pid;
+  pid(): number | undefined {
+    return Number(property("MainPID")) || undefined;
   }
 
   async stop(): Promise<void> {
@@ -156,8 +156,16 @@ class ProcessService implements Service {
     writeFileSync(this.#pidFile, `${this.#process.pid}\n`, { flag: "wx" });
   }
 
-  runs(pid: number): boolean {
-    return existsSync(this.#pidFile) && Number(readFileSync(this.#pidFile, "utf8")) === pid;
+  /** After a reboot, another program may have the number in the file. */
+  pid(): number | undefined {
+    try {
+      const pid = Number(readFileSync(this.#pidFile, "utf8"));
+      const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
+      const config = words.find((word) => word.startsWith("-config="))?.slice("-config=".length);
+      return config !== undefined && realpathSync(config) === realpathSync(this.#layout.config) ? pid : undefined;
+    } catch {
+      return undefined;
+    }
   }
 
   async stop(pid: number): Promise<void> {

@@ -106,16 +106,21 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
     createAdministrator(connection, plan.administrator, host.publicAddress ?? connection.address),
   );
   // The first backup has the administrator, so that its restore needs no ceremony.
-  const failure = await steps.run(
+  const { failure } = await steps.run(
     "Schedule backups",
     () => scheduleBackups(api, plan.backups),
-    (reason) => `Schedule backups: the first ${reason === undefined ? "is saved and verified" : "has FAILED"}`,
+    (first) =>
+      first.isNew
+        ? `Schedule backups: the first ${first.failure === undefined ? "is saved and verified" : "has FAILED"}`
+        : "Schedule backups: the schedule of the interrupted run stays",
   );
+  if (failure !== undefined) terminal.error(`The first backup has failed: ${failure}\n`);
   const members = await host.addMembers(api);
   const report = await conditionsOf(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(api));
+  // The invitation may be the only way in, and a finished set-up never shows one.
+  await terminal.outBytes(Buffer.from(`${members}\n${login}`));
   await host.writePhase("finished");
-  terminal.out(`${members}\n${login}`);
   const code = reportConditions(terminal, report);
   return failure === undefined ? code : EXIT_INCOMPLETE;
 }

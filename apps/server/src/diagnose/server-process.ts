@@ -32,8 +32,13 @@ export function waitingServerPid(configFiles: readonly string[]): number | undef
     const words = read(`/proc/${pid}/cmdline`)?.split("\0") ?? [];
     // The launcher adds this flag, which a wrapper such as sudo lacks.
     if (!words.includes("--disable-sigusr1") || !words.includes("server")) return false;
-    const directory = readlinkSync(`/proc/${pid}/cwd`);
-    return words.some((word) => wanted.has(resolve(directory, word.replace(/^--?config=/, ""))));
+    try {
+      const directory = readlinkSync(`/proc/${pid}/cwd`);
+      return words.some((word) => wanted.has(resolve(directory, word.replace(/^--?config=/, ""))));
+    } catch {
+      // Another user's server, or one that has just ended, must not end the search.
+      return false;
+    }
   };
   try {
     const pid = readdirSync("/proc").find((name) => /^\d+$/.test(name) && isServer(name));

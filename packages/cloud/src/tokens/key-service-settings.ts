@@ -16,6 +16,8 @@ interface SettingSource {
   readonly required?: true;
   /** The value must not stand in an argument, or in a join line. */
   readonly secret?: true;
+  /** The value is the path of a file. */
+  readonly file?: true;
 }
 
 /** The sources of a key service's settings, by name of the configuration key. */

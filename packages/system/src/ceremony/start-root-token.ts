@@ -1,6 +1,7 @@
 /** `sys/ceremony/generate-root`: starts the generation of a root token with a key share in place of a token. */
 import { SealedError } from "@strongroom/barrier";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { LogicalError } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { decodeSealRecord, findCommitment, WrongShareError } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";
@@ -8,6 +9,8 @@ import { generateRootBody } from "../generate-root/generate-root-body.ts";
 import { TOKEN_ENCODING_FIELDS, tokenEncodingOf } from "../generate-root/token-encoding.ts";
 import { nonceOf } from "../seal/nonce.ts";
 import { shareOf } from "../seal/share-field.ts";
+
+const SHARES_MAX = 255;
 
 export function startRootTokenPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const { seal, store, barrier, entropy } = dependencies;
@@ -37,6 +40,11 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
         secret: true,
         description: "One current share, in hexadecimal or base64. It counts as the first one.",
       },
+      more_keys: {
+        type: "json",
+        secret: true,
+        description: "A list of further shares. With enough of them, the response has the encoded token.",
+      },
       ...TOKEN_ENCODING_FIELDS,
     },
     operations: {
@@ -44,22 +52,31 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
         summary: "Start to generate a root token, without a token.",
         handler: async (_context, fields) => {
           if (barrier.sealed) throw new SealedError();
-          const share = shareOf(fields.get("key"));
+          const more = fields.get("more_keys");
+          const others = more?.kind === "array" ? more.elements() : [];
+          if ((more !== undefined && more.kind !== "array") || others.length >= SHARES_MAX)
+            throw new LogicalError("invalid_request", `'more_keys' must be a list of fewer than ${SHARES_MAX} shares`);
+          const shares: Uint8Array[] = [];
           try {
-            checkShare(share);
+            for (const node of [fields.get("key"), ...others]) shares.push(shareOf(node));
+            for (const share of shares) checkShare(share);
             const { encoding, otp } = await tokenEncodingOf(fields.get("otp"), fields.get("pgp_key"), entropy);
-            const { id, nonce } = await operations.beginRootToken(encoding);
-            const view = await operations.giveRootTokenShare(nonceOf(nonce, "generation"), share);
+            let view = await operations.beginRootToken(encoding);
+            const { id, nonce } = view;
+            for (const share of shares) {
+              if (view.state !== "collecting") break;
+              view = await operations.giveRootTokenShare(nonceOf(nonce, "generation"), share);
+            }
             return { kind: "data", data: { ...generateRootBody(view, view.required), otp, ceremony_id: id } };
           } finally {
-            share.fill(0);
+            for (const share of shares) share.fill(0);
           }
         },
       },
     },
     synopsis: "Start to generate a root token with a key share.",
     description:
-      "This path serves clusters whose tokens with sudo are lost. Apart from the key, fields and response are those of " +
+      "This path serves clusters whose tokens with sudo are lost. Apart from the shares, fields and response are those of " +
       "sys/generate-root/attempt.",
   });
 }

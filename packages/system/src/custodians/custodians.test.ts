@@ -101,4 +101,16 @@ describe("sys/ceremony/generate-root", () => {
     const { token } = await call("update", "sys/decode-token", { body: decode });
     expect(await call("read", "auth/token/lookup-self", { token })).toMatchObject({ policies: ["root"] });
   });
+
+  it("completes in one request with enough shares, and starts nothing if one is wrong", async () => {
+    const [key, ...others] = node.unsealKeys;
+    const start = (more: unknown) =>
+      node.call("update", "sys/ceremony/generate-root", { body: { key, more_keys: more }, token: null });
+    expect(await wireCode(start(["11".repeat(33)]))).toMatch(/^wrong_share/);
+    for (const more of [key, Array(255).fill(key)]) expect(await wireCode(start(more))).toMatch(/^invalid_request/);
+    const { encoded_token, otp } = bodyOf(await start([key, ...others])) as Body;
+    const { token } = await call("update", "sys/decode-token", { body: { encoded_token, otp } });
+    expect(await call("read", "auth/token/lookup-self", { token })).toMatchObject({ policies: ["root"] });
+    expect(await call("read", "sys/generate-root/attempt")).toMatchObject({ started: false });
+  });
 });

@@ -172,9 +172,8 @@ describe("kv put", () => {
     const typed = ["kv", "put", "secret/app", "password=hunter2"];
     expect((await harness.run(typed, { interactive: true })).err).toContain("shell's history");
     expect((await harness.run(typed)).err).toBe("");
-    expect((await harness.run(["kv", "put", "secret/app", "password=-"], { interactive: true, input: "x" })).err).toBe(
-      "",
-    );
+    const prompted = ["kv", "put", "secret/app", "user=app", "password=-"];
+    expect((await harness.run(prompted, { interactive: true, input: "x" })).err).toBe("");
   });
 
   it.each([

@@ -16,11 +16,11 @@ export const awskmsKind: KeyServiceKind = {
     },
     secret_key: { secret: true, description: "The secret of that key, like `AWS_SECRET_ACCESS_KEY`." },
     session_token: { secret: true, description: "The token of a temporary key, like `AWS_SESSION_TOKEN`." },
-    shared_creds_filename: { description: "A file of credentials, like `AWS_SHARED_CREDENTIALS_FILE`." },
+    shared_creds_filename: { file: true, description: "A file of credentials, like `AWS_SHARED_CREDENTIALS_FILE`." },
     shared_creds_profile: { description: "The profile in that file, like `AWS_PROFILE`." },
     role_arn: { description: "A role that the node assumes with its credentials." },
     role_session_name: { description: "The name of that role's session." },
-    web_identity_token_file: { description: "A file with a token with which the node assumes `role_arn` instead." },
+    web_identity_token_file: { file: true, description: "A file with a token with which the node assumes `role_arn` instead." },
   },
   connect: async ({ settings }) => {
     const { AwsKmsKeyService } = await import("./awskms-key-service.ts");

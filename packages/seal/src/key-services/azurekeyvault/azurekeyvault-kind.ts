@@ -21,6 +21,7 @@ export const azurekeyvaultKind: KeyServiceKind = {
       seal: "BAO_AZUREKEYVAULT_AUTH_METHOD",
     },
     cert_path: {
+      file: true,
       description: "A PEM file with a certificate and its RSA key. `openssl pkcs12 -in FILE` converts a PFX file.",
       seal: "BAO_AZUREKEYVAULT_CERTIFICATE_PATH",
       shared: ["AZURE_CLIENT_CERTIFICATE_PATH"],

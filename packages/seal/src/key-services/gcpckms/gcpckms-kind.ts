@@ -12,6 +12,7 @@ export const gcpckmsKind: KeyServiceKind = {
       seal: "VAULT_GCPCKMS_SEAL_CRYPTO_KEY",
     },
     credentials: {
+      file: true,
       description:
         "The file of a service account, a user, an impersonation or a federation. A federation takes its token from a file, a URL, AWS or a program (set `GOOGLE_EXTERNAL_ACCOUNT_ALLOW_EXECUTABLES=1`), but not from a certificate. The default is `GOOGLE_APPLICATION_CREDENTIALS`, or else the metadata server.",
       shared: ["GOOGLE_CREDENTIALS"],

@@ -23,9 +23,9 @@ export const transitKind: KeyServiceKind = {
       description: "`true` if another program renews the token.",
       seal: "VAULT_TRANSIT_SEAL_DISABLE_RENEWAL",
     },
-    tls_ca_cert: { description: "The file with the CA of that server.", shared: ["VAULT_CACERT"] },
-    tls_client_cert: { description: "The file with a client certificate.", shared: ["VAULT_CLIENT_CERT"] },
-    tls_client_key: { description: "The file with that certificate's key.", shared: ["VAULT_CLIENT_KEY"] },
+    tls_ca_cert: { file: true, description: "The file with the CA of that server.", shared: ["VAULT_CACERT"] },
+    tls_client_cert: { file: true, description: "The file with a client certificate.", shared: ["VAULT_CLIENT_CERT"] },
+    tls_client_key: { file: true, description: "The file with that certificate's key.", shared: ["VAULT_CLIENT_KEY"] },
     tls_server_name: {
       description: "The name that the server's certificate must have.",
       shared: ["VAULT_TLS_SERVER_NAME"],

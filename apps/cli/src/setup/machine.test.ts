@@ -1,0 +1,79 @@
+import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import type { Terminal } from "../input/terminal.ts";
+import { layoutOf, provideFolder } from "./layout.ts";
+import { Machine } from "./machine.ts";
+import { NodeProcess } from "./node-process.ts";
+import type { NodeFlags } from "./node-questions.ts";
+
+const TRANSIT = ["address=https://bao.test", "key_name=one"];
+let root = "";
+beforeEach(() => {
+  root = mkdtempSync(join(tmpdir(), "strongroom-machine-"));
+  return () => rmSync(root, { recursive: true });
+});
+
+/** Returns a machine whose terminal gives these answers, and then empty lines. */
+function machineWith(given: Partial<NodeFlags>, answers: string[] = []): Machine {
+  const terminal = { error: () => {}, ask: async () => answers.shift() ?? "" } as unknown as Terminal;
+  const flags = { "tls-alt-name": [], "seal-option": [], yes: false, ...given } as NodeFlags;
+  return new Machine({ terminal, layout: layoutOf(root), flags, readCa: () => undefined });
+}
+
+async function installed(given: Partial<NodeFlags>): Promise<Machine> {
+  const machine = machineWith({ address: "127.0.0.1", yes: true, ...given });
+  await machine.install(await machine.askChoices({ hasData: false }), []);
+  return machine;
+}
+
+describe("Machine", () => {
+  it("knows its server from the first moment, and no other program with its number", async () => {
+    const machine = await installed({});
+    const launcher = join(root, "slow.js");
+    writeFileSync(launcher, "setTimeout(() => {}, 60_000);");
+    const start = NodeProcess.start.bind(NodeProcess);
+    const spy = vi.spyOn(NodeProcess, "start");
+    spy.mockImplementation((plan, options) => start(plan, { ...options, launcher }));
+    onTestFinished(() => spy.mockRestore());
+    machine.service.start();
+    const next = machineWith({});
+    await expect.poll(() => next.node.pid).toBe(spy.mock.results[0]?.value.pid);
+    await next.stop();
+    writeFileSync(join(root, "log/server.pid"), `${process.pid}\n`);
+    expect(next.node.pid).toBeUndefined();
+  });
+
+  it("lets the operator correct the answers of a run that has left no data", async () => {
+    await installed({ unseal: "transit", "seal-option": TRANSIT });
+    const answers = ["127.0.0.2", "", "key_name=two"];
+    expect(await machineWith({}, answers).askChoices({ hasData: true })).toMatchObject({ name: "127.0.0.1" });
+    expect(answers).toHaveLength(3);
+    expect(await machineWith({}, answers).askChoices({ hasData: false })).toMatchObject({
+      address: { host: "127.0.0.2" },
+      seal: { type: "transit", settings: { address: "https://bao.test", key_name: "two" } },
+    });
+  });
+
+  it("writes the files of a key service with absolute paths", async () => {
+    const options = [...TRANSIT, "tls_ca_cert=ca.pem", "token=file://token"];
+    const { node } = await installed({ unseal: "transit", "seal-option": options });
+    expect(node.keyService?.settings).toMatchObject({
+      key_name: "one",
+      tls_ca_cert: resolve("ca.pem"),
+      token: `file://${resolve("token")}`,
+    });
+  });
+});
+
+describe("provideFolder", () => {
+  it("lets the server's user pass through new parents, whatever the umask", () => {
+    mkdirSync(join(root, "old"), { mode: 0o700 });
+    const before = process.umask(0o077);
+    onTestFinished(() => void process.umask(before));
+    provideFolder(join(root, "old/a/b/c"), undefined);
+    const modes = ["old", "old/a", "old/a/b", "old/a/b/c"].map((name) => statSync(join(root, name)).mode & 0o777);
+    expect(modes).toEqual([0o700, 0o755, 0o755, 0o700]);
+  });
+});
