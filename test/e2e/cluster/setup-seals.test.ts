@@ -11,7 +11,7 @@ import { STRONGROOM } from "../../guarantees/server-process.ts";
 import { portBlock } from "../port-block.ts";
 import { clientOf, PASSWORD, setupSite, sharesIn } from "./setup-site.ts";
 
-const basePort = portBlock({ nodes: 4 });
+const basePort = portBlock({ nodes: 5 });
 const { at, stop, setUp, setUpHere, filesWith } = setupSite();
 const KEY = "5a".repeat(32);
 
@@ -77,7 +77,14 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const admin = await clientOf(printed);
     const unsealed = async () => (await admin("operator raft list-peers")).out.match(/ true +false /g);
     await expect.poll(unsealed, { timeout: 60_000 }).toHaveLength(2);
-    await Promise.all([stop("a"), stop("b")]);
+  });
+
+  it("says so if the key service would not unseal a node that has joined", async () => {
+    onTestFinished(async () => void (await Promise.all([stop("a"), stop("b"), stop("c")])));
+    const line = printed.match(/srsetup\.\S+/g)?.[1] ?? "";
+    const flags = `-join -address=127.0.0.1:${(await basePort()) + 40} -seal-option current_key=-`;
+    const joined = await setUp("c", flags, line, "6b".repeat(32));
+    expect(joined, joined.err).toMatchObject({ code: 3, out: expect.stringContaining("] key_service_failing") });
   });
 });
 

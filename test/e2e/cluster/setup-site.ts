@@ -73,6 +73,7 @@ export async function clientOf(
   const environment = Object.fromEntries(
     [...out.matchAll(/export (\w+)=(\S+)/g)].map(([, key, value]) => [key, value]),
   );
+  if (environment["VAULT_ADDR"] === undefined) throw new Error("the set-up has printed no address");
   const login = await run(["login", "-token-only", "-method=userpass", `username=${name}`], {
     environment,
     typed: PASSWORD,

@@ -103,7 +103,12 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     }
     expect(result, result.err).toMatchObject({ code: 0 });
     expect([...interrupted]).toEqual(
-      expect.arrayContaining(["sys/unseal", "sys/ceremony/generate-root", "sys/mounts/secret", "auth/token/revoke-self"]),
+      expect.arrayContaining([
+        "sys/unseal",
+        "sys/ceremony/generate-root",
+        "sys/mounts/secret",
+        "auth/token/revoke-self",
+      ]),
     );
     printed = result.out;
     expect(filesWith([...shares, ...rootTokens, PASSWORD])).toEqual([]);

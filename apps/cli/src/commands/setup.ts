@@ -31,7 +31,7 @@ export const setup: Command = defineCommand({
   usage: "[options] | -join [options]",
   description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line.
 
-At a terminal it asks what the options leave open. Otherwise it reads the secrets that it needs from standard input, one on each line. It never overwrites data, or a configuration that someone wrote; it uses that as it is. After an interruption, run it again. The exit code is 3 if a critical condition is open, or the first backup has failed.
+At a terminal it asks what the options leave open. Otherwise it reads the secrets that it needs from standard input, one on each line. It never overwrites data, or a configuration that someone wrote; it uses that as it is. After an interruption, run it again. The exit code is 3 if a critical condition is open, the first backup has failed, or the key service would not unseal a node that has joined.
 
   sudo strongroom setup
   sudo strongroom setup -join

@@ -4,12 +4,15 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { caFingerprint, decodeJoinToken } from "@strongroom/cluster";
 import { hasSnapshotState, NodeIdentity, parseHostPort } from "@strongroom/cluster/node";
+import type { ConditionReport } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { LocalError } from "../errors.ts";
 import { conditionsOf } from "../http/conditions.ts";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { Steps } from "../output/steps.ts";
+import { EXIT_INCOMPLETE } from "../output/verdict.ts";
+import { pause } from "../wait.ts";
 import { sealStateOf } from "./cluster-calls.ts";
 import { otherData, runFinished, usageText } from "./first-machine.ts";
 import { parseJoinLine } from "./join-line.ts";
@@ -21,6 +24,8 @@ import { reportConditions } from "./set-up-cluster.ts";
 const DIAL_TIMEOUT_MS = 5000;
 /** A large cluster takes long to copy. The wait ends sooner if the leader falls silent. */
 const COPY_TIMEOUT_MS = 6 * 3_600_000;
+const CHECK_POLL_MS = 500;
+const KEY_SERVICE_FAILING = "key_service_failing";
 const AGAIN = "Then run this command again, with the same line.";
 
 /** `patienceMs` bounds each wait for the members. Returns the exit code. Throws `LocalError`. */
@@ -83,7 +88,20 @@ export async function joinMachine(
   writePhase(layout, "finished");
   rmSync(joinFile, { force: true });
   terminal.out(`\nThis node is a voting member of the cluster.\n${usageText(machine)}`);
-  return reportConditions(terminal, await conditionsOf({ ...connection, token }));
+  const report = await checkedConditions({ ...connection, token }, patienceMs);
+  const code = reportConditions(terminal, report);
+  return report?.conditions.some(({ kind }) => kind === KEY_SERVICE_FAILING) ? EXIT_INCOMPLETE : code;
+}
+
+/** The line has unsealed the node, so only the node's first check shows whether its key service would. */
+async function checkedConditions(connection: Connection, patienceMs: number): Promise<ConditionReport | undefined> {
+  const endMs = nodeClock.monotonicMs() + patienceMs;
+  for (;;) {
+    const report = await conditionsOf(connection);
+    const isPending = report?.conditions.some(({ kind, state }) => kind === KEY_SERVICE_FAILING && state === "unknown");
+    if (!isPending || nodeClock.monotonicMs() > endMs) return report;
+    await pause(CHECK_POLL_MS);
+  }
 }
 
 /** Gives the token to the server. Returns the file that has it. */

@@ -20,7 +20,10 @@ export const awskmsKind: KeyServiceKind = {
     shared_creds_profile: { description: "The profile in that file, like `AWS_PROFILE`." },
     role_arn: { description: "A role that the node assumes with its credentials." },
     role_session_name: { description: "The name of that role's session." },
-    web_identity_token_file: { file: true, description: "A file with a token with which the node assumes `role_arn` instead." },
+    web_identity_token_file: {
+      file: true,
+      description: "A file with a token with which the node assumes `role_arn` instead.",
+    },
   },
   connect: async ({ settings }) => {
     const { AwsKmsKeyService } = await import("./awskms-key-service.ts");
