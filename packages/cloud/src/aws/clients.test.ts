@@ -94,6 +94,20 @@ describe("a call to AWS", () => {
   });
 });
 
+describe("a download from S3", () => {
+  it("ends and closes its connection if the store continues with another file", async () => {
+    const { url, sockets } = await serve(({ headers: { range } }, response) => {
+      if (range === undefined) response.writeHead(200, { etag: "old" }).write("first");
+      else response.writeHead(206, { etag: "new", "content-range": "bytes 5-99/100" }).write("other");
+    });
+    const chunks = new S3Client({ ...KEYS, bucket: "backups", endpoint: url }).read("a", AbortSignal.timeout(60_000));
+    expect(String((await chunks.next()).value)).toBe("first");
+    sockets[0]?.destroy();
+    await expect(chunks.next()).rejects.toThrow("continues with another file");
+    await expect.poll(() => sockets.map(({ destroyed }) => destroyed)).toEqual([true, true]);
+  });
+});
+
 describe("stsUrl", () => {
   it("agrees with the SDK in every partition", () => {
     const { endpointProvider } = new STS({ region: "eu-west-1" }).config;

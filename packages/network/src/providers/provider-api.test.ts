@@ -119,6 +119,19 @@ describe("ProviderApi", () => {
     });
   });
 
+  it("keeps a code that is a number, and takes no object for the provider's words", async () => {
+    const { call } = await open(DUO, [400, { code: 40_002, message: { text: "invalid" } }]);
+    await expect(call()).rejects.toMatchObject({ message: "It answered 400 (40002)" });
+  });
+
+  it("parses an answer with 100,000 values, and none with more", async () => {
+    // Each inner array counts twice: for its bracket, and for the comma or bracket before it.
+    const arrays = Array.from({ length: 50_000 }, () => []);
+    const { call } = await open(AZURE, [200, arrays], [200, [...arrays, 0]]);
+    expect(await call()).toHaveLength(50_000);
+    await expect(call()).rejects.toThrow("more than 100000 JSON values");
+  });
+
   it("requests a new token after each refusal, and has not sent a call that has none", async () => {
     const entra = await open(AZURE, [200], [200], [200], [500]);
     let issued = 0;
