@@ -409,6 +409,12 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
   });
 
   it("rotates here after the cut-over, and finishes the source's rotation", async () => {
+    const { proof } = await ours.ask<{ proof: { rotations: Record<string, string> } }>("GET", "sys/move");
+    const role = `${namespace}database/static-roles/batch`;
+    expect(Date.parse(proof.rotations[role] ?? "")).toBeGreaterThan(Date.now());
+    // The role becomes due at the source between the last import and the seal.
+    await there("POST", "database/rotate-role/batch");
+    await ours.ask("POST", "sys/move/proof", { ...proof, rotations: { [role]: new Date().toISOString() } });
     await source.ask("POST", "sys/seal");
     await postgres.query("CREATE TABLE later ()");
     if (isVault) await here("POST", "ldap/static-role/batch", { pending_password: "begun-at-the-source" });
@@ -417,6 +423,8 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     expect(dismissed.code, dismissed.out + dismissed.err).toBe(0);
     const { code, out, err } = await run(["cut-over"], { environment });
     expect(code, out + err).toBe(0);
+    const { password: current = "" } = await here("GET", "database/static-creds/batch");
+    expect(await postgres.query("SELECT 1", { user: "batch", password: current })).toEqual([1]);
     await here("POST", "transit/keys/hourly/rotate");
     await here("POST", "identity/oidc/key/apps/rotate");
     if (!isVault) return;

@@ -1,12 +1,13 @@
 /** `import -complete` with the snapshots of real servers: secrets, the table, bad input, and the kinds of seals. */
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { request as forward } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { moveSources } from "@strongroom/bench/peers";
 import { RaftPeer } from "@strongroom/bench/raft-peer";
 import { run } from "@strongroom/cli/testing";
-import { SERVICE_START_MS } from "@strongroom/network/testing";
+import { SERVICE_START_MS, serve } from "@strongroom/network/testing";
 import { eventually, until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { exampleOf, runScript } from "../../docs/guide.ts";
@@ -60,7 +61,8 @@ async function expectRefusal(
 }
 
 describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_START_MS }, (peer) => {
-  const [kv, plain] = ["kv", "plain"].map((name) => `${name}-${peer.replace(/\W/g, "")}`);
+  const suffix = peer.replace(/\W/g, "").toLowerCase();
+  const [kv, plain] = [`kv-${suffix}`, `plain-${suffix}`];
   let source: RaftPeer;
   let early: Buffer;
   const write = (name: string, value: string) => source.ask("POST", `${kv}/data/${name}`, { data: { value } });
@@ -109,6 +111,29 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     await expect(ours.ask("GET", "sys/move")).rejects.toThrow("404");
   });
 
+  it("says which token the destination needs, before it asks for a share", async () => {
+    const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "unknown", VAULT_REMOTE_TOKEN: "root" };
+    expect((await run(["import", "-complete", source.address], { environment })).err).toContain("sudo on sys/move");
+  });
+
+  it("asks the active node for what a standby redirects", async () => {
+    const { url } = await serve((request, response) => {
+      const { method, headers, url: path = "" } = request;
+      if (/(?:raft\/snapshot|state\/sanitized)$/.test(path))
+        response.writeHead(307, { location: source.address + path }).end();
+      else {
+        const forwarded = forward(source.address + path, { method, headers }, (reply) =>
+          reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
+        );
+        request.pipe(forwarded);
+      }
+    });
+    await source.ask("POST", "sys/auth/people", { type: "userpass" });
+    const { code, not_compared } = await imported({ address: url, shares: source.shares }, "-plan");
+    await source.ask("DELETE", "sys/auth/people");
+    expect([code, not_compared]).toEqual([0, {}]);
+  });
+
   it("brings the secrets, proves them, and understands each row of a new server", async () => {
     // An import without a snapshot has destroyed the deleted version in the copy of app/db.
     const environment = { VAULT_ADDR: ours.address, VAULT_TOKEN: "root", VAULT_REMOTE_TOKEN: "root" };
@@ -154,9 +179,28 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     expect(await imported(source)).toMatchObject({
       code: 2,
       different: expect.arrayContaining([`${kv}/app/db`, `${kv}/gone`]),
+      gaps: { [`${kv}/different-secrets`]: expect.stringContaining(`${kv}/app/db`) },
     });
     await ours.ask("POST", `${kv}/delete/app/db`, { versions: [2, 3] });
     await ours.ask("DELETE", `${kv}/data/gone`);
+  });
+
+  it("has a gap for what the source has deleted and is still here, and for settings that differ", async () => {
+    const [stale, edited] = [`sys/policies/acl/stale-${suffix}`, `sys/policies/acl/edited-${suffix}`];
+    const policy = (path: string) => ({ policy: `path "${path}" { capabilities = ["read"] }` });
+    for (const path of [stale, edited]) await source.ask("PUT", path, policy("a"));
+    await source.ask("PUT", `${plain}/stale`, { value: "x" });
+    await imported(source);
+    for (const path of [stale, `${plain}/stale`]) await source.ask("DELETE", path);
+    await ours.ask("PUT", edited, policy("b"));
+    expect(Object.keys((await imported(source)).gaps).sort()).toEqual([
+      `${plain}/deleted-secrets`,
+      `${edited}/settings`,
+      `${stale}/deleted`,
+    ]);
+    await ours.ask("PUT", edited, policy("a"));
+    expect(await imported(source, "-delete")).toMatchObject({ code: 0 });
+    expect(await ours.ask("GET", "sys/bridge")).toMatchObject({ gaps: [] });
   });
 
   it("refuses a snapshot that is older than the last one", async () => {

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { VAULTS } from "@strongroom/bench/peers";
 import { run } from "@strongroom/cli/testing";
-import { freePort, issue, SERVICE_START_MS } from "@strongroom/network/testing";
+import { freePort, issue, SERVICE_START_MS, serve } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { DevServer } from "../dev-process.ts";
 
@@ -187,6 +187,18 @@ describe("the cut-over of a complete move", () => {
     for (const part of ["-only=ssh/", "-ns=team"])
       expect(await command(`cut-over ${part}`)).toMatchObject({ code: 1, err: expect.stringContaining("as a whole") });
     await expect(here("sys/move", { ...move, source: "other/" })).rejects.toThrow("is open");
+  });
+
+  it("refuses for a node that answers unsealed under an unknown certificate, but takes no seal from it", async () => {
+    let sealed = false;
+    const { url } = await serve((_request, response) => response.end(JSON.stringify({ sealed })), issue("old"));
+    await here("sys/move", { ...move, addresses: [url] });
+    await prove(0);
+    expect(await refusal(" -assume-stopped")).toContain("answers unsealed");
+    sealed = true;
+    expect(await refusal()).toContain("add -assume-stopped");
+    await here("sys/move", move);
+    await prove(0);
   });
 
   it("asks each node, and takes only a seal or a refused connection as proof", async () => {

@@ -30,7 +30,7 @@ const isPausable = (kind: {
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",
-  description: `Makes this cluster the one that revokes and rotates, in this namespace and below it. Imported static roles and schedules for rotate-root begin a new period. After \`import -complete\`, this cluster also takes the leases.
+  description: `Makes this cluster the one that revokes and rotates, in this namespace and below it. Imported static roles and schedules for rotate-root begin a new period. After \`import -complete\`, this cluster also takes the leases, and rotates each static role that has become due at the old server since.
 
 The command changes nothing while there is a gap that no bridge serves: mend it, or run \`bridge dismiss\`. A complete move is cut over as a whole, and only while each node of the old server is sealed or stopped.
 
@@ -77,17 +77,20 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     const verdict = readiness(bridge, order?.verdict);
     const acts = !flags.plan && verdict.answer === "yes";
     if (acts && move !== undefined) await api.call({ method: "PUT", path: "sys/move/cut-over", inRoot: true });
+    const due = paused.map(({ path }) => path).filter((path) => move !== undefined && isDue(move, api, path));
     const failures = new Failures(unread, UNAVAILABLE);
     for (const { kind, path, mount, name } of acts ? paused : []) {
       await failures.attempt(path, async () => {
         await put(api, kind.resumePath?.({ path }) ?? path, { paused: false });
         // The old server still needs a root credential to revoke its leases.
-        if (flags.rotate && kind.pauses && !kind.resumePath) await put(api, `${mount}rotate-role/${name}`, {});
+        if ((flags.rotate || due.includes(path)) && kind.pauses && !kind.resumePath)
+          await put(api, `${mount}rotate-role/${name}`, {});
       });
     }
     const roles = paused.map(({ path }) => path).filter((path) => !failures.reasons.has(path));
     const data = {
       [acts ? "resumed" : "paused"]: roles,
+      due,
       failed: Object.fromEntries(failures.reasons),
       bridge: bridge ?? null,
       ready: verdict,
@@ -96,6 +99,7 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     const table = (): string =>
       (paused.length === 0 ? "No static role or schedule is paused.\n" : "") +
       listed(acts ? "Rotating here from now on" : "Paused", roles, roles.length) +
+      listed(`Due since the last import, so the cut-over ${acts ? "rotates" : "would rotate"} them`, due, due.length) +
       listed("The old server", order?.seen ?? []) +
       listed("Failed", reasonLines(failures.reasons)) +
       (acts && move !== undefined ? "\nThis cluster renews and revokes the leases now. Switch the address.\n" : "");
@@ -116,6 +120,13 @@ async function openMove(api: PacedApi, selection: Selection): Promise<MoveStatus
   if (!places.some((place) => place.startsWith(move.namespace))) return undefined;
   const where = move.namespace === "" ? "the root namespace" : `the namespace ${move.namespace}`;
   throw new LocalError(`A complete move is cut over as a whole: run the command in ${where}, without -only.`);
+}
+
+/** True if the old server may have given the static role a credential that the last import has not seen. */
+function isDue({ namespace, proof }: MoveStatus, api: PacedApi, path: string): boolean {
+  const whole = api.inNamespace ? `${api.namespace}/${path}` : path;
+  const time = whole.startsWith(namespace) ? proof?.rotations[whole.slice(namespace.length)] : undefined;
+  return time !== undefined && Date.parse(time) <= nodeClock.wallMs();
 }
 
 function readiness(bridge: BridgeReport | undefined, order: Verdict | undefined): Verdict {

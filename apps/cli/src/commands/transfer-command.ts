@@ -27,6 +27,7 @@ import {
 } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError } from "../errors.ts";
+import { ActiveNodeApi } from "../http/active-node-api.ts";
 import { type Advice, DEFAULT_ADVICE } from "../http/advice.ts";
 import { CONNECTION_FLAGS, type Connection, connectionFrom, parseAddresses } from "../http/connection.ts";
 import type { Context } from "../input/context.ts";
@@ -147,7 +148,7 @@ export function transferCommand(kind: Kind): Command {
       const other = /^https?:\/\//.test(place)
         ? { ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }
         : undefined;
-      const remote = other && transferApi(other, rate);
+      const remote = other && transferApi(other, rate, ActiveNodeApi);
       if (imports && other !== undefined && remote !== undefined) {
         const source = { api: remote, connection: other, progress };
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);

@@ -15,6 +15,8 @@ interface Proof {
   readonly snapshotMs: number;
   readonly provenMs: number;
   readonly mounts: readonly string[];
+  /** When the old server is due to rotate each static role, in RFC 3339, by the role's path. */
+  readonly rotations: Readonly<Record<string, string>>;
 }
 
 const PROOF_PATH = "core/move-proof";
@@ -119,6 +121,11 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
         default: "",
       },
       mounts: { type: "string-slice", size: "body", description: "What was proven, copied and left in each mount." },
+      rotations: {
+        type: "kv-pairs",
+        size: "body",
+        description: "When the old server is due to rotate each static role, in RFC 3339, by the role's path.",
+      },
     },
     operations: {
       update: {
@@ -126,12 +133,17 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
         handler({ transaction: tx, nowMs }, fields) {
           const snapshotMs = Date.parse(fields.get("snapshot_time"));
           if (!(snapshotMs > 0)) throw invalid("snapshot_time must be a time of RFC 3339");
+          const rotations = Object.fromEntries(fields.get("rotations") ?? []);
+          if (Object.values(rotations).some((time) => Number.isNaN(Date.parse(time)))) {
+            throw invalid("each value of rotations must be a time of RFC 3339");
+          }
           if (requireMove(namespaceKeys, tx).state !== "open") throw refused("the move was cut over");
           PROOF.write(namespaceKeys.view(tx, SYSTEM_SCOPE), PROOF_PATH, {
             snapshotIndex: fields.get("snapshot_index"),
             snapshotMs,
             provenMs: Math.floor(nowMs),
             mounts: fields.get("mounts") ?? [],
+            rotations,
           });
           return { kind: "empty" };
         },
@@ -196,6 +208,7 @@ function describe(move: Move, proof: Proof | undefined): Record<string, JsonValu
             snapshot_time: formatTimestamp(proof.snapshotMs),
             time: formatTimestamp(proof.provenMs),
             mounts: proof.mounts,
+            rotations: proof.rotations,
           },
   };
 }

@@ -78,6 +78,7 @@ export class Carriage {
       snapshot,
       rootTokens,
       root,
+      rotations: new Map(),
       hasArrived: (mount) => mounts.has(mount) && this.#arrivals.hasArrived(mount),
       tally: ({ path }) => this.tallies.get(path) ?? this.#newTally(path),
     };
@@ -87,7 +88,7 @@ export class Carriage {
   async open(): Promise<void> {
     const { root, caCertificate, snapshot } = this.#complete;
     const { ends } = this.#context;
-    await openMove(root, ends, caCertificate);
+    await openMove(root, ends, { nodes: snapshot.nodes, caCertificate });
     ends.record.snapshotIndex = snapshot.index;
     await ends.record.save();
   }
@@ -131,6 +132,7 @@ export class Carriage {
       snapshotIndex: snapshot.index,
       snapshotMs: this.#currentMs,
       mounts: proofLines(this.tallies),
+      rotations: this.#context.rotations,
     });
   }
 

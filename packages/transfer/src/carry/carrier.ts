@@ -55,6 +55,8 @@ export interface CarryContext {
   readonly progress: Progress;
   /** True for a mount of any type that is selected, has arrived here, and is the same in the snapshot and at the source. */
   readonly hasArrived: (mount: SnapshotMount) => boolean;
+  /** The time at which the source will next rotate each static role, by the role's path. */
+  readonly rotations: Map<string, number>;
   /** Returns the mount's lines in the table of the report. */
   readonly tally: (mount: Pick<SnapshotMount, "path">) => Tally;
 }

@@ -1,5 +1,7 @@
 /** Static roles. The API hands out their credentials, and the snapshot adds the unfinished rotations. */
-import { type Body, type Item, put } from "../move/kind.ts";
+import { nodeClock } from "@strongroom/runtime/node";
+import { forEachAtOnce } from "../at-once.ts";
+import { type Body, get, type Item, put } from "../move/kind.ts";
 import { isSet } from "../move/settings.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { type Carrier, type CarryContext, eachMount } from "./carrier.ts";
@@ -30,6 +32,11 @@ export const STATIC_ROLE_CARRIER: Carrier = {
     const open = roles.filter(
       ({ name, body }) => pending.has(name) && storedPassword(mount, name) === (body["password"] ?? ""),
     );
+    // The cut-over sets the password of an unfinished rotation anyway.
+    const scheduled = context.plans ? [] : roles.filter((role) => !open.includes(role));
+    await forEachAtOnce(scheduled, async (role) => {
+      await tally.attempt("rotations", role.path, () => noteRotation(role, context));
+    });
     const send = (name: string, secret: string): Promise<Body> =>
       put(ends.target, mount.path + folder + name, { pending_password: secret });
     const arrived = await follow(context, mount, {
@@ -57,6 +64,14 @@ function countCredential(role: Item, { copier, plans }: CarryContext, tally: Tal
   else if (plans) tally.copied(WHAT);
   else if (copier.found(role)?.body[field] === role.body[field]) tally.proven(WHAT);
   else tally.gap(WHAT, role.path, "the role rotates here, and has another credential");
+}
+
+/** The source goes on rotating between the last import and its seal, so the cut-over must know when a role is due. */
+async function noteRotation({ mount, kind, name, path }: Item, { ends, rotations }: CarryContext): Promise<void> {
+  const nowMs = nodeClock.wallMs();
+  const { ttl, expiration } = (await get(ends.source, mount + kind.path.replace("role", "cred") + name)) ?? {};
+  const dueMs = typeof ttl === "number" ? nowMs + 1000 * ttl : Date.parse(String(expiration));
+  if (Number.isFinite(dueMs)) rotations.set(path, dueMs);
 }
 
 function storedPassword({ rows }: SnapshotMount, name: string): string | undefined {

@@ -4,6 +4,7 @@ import type { Outcome, Plan } from "../transfer.ts";
 import type { CertificatesOutcome, MountCertificates } from "./certificates.ts";
 import type { Copier, Ends } from "./copier.ts";
 import { credentialsOf } from "./credentials.ts";
+import type { Deleter, Deletion } from "./deletions.ts";
 import type { Gap } from "./gaps.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Body, type Item, secretsOf } from "./kind.ts";
@@ -25,6 +26,7 @@ export interface Planned {
   readonly copier: Copier;
   readonly secrets: Plan;
   readonly certificates: readonly MountCertificates[];
+  readonly deletions: readonly Deletion[];
 }
 
 /** The parts of its outcome that they follow from. */
@@ -32,6 +34,7 @@ export interface Copied {
   readonly copier: Copier;
   readonly secrets: Outcome;
   readonly certificates: CertificatesOutcome;
+  readonly deleter: Deleter;
   readonly bridge: ReadonlyMap<string, string>;
   readonly disabled: ReadonlyMap<string, string>;
 }
@@ -66,6 +69,32 @@ export async function findGaps(
   const unread = [...ends.from.unread, ...plan.secrets.unread];
   open.push(...unread.map(([path, why]) => ({ path, reason: `The source did not show it: ${why}` })));
   return { open: [...open, ...gapsInContents(plan, outcome)], mended };
+}
+
+/**
+ * Returns what is here, but not as the source has it. A complete move leaves no old server to ask, so its cut-over would
+ * lose the source's last writes, or bring back what the source has deleted.
+ */
+export function findDivergences({ ends, deletions }: Planned, { copier, deleter, secrets }: Copied): readonly Gap[] {
+  const reported = new Set(ends.gaps.reported.map(({ path }) => path));
+  const settings = [...ends.from.items.values()].flatMap((item) => {
+    const { state, reason = "" } = copier.results.get(item.path) ?? {};
+    if (!item.selected || state !== "different" || reported.has(item.path)) return [];
+    return { path: `${nameOf(item, copier)}/settings`, reason: `It differs from the source's: ${reason}` };
+  });
+  const stale = deletions.filter(({ path }) => !deleter.deleted.has(path));
+  const objects = stale.flatMap(({ item, path, kept = "Import again with -delete" }) =>
+    item === undefined ? [] : { path: `${path}/deleted`, reason: `The source has deleted it. ${kept}` },
+  );
+  const staleSecrets = stale.filter(({ item }) => item === undefined).map(({ path }) => path);
+  const mounts = new Set([...ends.from.kvMounts, ...ends.to.kvMounts].map(({ path }) => path));
+  const contents = [...mounts].flatMap((mount) =>
+    gapsInMount(mount, [
+      ["different-secrets", "Written here, so the source's versions were not copied", secrets.different],
+      ["deleted-secrets", "Deleted at the source. -delete removes those that are as imported", staleSecrets],
+    ]),
+  );
+  return [...settings, ...objects, ...contents];
 }
 
 /** Returns the settings of an object that its copy lacks. */
@@ -103,17 +132,33 @@ function gapsInContents(plan: Planned, { secrets, certificates }: Copied): reado
   const failed = [...secrets.failed.keys(), ...certificates.failed.keys()];
   const lossy = secrets.lost.flatMap(({ names }) => names);
   return mounts.flatMap((mount) => {
-    const inMount = (paths: readonly string[]): readonly string[] => paths.filter((path) => path.startsWith(mount));
     const orphans = certificates.leftOut.filter(({ what }) => what.endsWith(` ${mount}`)).flatMap(({ names }) => names);
-    const kinds = [
-      ["failed-copies", "Not copied. Remove the cause, and import again", inMount(failed)],
-      ["lost-settings", "The copies lack settings that Strongroom does not have", inMount(lossy)],
-      ["foreign-certificates", "Left out, because no issuer of the mount has signed them", orphans],
-    ] as const;
-    return kinds.flatMap(([name, reason, names]) =>
-      names.length === 0 ? [] : { path: mount + name, reason: `${reason}: ${someOf(names)}` },
-    );
+    return [
+      ...gapsInMount(mount, [
+        ["failed-copies", "Not copied. Remove the cause, and import again", failed],
+        ["lost-settings", "The copies lack settings that Strongroom does not have", lossy],
+      ]),
+      ...gapOfMany(`${mount}foreign-certificates`, "Left out, because no issuer of the mount has signed them", orphans),
+    ];
   });
+}
+
+/** Returns one gap for each kind that has paths in the mount. */
+function gapsInMount(
+  mount: string,
+  kinds: readonly (readonly [name: string, reason: string, paths: readonly string[]])[],
+): readonly Gap[] {
+  return kinds.flatMap(([name, reason, paths]) =>
+    gapOfMany(
+      mount + name,
+      reason,
+      paths.filter((path) => path.startsWith(mount)),
+    ),
+  );
+}
+
+function gapOfMany(path: string, reason: string, names: readonly string[]): readonly Gap[] {
+  return names.length === 0 ? [] : [{ path, reason: `${reason}: ${someOf(names)}` }];
 }
 
 function someOf(names: readonly string[]): string {

@@ -3,7 +3,7 @@ import { RemoteError } from "@strongroom/client/commands";
 import { trimEnd } from "@strongroom/runtime";
 import { RefusedError } from "../failures.ts";
 import type { Ends } from "./copier.ts";
-import { type Copied, type FoundGap, findGaps, type Planned } from "./find-gaps.ts";
+import { type Copied, type FoundGap, findDivergences, findGaps, type Planned } from "./find-gaps.ts";
 import { mountPathOf } from "./inventory.ts";
 import { put } from "./kind.ts";
 
@@ -41,7 +41,8 @@ export function storeGaps(plan: Planned, outcome: Copied): Promise<void> {
     const [own, ofSnapshot] = [sourceOf(ends), `${sourceOf(ends)} snapshot`];
     // Only an import with a snapshot can tell that such a gap is gone.
     const found = new Map([[own, merged(open)]]);
-    if (ends.snapshot !== undefined) found.set(ofSnapshot, merged(ends.gaps.reported));
+    if (ends.snapshot !== undefined)
+      found.set(ofSnapshot, merged([...ends.gaps.reported, ...findDivergences(plan, outcome)]));
     const names = new Set([...found.values()].flatMap((gaps) => gaps.map(({ path }) => path)));
     const closes = mended.filter((path) => !names.has(path) && stored.get(path)?.state !== "mended");
     await send(ends, own, "mended", closes);

@@ -18,6 +18,8 @@ export interface Archive {
   readonly index: number;
   /** When the source saved it, by the source's clock. */
   readonly savedMs: number;
+  /** The cluster addresses of the source's nodes, as `host:port`. */
+  readonly nodes: readonly string[];
   /** The rows, still encrypted. The caller closes it. */
   readonly store: RowStore;
   /** The sums of what was read, as sorted lines of `sha256sum`. */
@@ -106,7 +108,9 @@ async function readMembers(tar: Input, store: RowStore, progress?: Progress): Pr
   if (facts.integer("Version") !== 1) {
     throw new SnapshotError(`The snapshot has version ${facts.integer("Version")}, and this release reads version 1.`);
   }
-  return { index: facts.integer("Index"), savedMs, store, sums: found, sealedSums };
+  const servers = facts.object("Configuration").objects("Servers");
+  const nodes = servers.map((server) => server.text("Address"));
+  return { index: facts.integer("Index"), savedMs, nodes, store, sums: found, sealedSums };
 }
 
 /** Returns undefined at the end of the archive. */

@@ -9,6 +9,8 @@ export interface Snapshot {
   readonly index: number;
   /** When the source saved it, by the source's clock. */
   readonly savedMs: number;
+  /** The cluster addresses of the source's nodes, as `host:port`. */
+  readonly nodes: readonly string[];
   /** All rows, by their whole paths, such as `core/index-header-hmac-key`. */
   readonly root: Folder;
   /** The namespace that is imported, and those below it. A parent comes before its children. */

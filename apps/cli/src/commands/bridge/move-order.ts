@@ -1,5 +1,5 @@
 /** The steps of a complete move that must precede its cut-over: a recent snapshot that was proven, and a source that is down. */
-import { HttpClient } from "@strongroom/network/http";
+import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import { asError, fromUtf8, trimEnd, type Verdict, verdictOf } from "@strongroom/runtime";
 
 /** The response of `sys/move`. */
@@ -8,7 +8,7 @@ export interface MoveStatus {
   readonly addresses: readonly string[];
   readonly ca_cert: string;
   readonly namespace: string;
-  readonly proof: { readonly snapshot_time: string } | null;
+  readonly proof: { readonly snapshot_time: string; readonly rotations: Readonly<Record<string, string>> } | null;
 }
 
 interface Options {
@@ -32,7 +32,7 @@ export async function checkOrder(
   move: MoveStatus,
   { nowMs, assumeStopped, acceptOldSnapshot }: Options,
 ): Promise<{ readonly verdict: Verdict; readonly seen: readonly string[] }> {
-  const nodes = await Promise.all(move.addresses.map((address) => stateOf(address, move)));
+  const nodes = await Promise.all(move.addresses.map((address) => nodeState(address, move)));
   const having = (...states: readonly NodeState["state"][]): string[] =>
     nodes.filter(({ state }) => states.includes(state)).map(({ text }) => text);
   const against = having("unsealed").map(
@@ -52,15 +52,23 @@ export async function checkOrder(
   return { verdict, seen: having("sealed", "stopped", "unknown") };
 }
 
+/** An answer under a certificate that cannot be verified proves no seal, but is reason enough to refuse. It is sent no token. */
+async function nodeState(address: string, { source, ca_cert: ca }: MoveStatus): Promise<NodeState> {
+  const verified = await stateOf(address, source, ca === "" ? undefined : { ca });
+  if (verified.state !== "unknown" || !address.startsWith("https:")) return verified;
+  const unverified = await stateOf(address, source, { insecure: true });
+  return unverified.state === "unsealed" ? unverified : verified;
+}
+
 /** Only a refused connection shows that a node is stopped. One that is silent may be running behind a firewall. */
-async function stateOf(address: string, { source, ca_cert: ca }: MoveStatus): Promise<NodeState> {
+async function stateOf(address: string, source: string, tls: HttpRequest["tls"]): Promise<NodeState> {
   const name = trimEnd(address, "/");
   const http = new HttpClient({ keepsConnections: false });
   try {
     const { status, body } = await http.send({
       method: "GET",
       url: `${name}/v1/sys/seal-status`,
-      ...(ca !== "" && { tls: { ca } }),
+      tls,
       signal: AbortSignal.timeout(TIMEOUT_MS),
     });
     const { sealed, cluster_id: id } = (status === 200 ? JSON.parse(fromUtf8(body)) : {}) as Record<string, unknown>;

@@ -6,9 +6,9 @@ import {
   SNAPSHOT_PATH,
   sourceSnapshot,
 } from "@strongroom/transfer";
-import { LocalError } from "../../errors.ts";
+import { LocalError, RemoteError } from "../../errors.ts";
+import { ActiveNodeApi } from "../../http/active-node-api.ts";
 import type { Connection } from "../../http/connection.ts";
-import { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { FlagValues } from "../../input/flags.ts";
 import { readText } from "../../input/text-input.ts";
@@ -54,8 +54,13 @@ export async function openSource(
   { api, connection, root, progress }: Source,
 ): Promise<CompleteOptions> {
   // A destination that is away or refuses the token shows before the custodians type their shares.
-  await root.call({ method: "GET", path: "sys/move" }, [404]);
-  const server = new ServerApi(connection);
+  if ((await root.call({ method: "GET", path: "sys/move" }, [403, 404])).status === 403) {
+    throw new RemoteError(
+      `${root.address} refuses the token. A complete import needs one of the root namespace, with sudo on sys/move and sys/move/*. Nothing was changed.`,
+      403,
+    );
+  }
+  const server = new ActiveNodeApi(connection);
   const download = () => server.download({ method: "GET", path: SNAPSHOT_PATH, inRoot: true });
   const name = flags["seal-config"];
   const snapshot = await sourceSnapshot(api, {

@@ -7,8 +7,8 @@ import { ServerApi } from "../../http/server-api.ts";
 const RETRIES = 10;
 
 /** Returns the client for one end of a transfer. `rate`: requests a second; 0 for no limit. */
-export function transferApi(connection: Connection, rate: number): PacedApi {
+export function transferApi(connection: Connection, rate: number, Client: typeof ServerApi = ServerApi): PacedApi {
   const { address, namespace, retries = RETRIES, advice = DEFAULT_ADVICE } = connection;
-  const api = new ServerApi({ ...connection, retries, keepAlive: true, wrapTtl: undefined });
+  const api = new Client({ ...connection, retries, keepAlive: true, wrapTtl: undefined });
   return new PacedApi(api, { address: address.href, namespace, tokenAdvice: advice.token, rate });
 }
