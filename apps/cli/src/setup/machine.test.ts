@@ -1,4 +1,6 @@
+import { once } from "node:events";
 import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
@@ -43,6 +45,16 @@ describe("Machine", () => {
     await next.stop();
     writeFileSync(join(root, "log/server.pid"), `${process.pid}\n`);
     expect(next.node.pid).toBeUndefined();
+  });
+
+  it("starts no server whose cluster port is taken, which would show only after the hand-over", async () => {
+    const other = createServer().listen(0, "127.0.0.1");
+    onTestFinished(() => void other.close());
+    await once(other, "listening");
+    const { port } = other.address() as AddressInfo;
+    const machine = await installed({ address: `127.0.0.1:${port - 1}` });
+    await expect(machine.connect()).rejects.toThrow(`127.0.0.1:${port}: address already in use`);
+    expect(machine.node.pid).toBeUndefined();
   });
 
   it("lets the operator correct the answers of a run that has left no data", async () => {

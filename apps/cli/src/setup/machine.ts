@@ -166,7 +166,11 @@ export class Machine {
 
   /** Starts the server unless it runs. Resolves when it responds. */
   async connect(): Promise<Connection> {
-    if (this.node.pid === undefined) this.service.start();
+    const { pid, requireFreeClusterPort } = this.node;
+    if (pid === undefined) {
+      await requireFreeClusterPort();
+      this.service.start();
+    }
     return this.poll("the server to respond", async (connection) => {
       await new ServerApi(connection).send({ method: "GET", path: "sys/seal-status" });
       return connection;

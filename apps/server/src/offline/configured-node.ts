@@ -4,6 +4,7 @@ import { formatHostPort, type HostPort, isWildcardHost } from "@strongroom/clust
 import { present } from "@strongroom/runtime";
 import { type KeyServiceConfig, parseServerConfigs, readConfigFiles } from "../config/index.ts";
 import { serverPid, waitingServerPid } from "../diagnose/server-process.ts";
+import { requireFreeAddresses } from "../settings/free-addresses.ts";
 import { nodeAddresses } from "../settings/node-addresses.ts";
 
 export interface ConfiguredNode {
@@ -24,13 +25,15 @@ export interface ConfiguredNode {
   readonly joinFile: string | undefined;
   /** The server that runs with this configuration or on its data, if the system tells. */
   readonly pid: number | undefined;
+  /** Throws if a program listens on the cluster port, which a new server opens only once it is initialized. */
+  readonly requireFreeClusterPort: () => Promise<void>;
 }
 
 /** Throws the errors that a start would have for this configuration. */
 export function configuredNode(path: string): ConfiguredNode {
   const config = parseServerConfigs(readConfigFiles([path]), {});
   const listener = present(config.listeners[0], "a configuration has a listener");
-  const { apiAddress, clusterAddress } = nodeAddresses(config, listener);
+  const { apiAddress, clusterAddress, clusterListen } = nodeAddresses(config, listener);
   const { host, port, tls, altNames = [] } = listener;
   const { path: dataDirectory, nodeName } = config.storage;
   const local = formatHostPort({ host: isWildcardHost(host) ? "127.0.0.1" : host, port });
@@ -47,5 +50,6 @@ export function configuredNode(path: string): ConfiguredNode {
     keyService: config.seal.keyServices.find(({ disabled }) => !disabled),
     joinFile: config.joinFile || undefined,
     pid: serverPid(dataDirectory) ?? waitingServerPid([path]),
+    requireFreeClusterPort: () => requireFreeAddresses([clusterListen]),
   };
 }
