@@ -209,14 +209,14 @@ describe("the conditions of the cluster", () => {
     outside.failing = true;
     time.advance(11_000);
     await node.core.background.run("lease-expiry");
-    await expect.poll(list).toEqual(["revocation_failing 1 db/"]);
+    await expect.poll(() => list()).toEqual(["revocation_failing 1 db/"]);
     const lease = { lease_id: expect.stringContaining("db/creds/app/"), error: expect.stringContaining("not answer") };
     expect(await listed()).toEqual({ lease_count: 0, leases: [], retried_leases: [lease] });
     // The condition has no gap, however long the pause before the next attempt is.
     for (let step = 0; step < 40; step++) {
       time.advance(10_000);
       await node.core.background.run("lease-expiry");
-      if (step > 10) await expect.poll(list).toEqual(["revocation_failing 2 db/"]);
+      if (step > 10) await expect.poll(() => list()).toEqual(["revocation_failing 2 db/"]);
     }
   });
 

@@ -192,13 +192,13 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     await source.ask("PUT", `${plain}/stale`, { value: "x" });
     await imported(source);
     for (const path of [stale, `${plain}/stale`]) await source.ask("DELETE", path);
-    await ours.ask("PUT", edited, policy("b"));
+    await ours.ask("POST", edited, policy("b"));
     expect(Object.keys((await imported(source)).gaps).sort()).toEqual([
       `${plain}/deleted-secrets`,
       `${edited}/settings`,
       `${stale}/deleted`,
     ]);
-    await ours.ask("PUT", edited, policy("a"));
+    await ours.ask("POST", edited, policy("a"));
     expect(await imported(source, "-delete")).toMatchObject({ code: 0 });
     expect(await ours.ask("GET", "sys/bridge")).toMatchObject({ gaps: [] });
   });

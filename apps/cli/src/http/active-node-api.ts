@@ -46,7 +46,9 @@ export class ActiveNodeApi extends ServerApi {
     const { json } = await super.send({ method: "GET", path: "sys/leader", inRoot: true });
     const address = URL.parse(String(json?.["leader_address"]));
     if (address === null || ![this.#connection.address.protocol, "https:"].includes(address.protocol)) return undefined;
-    const api = new ServerApi({ ...this.#connection, address, fallbacks: [], keepAlive: false, retries: 0 });
+    // Each attempt needs a new connection, since a load balancer chooses once for each.
+    const { keepAlive: _, ...connection } = this.#connection;
+    const api = new ServerApi({ ...connection, address, fallbacks: [], retries: 0 });
     try {
       for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
         const answer = await ask(api);
