@@ -69,9 +69,10 @@ export class Recovery {
       throw new LocalError(`${progress.first} is the first node of the new cluster, so it cannot be given up.`);
     if (progress.backup !== undefined && !progress.isPrepared && options.snapshot === undefined)
       throw new LocalError("The interrupted run restored a backup. Give it again with -snapshot=FILE.");
-    const lost = [...new Set([...progress.lost, ...options.lost])];
     // Another backup is the way out of a new cluster that cannot be unsealed.
     const again = options.snapshot !== undefined && options.snapshot.id !== progress.backup;
+    // Once the others join, a pod that was given up is a new member.
+    const lost = progress.isJoining && !again ? progress.lost : [...new Set([...progress.lost, ...options.lost])];
     const recovery = new Recovery(cluster, options, {
       ...progress,
       lost,

@@ -1,6 +1,7 @@
 /** A release as the place on which the steps of `setup` run. */
 import { discardClaim, type Release } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
+import { ServerApi } from "../http/server-api.ts";
 import type { Steps } from "../output/steps.ts";
 import { write } from "../setup/cluster-calls.ts";
 import { SETUP_PHASES, type SetupHost, type SetupPhase } from "../setup/plan.ts";
@@ -55,12 +56,22 @@ export function releaseHost(
         throw new LocalError(
           "This release restores a backup, so it gets no new cluster. The log of pod 0 says how far it is.",
         );
-      return { ...(await cluster.connection((phase !== "begun" && withData()?.pod) || first)), token };
+      // Pod 0 may have lost its volume since an interrupted run, whose cluster someone has used.
+      const founder = views.find(({ pod, state }) => phase === "begun" && pod === first && state !== "empty");
+      return { ...(await cluster.connection((founder ?? withData())?.pod ?? first)), token };
     },
 
     /** With a key service the others have joined already. Pod 0 goes last, or it would wait to join them. */
     async discardCluster() {
       const others = (await cluster.lookAtAll()).filter(({ pod, state }) => pod !== first && state !== "empty");
+      for (const { pod } of others) {
+        const api = new ServerApi(await cluster.connection(pod));
+        const { json } = await api.call({ method: "GET", path: "sys/setup-status" }, [403, 404, 503]);
+        if (json?.["empty"] !== true)
+          throw new LocalError(
+            `${pod} does not confirm that its cluster is empty, so no claim was deleted. If it was joining, run this command again.`,
+          );
+      }
       await Promise.all(others.map(({ pod }) => discardClaim(release, pod)));
       await discardClaim(release, first);
     },
