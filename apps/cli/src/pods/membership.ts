@@ -7,6 +7,8 @@ import type { PodCluster } from "./pod-cluster.ts";
 
 type Caller = Pick<ServerApi, "call">;
 
+const INTERRUPTS = ["SIGINT", "SIGTERM"] as const;
+
 export interface PodMember {
   readonly name: string;
   /** Unlike the name, it is never used again. */
@@ -76,6 +78,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
   const config = (await release.podConfig(`${release.name}-0`)) ?? "";
   const [needsTokens, votes] = [config.includes("join_file"), !config.includes("retry_join_as_non_voter")];
   const invited = new Set<string>();
+  let isStopping = false;
   const pendingOf = async (pod: string, members: readonly PodMember[]): Promise<string | undefined> => {
     const { state, text } = await cluster.look(pod);
     const member = members.find(({ name }) => name === pod);
@@ -83,7 +86,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     if (state === "removed") throw new LocalError(`${pod} has the data of a member that has left. Run: ${replace}`);
     if (state === "empty" && member !== undefined && !invited.has(pod))
       return `${pod}, whose name a member still has. If that has lost its volume: ${replace}`;
-    if (state === "empty" && needsTokens) {
+    if (state === "empty" && needsTokens && !isStopping) {
       if (!invited.has(pod)) await release.setJoinToken(pod, (await joinToken(api, { open: true, name: pod })).token);
       invited.add(pod);
       await release.nudge(release.named(pod));
@@ -93,6 +96,15 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     if (votes && !member.isVoter) return `${pod} to become a voter`;
     return isReady(await release.pod(pod)) ? undefined : `${pod} to be ready`;
   };
+  const withdraw = async (): Promise<void> => {
+    if (needsTokens) for (const pod of pods) await release.setJoinToken(pod, null);
+  };
+  // A token that an interrupted command left behind would unseal a node until it expires.
+  const stop = (signal: NodeJS.Signals): void => {
+    isStopping = true;
+    void Promise.allSettled([withdraw()]).then(() => process.kill(process.pid, signal));
+  };
+  for (const signal of INTERRUPTS) process.once(signal, stop);
   const waiting = new Set(pods);
   try {
     await release.until(async () => {
@@ -106,6 +118,8 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
       return reasons.join("; and for ") || undefined;
     });
   } finally {
-    if (needsTokens) for (const pod of pods) await release.setJoinToken(pod, null);
+    await withdraw().finally(() => {
+      for (const signal of INTERRUPTS) process.off(signal, stop);
+    });
   }
 }
