@@ -64,7 +64,7 @@ export async function accessTo(api: Api, folder: Folder): Promise<Access> {
   const shares: ListedShare[] = [];
   const notes: string[] = [];
   for (const share of related) {
-    const end = await endOf(state, share);
+    const end = (await lacksCredential(state, share)) ? "over" : await endOf(state, share);
     if (share.isEdited) notes.push(editedText(share));
     if (!givesAccess(share)) continue;
     const { to, role, name: policy, login } = share;
@@ -122,6 +122,24 @@ export async function remainingWays(api: Api, folder: Folder, recipient: Recipie
     return `the ${kind} ${name} can still ${verbs}${ways.length === 0 ? "" : ` through ${ways.join(" and ")}`}`;
   });
   return verdictOf({ against, doubts });
+}
+
+/** Says where the access of a holder comes from. A root token has no rules, and neither has a link, a webhook or a reference. */
+export function sourceText({ kind, policies }: OtherAccess): string {
+  if (policies.length > 0) return `policy ${policies.join(", ")}`;
+  return kind === "token" ? "policy root" : "the rights of its owner";
+}
+
+/** Returns the sentence for a folder whose list of `ungated` is empty. */
+export function nobodyUngatedText({ verdict }: Pick<Access, "verdict">): string {
+  return verdict.answer === "yes"
+    ? "Nobody in this namespace can write without it."
+    : "It is unknown whether someone can write without it.";
+}
+
+/** True for an application whose tokens and role are gone, as after the offboarding of their maker. */
+async function lacksCredential(state: State, { name, to }: StoredShare): Promise<boolean> {
+  return to.kind === "application" && (await state.holdersOf(name)).length === 0;
 }
 
 /** Asks `who-can` about the read of a value, and about each operation that changes one. */

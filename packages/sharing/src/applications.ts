@@ -126,6 +126,8 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
       no_default_policy: true,
       display_name: name,
       ttl: asked || TOKEN_TTL_SECONDS,
+      // A later credential extends the policy, so its end alone would not stop a token that renews itself.
+      explicit_max_ttl: asked,
     };
     const { auth } = await write(api, "auth/token/create-orphan", body);
     if (!auth) throw new SharingError("The server has created no token.");

@@ -2,13 +2,14 @@
  * Shares the folders of KV engines through the public API, with the caller's own rights. The command and the console both
  * use it, so it runs in Node and in a browser.
  */
-export { type Access, accessTo, type ListedShare, type OtherAccess } from "./access.ts";
+export { type Access, accessTo, type ListedShare, nobodyUngatedText, type OtherAccess, sourceText } from "./access.ts";
 export { type Api, type Call, type Reply, SharingError } from "./api.ts";
 export { type Application, METHODS, type Method, shareWithApplication } from "./applications.ts";
 export { endApproval, requireApproval } from "./approval.ts";
 export { type Folder, folderOf } from "./folder.ts";
-export { markDue, type Reads, readsBy } from "./known-secrets.ts";
-export { type Move, type MovePlan, moveShares, planMove } from "./move.ts";
+export { markDue } from "./mark-due.ts";
+export { liftedRestrictions, type Move, type MovePlan, moveShares, planMove } from "./move.ts";
 export type { Outcome } from "./plan.ts";
+export { type Reads, readsBy } from "./reads.ts";
 export { NAME_PREFIX, named, type Role } from "./share.ts";
 export { share, type Unshared, unshare } from "./share-folder.ts";

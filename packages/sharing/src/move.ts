@@ -2,6 +2,7 @@
 import { type Api, hasStatus, list, SharingError } from "./api.ts";
 import { type Folder, listPath, requirePlainName } from "./folder.ts";
 import { type Outcome, type Plan, planOf, run } from "./plan.ts";
+import { liftedBy } from "./restrictions.ts";
 import { givesAccess, named } from "./share.ts";
 import { State, type StoredShare } from "./state.ts";
 
@@ -37,13 +38,7 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
     before.filter((each) => !after.includes(each)),
     after.filter((each) => !before.includes(each)),
   ];
-  const isGated = [...after, ...moving].some(
-    ({ role, folder }) => role === "approver" && (folder === from.path || to.path.startsWith(folder)),
-  );
-  const gates = new Set(left.filter(({ role }) => role === "approver").map(({ folder }) => folder));
-  const obstacles = isGated
-    ? []
-    : [...gates].map((folder) => `Changes in ${folder} need approval, and those of ${to.path} would not.`);
+  const obstacles = shedGates(left, [...after, ...moving.filter(({ folder }) => folder === from.path)], to);
   if (moving.length > 0) obstacles.push(...(await obstaclesAt(state, move)));
   const notes = [
     ...left
@@ -54,6 +49,11 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
       .map((each) => `The share of ${each.folder} gives ${named(each.to)} access to ${to.path}.`),
   ];
   return { carried: moving.map((each) => `${named(each.to)} as ${each.role} of ${each.folder}`), obstacles, notes };
+}
+
+/** Names the denies, gates and narrower rules that limit a share now, and would not once it has moved. */
+export async function liftedRestrictions(api: Api, move: Move): Promise<readonly string[]> {
+  return liftedIn(await State.read(api), move);
 }
 
 /** Rewrites the shares of a folder and its subfolders for the new path. With equal paths it follows a change of the engine. */
@@ -77,14 +77,39 @@ async function obstaclesAt(state: State, move: Move): Promise<readonly string[]>
   const { path } = move.to;
   try {
     const names = await list(state.api, listPath(move.to), { limit: "1" });
-    if (names.size > 0) return [`${path} has other secrets, which the shares of ${move.from.path} would open too.`];
     await planCarrying(state, new Set(), move);
-    return [];
+    const opened = `${path} has other secrets, which the shares of ${move.from.path} would open too.`;
+    return [...(names.size > 0 ? [opened] : []), ...(await liftedIn(state, move))];
   } catch (error) {
     if (hasStatus(error, 403)) return [`This token may not move the shares of ${move.from.path}.`];
     if (error instanceof SharingError) return [error.message];
     throw error;
   }
+}
+
+async function liftedIn(state: State, { from, to }: Move): Promise<readonly string[]> {
+  const lifted: string[] = [];
+  for (const share of sharesWithin(state, from).filter(givesAccess)) {
+    const moved = { ...to, path: to.path + share.folder.slice(from.path.length) };
+    lifted.push(...(await liftedBy(state, share, { from: { ...from, path: share.folder }, to: moved })));
+  }
+  return [...new Set(lifted)];
+}
+
+/** A gate that the move leaves is made up for only by one at the destination that has no further approver. */
+function shedGates(left: readonly StoredShare[], there: readonly StoredShare[], { path }: Folder): string[] {
+  const gatesIn = (shares: readonly StoredShare[]): Map<string, StoredShare[]> =>
+    Map.groupBy(
+      shares.filter(({ role }) => role === "approver"),
+      ({ folder }) => folder,
+    );
+  const kept = [...gatesIn(there).values()];
+  return [...gatesIn(left)].flatMap(([folder, approvers]) => {
+    if (kept.some((gate) => gate.every(({ to }) => approvers.some((each) => each.to.id === to.id)))) return [];
+    const whose =
+      kept.length === 0 ? "approval" : `the approval of ${approvers.map(({ to }) => named(to)).join(" or ")}`;
+    return `Changes in ${folder} need ${whose}, and those of ${path} would not.`;
+  });
 }
 
 /** A `kept` share follows the one that it belongs to. */

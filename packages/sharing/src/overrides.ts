@@ -81,7 +81,7 @@ export function addsGate(gates: readonly Gate[], { rights }: WantedRule, rule: M
 }
 
 /** Returns a few requests that stand for all within a pattern. Every operation on a secret finds the rule that a read finds. */
-async function requestsWithin(
+export async function requestsWithin(
   rules: RuleSet,
   pattern: string,
 ): Promise<readonly (readonly [string, "read" | "list"])[]> {

@@ -85,6 +85,25 @@ describe("sharing at a terminal", () => {
     await reading;
   });
 
+  it("says how to mark the reads of an application afterwards", async () => {
+    await done("kv put secret/batch/key password=first-value");
+    await as(
+      (await done("kv share -app=token -field=token secret/batch job viewer")).trim(),
+      "kv get secret/batch/key",
+    );
+    expect(await done("kv unshare secret/batch job")).toContain("-mark-due and the name application:job.");
+    expect(await done("kv unshare -mark-due secret/batch application:job")).toContain("1 secret needs");
+  });
+
+  it("changes no mount whose shares would escape a deny", async () => {
+    await done("secrets enable -path=plain kv");
+    await root("policy write no-prod -", { input: 'path "plain/shop/prod/*" { capabilities = ["deny"] }' });
+    await done("write identity/entity name=dora policies=no-prod");
+    await done("kv share plain/shop dora viewer");
+    for (const line of ["kv enable-versioning plain", "secrets move plain other"])
+      expect(await root(line)).toMatchObject({ code: 1, err: expect.stringContaining("no-prod restricts dora") });
+  });
+
   it("exits with 3 if another way remains, and with 1 for a mistake", async () => {
     for (const folder of ["secret/team", "secret/team/b"]) await done(`kv share ${folder} boris viewer`);
     expect(await root("kv unshare secret/team/b boris")).toMatchObject({

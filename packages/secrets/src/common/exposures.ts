@@ -147,7 +147,11 @@ export function exposureJob(kind: ExposedKind): JobKind {
     subject(storage, name, nowMs) {
       if (!isExposed(kind, { storage, name, nowMs })) return undefined;
       const { sinceMs } = EXPOSED.require(storage, name);
-      return { paths: [kind.prefix + name], dueMs: sinceMs, detail: "an offboarded client knows its value" };
+      return {
+        paths: [kind.prefix + name],
+        dueMs: sinceMs,
+        detail: "a client that has lost its access knows its value",
+      };
     },
     async run(work, name) {
       await work.writeAs(undefined, async (storage, _mandate, _mountWith, clusterVersion) => {

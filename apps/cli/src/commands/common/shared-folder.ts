@@ -5,6 +5,7 @@ import {
   type Api,
   type Folder,
   folderOf,
+  liftedRestrictions,
   moveShares,
   type Outcome,
   type Reply,
@@ -92,7 +93,7 @@ export function warn({ terminal }: Context, notes: readonly string[]): void {
   terminal.error(linesOf(notes.map((note) => `WARNING! ${note}`)));
 }
 
-/** Runs a change of a mount's path or version. If it is a KV engine, its shares follow. */
+/** Runs a change of a mount's path or version. If it is a KV engine, its shares follow. See `requireRestrictionsKept`. */
 export async function withShares(
   context: Context,
   connection: Connection,
@@ -100,6 +101,7 @@ export async function withShares(
   change: () => Promise<unknown>,
 ): Promise<void> {
   const before = await folderIfAny(connection, from);
+  if (before !== undefined) await requireRestrictionsKept(before, { from, to });
   await change();
   if (before === undefined) return;
   const after = await folderIfAny(connection, to);
@@ -113,4 +115,22 @@ export async function withShares(
     else if (!(error instanceof RemoteError)) throw error;
     else if (error.status !== 405) unmoved(`a request for their policies failed with the status ${error.status}.`);
   }
+}
+
+/** Throws `LocalError` if the shares of a mount would escape a deny or a gate. Equal paths stand for enabling versions. */
+async function requireRestrictionsKept(
+  { api, folder }: OpenFolder,
+  { from, to }: { readonly from: string; readonly to: string },
+): Promise<void> {
+  const namespace = from.slice(0, -folder.path.length);
+  if (!to.startsWith(namespace)) return;
+  const next = folderOf({ mount: to.slice(namespace.length), hasVersions: folder.hasVersions || from === to }, "");
+  const lifted = await liftedRestrictions(api, { from: folder, to: next }).catch((error: unknown) => {
+    // A token that cannot see the shares does not move them either.
+    if (error instanceof RemoteError && (error.status === 403 || error.status === 405)) return [];
+    throw error;
+  });
+  if (lifted.length === 0) return;
+  const advice = "Nothing was changed. Add rules for the new paths, or take these shares back, and repeat the command.";
+  throw new LocalError(linesOf([...lifted, advice]).trimEnd());
 }

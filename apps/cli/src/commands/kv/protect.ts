@@ -35,7 +35,8 @@ One APPROVER must approve each change. Each is a person or a group, and together
       const outcome = await explained(isOn ? requireApproval(api, wish) : endApproval(api, wish));
       const access = flags.plan ? undefined : await explained(accessTo(api, folder));
       const { verdict } = access ?? {};
-      warn(context, [...outcome.notes, ...(verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons)]);
+      const doubts = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
+      warn(context, [...new Set([...outcome.notes, ...(access?.notes ?? []), ...doubts])]);
       const success = `Success! ${folder.path} ${isOn ? "requires" : "itself does not require"} approval for changes.`;
       const text = (): string =>
         outcomeText(outcome, flags.plan, success) + linesOf(access ? approvalLines(access) : []);

@@ -5,9 +5,11 @@ import {
   METHODS,
   type Method,
   named,
+  nobodyUngatedText,
   type OtherAccess,
   share,
   shareWithApplication,
+  sourceText,
 } from "@strongroom/sharing";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
@@ -126,11 +128,11 @@ function accessText(access: Access): string {
       `share of ${folder}`,
       { never: "", over: "ended" }[end] ?? end.replace(/\.\d+/, ""),
     ]),
-    ...access.others.map(({ name, kind, reads, writes, policies }) => [
-      name,
-      kind,
-      [...(reads ? ["read"] : []), ...(writes ? ["write"] : [])].join(", "),
-      `policy ${policies.join(", ") || "root"}`,
+    ...access.others.map((other) => [
+      other.name,
+      other.kind,
+      [...(other.reads ? ["read"] : []), ...(other.writes ? ["write"] : [])].join(", "),
+      sourceText(other),
     ]),
   ];
   const list = table(
@@ -145,16 +147,15 @@ function accessText(access: Access): string {
 }
 
 /** Names the approvers, and those who can write without them. */
-export function approvalLines({ approvers, ungated }: Access): readonly string[] {
+export function approvalLines({ approvers, ungated, verdict }: Access): readonly string[] {
   const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
     ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
   );
   if (ungated === undefined) return gates;
-  const lineOf = ({ kind, name, policies }: OtherAccess): string =>
-    `  ${kind} ${name}, through ${policies.join(", ") || "root"}`;
+  const lineOf = (other: OtherAccess): string => `  ${other.kind} ${other.name}, through ${sourceText(other)}`;
   return [
     ...gates,
-    ungated.length === 0 ? "Nobody can write without it." : "These can still write without it:",
+    ungated.length === 0 ? nobodyUngatedText({ verdict }) : "These can still write without it:",
     ...ungated.map(lineOf),
   ];
 }

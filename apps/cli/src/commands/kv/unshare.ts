@@ -47,11 +47,14 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
     const answer = isOffered ? await ask?.("Mark them as due, so that they get new values? [y/N] ") : undefined;
     const marks = isOffered && (flags["mark-due"] || /^y(?:es)?$/i.test(answer?.trim() ?? ""));
     const due = marks ? await explained(markDue(api, folder, reads)) : undefined;
-    const offer = isOffered && answer === undefined ? ["To mark them as due, repeat the command with -mark-due."] : [];
+    // Only the share knew that the name is an application's.
+    const fullName = from.kind === "application" ? ` and the name application:${from.name}` : "";
+    const hint = `To mark them as due, repeat the command with -mark-due${fullName}.`;
+    const offer = isOffered && answer === undefined ? [hint] : [];
     const data = { ...ended, read, read_verdict: reads.verdict, due };
     await print(context, format, {
       body: { data },
-      table: () => linesOf(due === undefined ? offer : [dueText(due.length)]),
+      table: () => linesOf(due === undefined ? offer : [dueText(due.length, reads)]),
     });
     return verdict === undefined ? EXIT.ok : exitCodeOf(verdict);
   },
@@ -78,7 +81,8 @@ function readsText({ versions, verdict }: Reads, whom: string): string {
   return linesOf([...(read.length === 0 ? none : [`Read by ${whom}:`, ...read]), ...doubts]);
 }
 
-function dueText(count: number): string {
-  if (count === 0) return "None of them still has a value that was read.";
+function dueText(count: number, { verdict }: Reads): string {
+  if (count === 0)
+    return verdict.answer === "yes" ? "None of them still has a value that was read." : "No secret was marked.";
   return `${count} ${count === 1 ? "secret needs" : "secrets need"} new values: see \`strongroom expiring\`.`;
 }

@@ -8,6 +8,7 @@ import {
   type OtherAccess,
   type Reads,
   readsBy,
+  sourceText,
   type Unshared,
   unshare,
 } from "@strongroom/sharing";
@@ -56,11 +57,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
           ),
           Access: accessOf,
           Through: (row) =>
-            "policy" in row
-              ? row.folder === folder.path
-                ? "this folder"
-                : row.folder
-              : `policy ${row.policies.join(", ") || "root"}`,
+            "policy" in row ? (row.folder === folder.path ? "this folder" : row.folder) : sourceText(row),
           Actions: (row) =>
             "policy" in row &&
             row.folder === folder.path && (

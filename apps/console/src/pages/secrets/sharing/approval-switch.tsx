@@ -1,5 +1,5 @@
 /** The switch that makes the changes of a folder need approval. */
-import { type Access, endApproval, type Folder, named, requireApproval } from "@strongroom/sharing";
+import { type Access, endApproval, type Folder, named, nobodyUngatedText, requireApproval } from "@strongroom/sharing";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
@@ -49,11 +49,11 @@ export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; re
   );
 }
 
-function linesOf({ approvers, ungated }: Access): readonly string[] {
+function linesOf({ approvers, ungated, verdict }: Access): readonly string[] {
   const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
     ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
   );
   if (ungated === undefined) return gates;
   const names = ungated.map(({ kind, name }) => `${kind} ${name}`).join(", ");
-  return [...gates, names === "" ? "Nobody can write without it." : `These can still write without it: ${names}.`];
+  return [...gates, names === "" ? nobodyUngatedText({ verdict }) : `These can still write without it: ${names}.`];
 }

@@ -1,0 +1,100 @@
+/** Finds the secrets of a folder that a former recipient has read, and says what the audit trail cannot show. */
+import { type Verdict, verdictOf } from "@strongroom/runtime/verdict";
+import { type Api, hasStatus, read } from "./api.ts";
+import { tokenName } from "./applications.ts";
+import { Directory } from "./directory.ts";
+import { type Folder, valuesPath } from "./folder.ts";
+import type { Recipient } from "./share.ts";
+
+export interface Reads {
+  /** The versions that were read, by the API path of the secret. 0 stands for an unknown one. */
+  readonly versions: ReadonlyMap<string, ReadonlySet<number>>;
+  /** Answers whether these are all. */
+  readonly verdict: Verdict;
+}
+
+interface Request {
+  readonly time: string;
+  readonly client: string;
+  readonly entity_id: string;
+  readonly person: string;
+  readonly person_id: string;
+  readonly role: string;
+  readonly path: string;
+  readonly version: number;
+  readonly result: string;
+}
+
+type Search = (query: Readonly<Record<string, string>>) => Promise<readonly Request[]>;
+
+const REQUESTS_MAX = "10000";
+const NAMES_MAX = 20;
+
+/** Searches the audit trail. For a group, the reads of its present members count. */
+export async function readsBy(api: Api, folder: Folder, recipient: Recipient): Promise<Reads> {
+  const doubts = new Set<string>();
+  const search: Search = (query) => searchTrail(api, query, doubts);
+  const { people } = await new Directory(api).membersOf(recipient);
+  const isTheirs = ({ client, entity_id, person_id, role }: Request): boolean =>
+    recipient.kind === "application"
+      ? client === tokenName(recipient.name) || role.endsWith(`/role/${recipient.name}`)
+      : people.has(entity_id) || people.has(person_id);
+  const searchTheirs: Search = async (query) =>
+    (await search({ ...query, ...(recipient.kind === "person" && { client: recipient.id }) })).filter(isTheirs);
+  const path = valuesPath(folder);
+  const readers = await search({ path, readers: "true" });
+  const last = readers.filter(isTheirs);
+  // The last read of a token may be that of an old version, after it has read the current one.
+  const earlier = last.length > 0 && folder.hasVersions ? await searchTheirs({ path, operations: "read" }) : [];
+  const others = readers.filter((each) => recipient.kind === "group" && each.entity_id !== "" && !isTheirs(each));
+  if (others.length > 0) {
+    const names = listed(others.map(({ person, client }) => person || client));
+    doubts.add(`former members are not known, and these others have read here: ${names}`);
+  }
+  const moved = await movedSince(search, searchTheirs);
+  if (moved.length > 0)
+    doubts.add(`these secrets were read and then moved, and are not found at their new paths: ${listed(moved)}`);
+  const all = [...last, ...earlier.filter(({ result }) => result === "ok" || result === "wrapped")];
+  const byPath = Map.groupBy(all, (each) => each.path);
+  return {
+    versions: new Map([...byPath].map(([at, reads]) => [at, new Set(reads.map(({ version }) => version))])),
+    verdict: verdictOf({ doubts: [...doubts] }),
+  };
+}
+
+/** Returns the former paths of the secrets that have moved after a read. The trail does not show where a move has led. */
+async function movedSince(search: Search, searchTheirs: Search): Promise<readonly string[]> {
+  const moves = (await search({ path: "*/move/*", operations: "update" }))
+    .filter(({ result }) => result === "ok")
+    .map(({ path, time }) => ({ time, source: path.replace("/move/", "/data/").replace(/\/?$/, "/") }));
+  const reads = moves.length > 0 ? await searchTheirs({ path: "*/data/*", readers: "true" }) : [];
+  return reads
+    .filter(({ path, time }) => moves.some((move) => time <= move.time && `${path}/`.startsWith(move.source)))
+    .map(({ path }) => path);
+}
+
+/** Adds to `doubts` why the result may be incomplete. */
+async function searchTrail(
+  api: Api,
+  query: Readonly<Record<string, string>>,
+  doubts: Set<string>,
+): Promise<readonly Request[]> {
+  const found = await read<{ requests: Request[]; next: string; verdict: Verdict }>(api, "sys/audit-search", {
+    ...query,
+    limit: REQUESTS_MAX,
+  }).catch((error: unknown) => {
+    if (!hasStatus(error, 403)) throw error;
+  });
+  if (found === undefined) {
+    doubts.add("this token needs read and sudo on sys/audit-tail");
+    return [];
+  }
+  for (const reason of found.verdict.answer === "yes" ? [] : found.verdict.reasons) doubts.add(reason);
+  if (found.next !== "") doubts.add(`only the first ${REQUESTS_MAX} requests for ${query["path"]} were examined`);
+  return found.requests;
+}
+
+function listed(names: readonly string[]): string {
+  const all = [...new Set(names)].sort();
+  return all.slice(0, NAMES_MAX).join(", ") + (all.length > NAMES_MAX ? ` and ${all.length - NAMES_MAX} more` : "");
+}
