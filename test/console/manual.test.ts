@@ -101,7 +101,9 @@ describe("the manual of a sealed node", () => {
     await inspect(page, "manual-guide");
     await button(page.locator(".code", { hasText: "kv patch" }), "Copy").click();
     await button(page, "Copied").waitFor();
-    expect(await page.evaluate("navigator.clipboard.readText()")).toMatch(/^printf .*\nstrongroom kv get .*$/);
+    expect(await page.evaluate("navigator.clipboard.readText()")).toMatch(
+      /^strongroom kv patch .*\nstrongroom kv get .*$/,
+    );
     expect([...origins]).toEqual([server.address]);
   });
 

@@ -144,6 +144,9 @@ describe("the rights in the guide", () => {
     const before = await accessors();
     await office.policy("sharer", rights, rule("sys/offboard/*", ["deny"]));
     await expect(office.cluster.sweepDuring(markDue(api, SHOP, reads))).rejects.toThrow("permission denied");
+    // The token's wrapped responses last a second.
+    office.cluster.time.advance(2000);
+    await office.cluster.sweep();
     expect([await accessors(), await office.objects()]).toEqual([before, []]);
   });
 });

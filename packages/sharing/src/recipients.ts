@@ -46,7 +46,7 @@ export async function findRecipient(
   const recipient = found[0] ?? (createsEntity && kind !== "group" ? await newEntity(api, name, mounts) : undefined);
   if (recipient !== undefined) return recipient;
   throw new UnknownNameError(
-    `No person or group of this namespace is named ${JSON.stringify(name)}. Invite the person first.`,
+    `No person or group of this namespace is named ${JSON.stringify(name)}. Invite the person first, or give a login with its auth method, such as userpass-mia.`,
   );
 }
 

@@ -16,7 +16,7 @@ export const kubernetesRecover: Command = defineCommand({
   description: `Recovers a release of the Helm chart that has lost the majority of its voters for good. It stops all servers, saves the state of each survivor on this machine, and shows what may be lost. It then makes a new cluster of the best one, asks for the key shares, and lets the other pods join. Each volume keeps its old data directory.
 
   strongroom kubernetes recover -n secrets -username=admin
-  strongroom kubernetes recover -n secrets -username=admin -lost=strongroom-1 -lost=strongroom-2
+  strongroom kubernetes recover -n secrets -username=admin -lost=strongroom-1
   strongroom kubernetes recover -n secrets -username=admin -snapshot=backup.snap
 
 With -snapshot it restores that backup instead, on hold, and all later writes are lost. The shares and the administrator are then those of the backup. It prints its plan first, and a second run resumes. Without a terminal it needs -yes.`,
