@@ -32,7 +32,7 @@ const SERVICES: Readonly<Record<string, (page: string) => Promise<RunningService
  * words sees or changes more than `reset` undoes, and gets a server of its own.
  */
 const NEEDS_OWN_SERVER =
-  /\b(?:audit|operator|namespace|offboard|consumers|who-can|policy (?:diff|history)|token revoke|strongroom status|sys\/(?!batch|auth|policies\/explain)|identity\/(?:mfa|oidc)|auth\/token|cubbyhole)/;
+  /\b(?:audit|operator|namespace|offboard|unshare|consumers|who-can|policy (?:diff|history)|token revoke|strongroom status|sys\/(?!batch|auth|policies\/explain)|identity\/(?:mfa|oidc)|auth\/token|cubbyhole)/;
 
 const sessions = [
   "README.md",

@@ -4,7 +4,6 @@ import { readFileSync, rmSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { LocalError } from "../errors.ts";
-import { conditionsOf } from "../http/conditions.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { Steps } from "../output/steps.ts";
 import { joinToken, untilVoters } from "./cluster-calls.ts";
@@ -15,7 +14,7 @@ import type { Machine, PlanRows } from "./machine.ts";
 import { JOIN_CONFIG_FILE, originOfConfig } from "./node-config.ts";
 import { publicSeal } from "./node-questions.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
-import { reportConditions, setUpCluster } from "./set-up-cluster.ts";
+import { finalConditions, reportConditions, setUpCluster } from "./set-up-cluster.ts";
 
 export interface Founding {
   /** The number of nodes, with this one. */
@@ -78,7 +77,7 @@ export async function runFinished(machine: Machine, token: string | undefined): 
     );
   const connection = await machine.connect();
   terminal.out(`This machine is set up already.\n${usageText(machine)}`);
-  return reportConditions(terminal, await conditionsOf({ ...connection, token }));
+  return reportConditions(terminal, await finalConditions({ ...connection, token }));
 }
 
 export function otherData({ dataDirectory }: Machine): LocalError {

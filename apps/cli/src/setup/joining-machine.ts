@@ -19,7 +19,7 @@ import { parseJoinLine } from "./join-line.ts";
 import { hasHadCluster, readPhase, writePhase } from "./layout.ts";
 import type { Machine } from "./machine.ts";
 import { assignments, JOIN_CONFIG_FILE } from "./node-config.ts";
-import { reportConditions } from "./set-up-cluster.ts";
+import { finalConditions, reportConditions } from "./set-up-cluster.ts";
 
 const DIAL_TIMEOUT_MS = 5000;
 /** A large cluster takes long to copy. The wait ends sooner if the leader falls silent. */
@@ -97,7 +97,7 @@ export async function joinMachine(
 async function checkedConditions(connection: Connection, patienceMs: number): Promise<ConditionReport | undefined> {
   const endMs = nodeClock.monotonicMs() + patienceMs;
   for (;;) {
-    const report = await conditionsOf(connection);
+    const report = await finalConditions(connection);
     const isPending = report?.conditions.some(({ kind, state }) => kind === KEY_SERVICE_FAILING && state === "unknown");
     if (!isPending || nodeClock.monotonicMs() > endMs) return report;
     await pause(CHECK_POLL_MS);

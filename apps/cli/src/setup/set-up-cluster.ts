@@ -11,12 +11,16 @@ import type { Terminal } from "../input/terminal.ts";
 import { conditionsText } from "../output/conditions.ts";
 import { Steps } from "../output/steps.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
+import { pause } from "../wait.ts";
 import { createAdministrator } from "./administrator.ts";
 import { regainAuthority, revokeRootTokens, untilUnsealed } from "./authority.ts";
 import { initialize, mountKv, sealStateOf, unsealWith, untilServing, write } from "./cluster-calls.ts";
 import { checkHandOver, handOver } from "./hand-over.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
 import { enableAudit, scheduleBackups } from "./safeguards.ts";
+
+const CONDITION_ATTEMPTS = 20;
+const CONDITION_PAUSE_MS = 1000;
 
 interface Run {
   readonly terminal: Terminal;
@@ -51,7 +55,7 @@ export async function setUpCluster(
   }
   if (phase === "finished") {
     terminal.out("The cluster is set up already.\n");
-    return reportConditions(terminal, await conditionsOf(connection));
+    return reportConditions(terminal, await finalConditions(connection));
   }
   const run: Run = { terminal, steps: new Steps(terminal), host, plan: await askPlan() };
   if (initialized && !(phase === "begun" && (await isUnused(connection, host)))) {
@@ -65,6 +69,15 @@ export async function setUpCluster(
     connection = await connect();
   }
   return finish(run, { ...connection, token: await begin(run, anonymous(connection)) });
+}
+
+/** A node that has just started or changed its certificate may miss a request, so this asks again for a while. */
+export async function finalConditions(connection: Connection): Promise<ConditionReport | undefined> {
+  for (let attempt = 1; ; attempt++) {
+    const report = await conditionsOf(connection);
+    if (report !== undefined || attempt === CONDITION_ATTEMPTS) return report;
+    await pause(CONDITION_PAUSE_MS);
+  }
 }
 
 /** Prints the open conditions, and returns the exit code. */
@@ -116,7 +129,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   );
   if (failure !== undefined) terminal.error(`The first backup has failed: ${failure}\n`);
   const members = await host.addMembers(api);
-  const report = await conditionsOf(connection);
+  const report = await finalConditions(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(api));
   // The invitation may be the only way in, and a finished set-up never shows one.
   await terminal.outBytes(Buffer.from(`${members}\n${login}`));
