@@ -88,7 +88,7 @@ export function testOptions(): void {
   });
 
   it("trusts the operator's CA for a server beside a store's outdated one", async () => {
-    await addStore(shop, "outdated", { caBundle: btoa(issue("old CA").cert) });
+    await addStore(shop, "outdated", { caBundle: btoa(issue("old-ca").cert) });
     expect(await synced("outdated", { ...extract("fixed"), secretStoreRef: { name: "outdated" } })).toEqual(APP);
   });
 
