@@ -4,7 +4,7 @@ export interface Question {
   /** The value of the question's flag. */
   readonly given: string | undefined;
   readonly question: string;
-  /** The answer for an empty line, and if nobody is asked. */
+  /** The answer for an empty line, and for a run that asks no questions. */
   readonly fallback: string;
   readonly asks: boolean;
 }

@@ -23,7 +23,7 @@ export interface Member {
   readonly voter: boolean;
 }
 
-/** For busy machines. */
+/** This timeout is long enough for a busy machine. */
 const READY_TIMEOUT_MS = 120_000;
 const RETRY_MS = 100;
 

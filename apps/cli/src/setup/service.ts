@@ -11,7 +11,7 @@ import { packagedFile } from "./node-config.ts";
 import { LAUNCHER, NodeProcess } from "./node-process.ts";
 
 export interface Service {
-  /** For the plan. */
+  /** The plan shows this text. */
   readonly title: string;
   /** Says how the operator controls the server. */
   readonly advice: string;
@@ -183,7 +183,7 @@ class ProcessService implements Service {
   }
 }
 
-/** A process that nobody has waited for stays in the list, but has given up its locks and ports. */
+/** A zombie process stays in the list, but has released its locks and ports. */
 function isAlive(pid: number): boolean {
   try {
     const status = readFileSync(`/proc/${pid}/status`, "utf8");

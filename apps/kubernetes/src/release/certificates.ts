@@ -42,7 +42,7 @@ interface Served {
 }
 
 const DAY_MS = 86_400_000;
-/** For clients whose clocks are behind. */
+/** A certificate begins this much earlier, for clients whose clocks are behind. */
 const BACKDATE_MS = 300_000;
 const CA_DAYS_MIN = 7300;
 

@@ -135,7 +135,7 @@ export class Release {
     return memberOf((await this.statefulSet()).metadata.annotations, `strongroom.io/${name}`);
   }
 
-  /** With null, the note is removed. */
+  /** Sets a note of the release, or removes it if the value is null. */
   async setNote(name: string, value: string | null): Promise<void> {
     const annotations = { [`strongroom.io/${name}`]: value };
     await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations } });

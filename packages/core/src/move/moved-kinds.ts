@@ -26,7 +26,7 @@ const KINDS: Kinds = {
   aliases: ALIASES,
 };
 
-/** In the order in which a closed move is settled. */
+/** The kinds are listed in the order in which a closed move settles them. */
 export const KIND_NAMES = Object.keys(KINDS) as readonly KindName[];
 
 export function kindOf(name: KindName): MovedKind<unknown, unknown> {

@@ -44,7 +44,7 @@ export interface OldToken extends Copied {
 }
 
 export interface TokenPlace {
-  /** In hexadecimal. */
+  /** The token's hash, in hexadecimal. */
   readonly hash: string;
   /** Absent if the token does not expire. */
   readonly lease?: LeaseRef | undefined;
