@@ -30,7 +30,7 @@ export async function judgeExposure(
   const knowledge = known.find(({ marker }) => markers.includes(marker));
   if (knowledge === undefined) return undefined;
   const items = (await world.operate("read", "sys/expiring"))["items"] as readonly Record<string, string>[];
-  if (!items.some(({ name, detail }) => name === path && detail?.includes("offboarded")))
+  if (!items.some(({ name, detail }) => name === path && detail?.includes("knows its value")))
     throw new Violation(`a leaver has got the value of ${path} at ${knowledge.path}, but it is not due`);
   if (knowledge.path !== path) world.tally.reached("a secret that was read from a follower is due");
   return knowledge;
