@@ -25,7 +25,7 @@ export interface Declared {
 const POLICIES = "access/policies.md";
 const TOKENS = "access/tokens.md";
 const IDENTITY = "access/identity.md";
-const LOGINS = "logins/all-methods.md";
+const LOGINS = "logins/README.md";
 const PKI = "engines/pki.md";
 
 const isAt = ({ step }: Evidence, path: RegExp): boolean => path.test(step.path);

@@ -1,4 +1,4 @@
-/** The rules of docs/guides/engines/pki.md for roles, read literally. It works on labels and shares no code with the engine. */
+/** A model of the names that a role allows, as the manual describes them. It works on labels and shares no code with the engine. */
 import type { Role } from "../roles/role-row.ts";
 
 /** The contents of a certificate that a client can influence. */
