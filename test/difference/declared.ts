@@ -11,7 +11,7 @@ import type { Body } from "./step.ts";
 
 export interface Declared {
   readonly name: string;
-  /** The page below `docs/reference/rules`, and some words of its sentence. */
+  /** The page below `docs/guides`, and some words of its sentence. */
   readonly manual: readonly [page: string, words: string];
   /**
    * - `stricter`: Strongroom never admits or grants more.
