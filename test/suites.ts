@@ -22,7 +22,7 @@ const WITH_SERVICES = [
   "packages/secrets/src/database/**/{changed-connection,crash-safety,credentials,driver,postgresql*}.test.ts",
   "packages/secrets/src/pki/**/{acme,backend,cel,chain-limits,issuance,issuers,revocation,tidy,zlint}.test.ts",
   "test/conformance/{seal,seal/*,vault/fields}.test.ts",
-  "test/{console,difference,engines/directory}/*.test.ts",
+  "test/{advisories,console,difference,engines/directory}/*.test.ts",
   "test/logins/{cert,client-certificates,kerberos,ldap,provider-sdks,radius}.test.ts",
   "test/services/{lib,vault}.test.ts",
   "test/{docs,metrics}.test.ts",

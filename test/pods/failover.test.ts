@@ -1,4 +1,5 @@
 /** The manual's first day on real pods, and the death of the leader. The tests build on each other. */
+import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Machine } from "./machine.ts";
 import { firstDay, IMAGE, Shop, soon } from "./shop.ts";
@@ -9,7 +10,7 @@ let shop: Shop;
 beforeAll(async () => {
   machine = await Machine.start();
   shop = new Shop(machine);
-  await machine.loadImage(`${IMAGE}:0.4.0`);
+  await machine.loadImage(`${IMAGE}:${VERSION}`);
 });
 afterAll(() => machine?.stop());
 

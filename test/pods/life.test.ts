@@ -5,7 +5,7 @@
 import { X509Certificate } from "node:crypto";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { present } from "@strongroom/runtime";
+import { present, VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { blocksOf, exampleOf } from "../docs/guide.ts";
 import { Machine, releaseFolder } from "./machine.ts";
@@ -71,7 +71,7 @@ describe("a release", () => {
   });
 
   it("is upgraded with the shares given once", async () => {
-    await machine.loadImage(`${IMAGE}:0.4.0`);
+    await machine.loadImage(`${IMAGE}:${VERSION}`);
     await expect(machine.shell(`${UPGRADE} --set server.tls.days=365`)).rejects.toThrow(
       /lacks the key.*-new-ca -days=365/,
     );

@@ -3,6 +3,7 @@ import { randomBytes, X509Certificate } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { issue } from "@strongroom/network/testing";
+import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse } from "yaml";
 import { exampleOf } from "../docs/guide.ts";
@@ -36,7 +37,7 @@ const put = (n: number) => machine.shell(`strongroom kv put secret/shop/parts n=
 beforeAll(async () => {
   machine = await Machine.start();
   shop = new Shop(machine);
-  await machine.loadImage(`${IMAGE}:0.4.0`);
+  await machine.loadImage(`${IMAGE}:${VERSION}`);
 });
 afterAll(() => machine?.stop());
 
@@ -123,7 +124,7 @@ describe("the injector", () => {
     };
     await machine.apply(
       podWith("reloaded", annotations, {
-        image: `${IMAGE}:0.4.0`,
+        image: `${IMAGE}:${VERSION}`,
         command: ["node", "--title=reloaded", "-e", script],
       }),
     );
