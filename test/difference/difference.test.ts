@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { VAULTS } from "@strongroom/bench/peers";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
@@ -28,11 +28,7 @@ describe("the same random steps at Vault and at Strongroom", () => {
 describe("a declared difference", () => {
   it("has its sentence in the manual", () => {
     const textOf = (page: string): string =>
-      ["guides", "reference/rules"]
-        .map((folder) => join(import.meta.dirname, "../../docs", folder, page))
-        .filter((file) => existsSync(file))
-        .map((file) => readFileSync(file, "utf8").replace(/\s+/g, " "))
-        .join();
+      readFileSync(join(import.meta.dirname, "../../docs/guides", page), "utf8").replace(/\s+/g, " ");
     const missing = DECLARED.filter(({ manual: [page, words] }) => !textOf(page).includes(words));
     expect(missing.map(({ name }) => name)).toEqual([]);
   });

@@ -39,7 +39,6 @@ const FOLDER_TITLES: Readonly<Record<string, string>> = {
   clients: "Applications and tools",
   engines: "Secrets engines",
   http: "HTTP API",
-  rules: "Rules and limits",
   secrets: "Secrets engines",
 };
 

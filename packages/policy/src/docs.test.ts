@@ -1,4 +1,4 @@
-/** Checks the examples of the guide to policies and of its rules: each policy parses, and each request is decided as documented. */
+/** Checks the examples of the guide to policies: each policy parses, and each request is decided as documented. */
 import { readFileSync } from "node:fs";
 import { parseJson } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
@@ -10,9 +10,7 @@ import { parsePasswordPolicy } from "./password-policy.ts";
 import { CAPABILITIES } from "./policy.ts";
 import { NO_IDENTITY, type TemplateContext } from "./template-context.ts";
 
-const page = ["guides", "reference/rules"]
-  .map((part) => readFileSync(new URL(`../../../docs/${part}/access/policies.md`, import.meta.url), "utf8"))
-  .join("\n");
+const page = readFileSync(new URL("../../../docs/guides/access/policies.md", import.meta.url), "utf8");
 const blocks = [...page.matchAll(/^```(hcl|hcl password|decisions)\n(.*?)^```$/gms)].map(
   ([, kind = "", text = ""]) => ({ kind, text }),
 );
