@@ -1,6 +1,6 @@
 /**
  * A model of a fleet. It takes seeded random steps, and compares what the cluster says with what the programs have. The
- * cluster, the deliveries and the rollouts are the real code. `docs/internals/testing.md` lists the steps and the laws.
+ * cluster, the deliveries and the rollouts are the real code. `docs/internals/testing.md` lists the laws.
  */
 import { present, type Verdict } from "@strongroom/runtime";
 import { SeededRandom } from "@strongroom/runtime/testing";
