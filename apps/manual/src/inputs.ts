@@ -11,7 +11,10 @@ export const FONT: string = fileURLToPath(
 );
 
 /** The files of others that the site contains. */
-export const SHIPPED_MODULES: readonly string[] = [FONT, fileURLToPath(import.meta.resolve("minisearch"))];
+export const SHIPPED_MODULES: readonly string[] = [
+  FONT,
+  ...["minisearch", "stemmer"].map((name) => fileURLToPath(import.meta.resolve(name))),
+];
 
 /** Returns the comment that ends the front page: a hash of the sources, the generator and the libraries' versions. */
 export function stampOf(root: string, sources: Sources): string {

@@ -8,4 +8,6 @@ export interface Entry {
   /** Empty for the text at the top of a page. */
   readonly heading: string;
   readonly text: string;
+  /** Other words for the topic of a page, which readers do not see. Only the top of a page has them. */
+  readonly keywords?: string;
 }

@@ -1,7 +1,8 @@
 /** The dialog of the search: a field, the switch for internals, and results that the arrow keys walk through. */
 import { element, required } from "./elements.ts";
 import type { Entry } from "./entry.ts";
-import { type Hit, SearchIndex, termsOf, WORD } from "./search-index.ts";
+import { type Hit, SearchIndex } from "./search-index.ts";
+import { termsOf, WORD } from "./terms.ts";
 
 const HITS_SHOWN = 30;
 const EXCERPT = { wordsBefore: 8, words: 26, characters: 300 };

@@ -1,29 +1,46 @@
-/** Finds the sections that contain all words of a query. */
-import MiniSearch, { type SearchOptions } from "minisearch";
+/** Ranks the pages for a query, and picks the best section of each. A page need not have all words of a question. */
+import MiniSearch, { type SearchOptions, type SearchResult } from "minisearch";
 import type { Entry } from "./entry.ts";
+import { stem, termsOf, topicOf, wordsOf } from "./terms.ts";
 
 export interface Hit {
   readonly entry: Entry;
-  /** The words of the section that matched, in lower case. */
+  /** The terms of the section that matched. */
   readonly terms: readonly string[];
 }
 
-/** A question such as "how do I unseal" must find sections that lack these. */
-const COMMON_WORDS = new Set("a an and are can do does for how i in is it my of the to what with".split(" "));
-const HITS_PER_PAGE = 3;
+/** A guide as a whole, because the words of a question are often spread over its sections. */
+type Guide = Readonly<Record<"id" | "title" | "keywords" | "task" | "headings" | "text", string>>;
 
-/** A name such as `cas_required` is one word. */
-export const WORD: RegExp = /[\p{L}\p{N}_]+/gu;
+const TASK_CHARACTERS = 400;
+const GUIDE_BOOST = { title: 1.2, keywords: 4, task: 0.8, headings: 0.8 };
+const SECTION_BOOST = { name: 3 };
+/** The best guide scores 1. A page of the reference passes it only with a section that the query names. */
+const SCORE = { bestSection: 0.3, namedSection: 0.9 };
+const BM25 = { k: 1.2, b: 0.5, d: 0.4 };
+const TYPOS_PER_LETTER = 0.2;
+
+const pageOf = (id: string): string => id.split("#")[0] ?? id;
+const nameOf = ({ heading, title }: Entry): string => heading || title;
+const phraseOf = (text: string): string => wordsOf(text).map(stem).join(" ");
 
 export class SearchIndex {
   readonly #entries = new Map<string, Entry>();
   readonly #internals = new Set<string>();
-  readonly #index = new MiniSearch<Entry>({
+  readonly #terms = new Set<string>();
+  readonly #indexing = {
+    tokenize: wordsOf,
+    processTerm: (word: string): string[] => {
+      const terms = termsOf(word);
+      for (const term of terms) this.#terms.add(term);
+      return terms;
+    },
+  };
+  readonly #guides = new MiniSearch<Guide>({ ...this.#indexing, fields: [...Object.keys(GUIDE_BOOST), "text"] });
+  readonly #sections = new MiniSearch<Entry>({
+    ...this.#indexing,
     fields: ["name", "title", "text"],
-    // A section is named by its heading, and the top of a page by the title.
-    extractField: (entry, field) => (field === "name" ? entry.heading || entry.title : entry[field as keyof Entry]),
-    tokenize: (text) => [...(text.match(WORD) ?? []), ...hyphenatedNames(text)],
-    processTerm: termsOf,
+    extractField: (entry, field) => (field === "name" ? nameOf(entry) : entry[field as keyof Entry]),
   });
 
   async add(entries: readonly Entry[], areInternals: boolean): Promise<void> {
@@ -31,49 +48,49 @@ export class SearchIndex {
       this.#entries.set(entry.id, entry);
       if (areInternals) this.#internals.add(entry.id);
     }
-    await this.#index.addAllAsync(entries, { chunkSize: 200 });
+    await this.#guides.addAllAsync(guidesOf(entries));
+    await this.#sections.addAllAsync(entries, { chunkSize: 200 });
   }
 
-  /** Returns the best hits first. Spelling mistakes are forgiven only if the exact words are found nowhere. */
+  /** Returns one hit for each page, the best first. A word that no page has counts as mistyped or unfinished. */
   find(query: string, withInternals: boolean): readonly Hit[] {
-    const words = (query.match(WORD) ?? []).filter((word) => !COMMON_WORDS.has(word.toLowerCase()));
+    const [topic, phrase] = [topicOf(query).join(" "), phraseOf(query)];
     const options: SearchOptions = {
-      combineWith: "AND",
-      prefix: (_, at, terms) => at === terms.length - 1,
+      tokenize: (text) => text.split(" "),
       processTerm: stem,
-      boost: { name: 4, title: 2 },
-      boostDocument: (id: string) => (/^(?:start|guides)\//.test(id) ? 2 : 1) * (id.includes("#") ? 1 : 1.5),
+      prefix: (term, at, terms) => at === terms.length - 1 && !this.#terms.has(term),
+      fuzzy: (term) => !this.#terms.has(term) && TYPOS_PER_LETTER,
       filter: ({ id }) => withInternals || !this.#internals.has(id),
+      bm25: BM25,
     };
-    const text = words.join(" ") || query;
-    // The words of a flag such as -on-change are in many sections that do not mention it.
-    const names = hyphenatedNames(query);
-    const named = names.length === 0 ? [] : this.#index.search([text, ...names].join(" "), options);
-    const exact = named.length > 0 ? named : this.#index.search(text, options);
-    const results = exact.length > 0 ? exact : this.#index.search(text, { ...options, fuzzy: 0.2 });
-    const counts = new Map<string, number>();
-    return results.flatMap(({ id, terms }) => {
-      const [page = ""] = String(id).split("#");
-      const count = (counts.get(page) ?? 0) + 1;
-      counts.set(page, count);
-      const entry = this.#entries.get(id);
-      return entry === undefined || count > HITS_PER_PAGE ? [] : [{ entry, terms }];
-    });
+    const guides = relativeToBest(this.#guides.search(topic, { ...options, boost: GUIDE_BOOST }));
+    const sections = relativeToBest(this.#sections.search(topic, { ...options, boost: SECTION_BOOST }));
+    const guideScores = new Map(guides.map(({ id, score }) => [id, score]));
+    const best = new Map<string, Hit & { readonly score: number }>();
+    // A guide that only its keywords match is shown by its top.
+    for (const { id, terms, score: share } of [...guides.map((guide) => ({ ...guide, score: 0 })), ...sections]) {
+      const [entry, page] = [this.#entries.get(id), pageOf(id)];
+      if (entry === undefined) continue;
+      const isNamed = phraseOf(nameOf(entry)) === phrase;
+      const score = (guideScores.get(page) ?? 0) + SCORE.bestSection * share + (isNamed ? SCORE.namedSection : 0);
+      if (score > (best.get(page)?.score ?? 0)) best.set(page, { entry, terms, score });
+    }
+    return [...best.values()].sort((one, other) => other.score - one.score);
   }
 }
 
-function hyphenatedNames(text: string): string[] {
-  const parts = (text.match(/[\p{L}\p{N}_-]+/gu) ?? []).map((name) => name.split("-").filter(Boolean));
-  return parts.filter(({ length }) => length > 1).map((each) => each.join("-"));
+function relativeToBest(results: readonly SearchResult[]): { id: string; terms: string[]; score: number }[] {
+  return results.map(({ id, terms, score }) => ({ id, terms, score: score / (results[0]?.score ?? 1) }));
 }
 
-/** Returns the terms that find a word: the whole of it, and each part of `cas_required` or `refreshInterval`. */
-export function termsOf(word: string): string[] {
-  return [...new Set([word, ...word.split("_"), ...word.split(/_|(?<=\p{Ll})(?=\p{Lu})/u)].map(stem))].filter(Boolean);
-}
-
-/** Makes one term of "policy" and "policies", or of "lease" and "Leases". */
-function stem(word: string): string {
-  const lower = word.toLowerCase();
-  return lower.length < 4 ? lower : lower.replace(/ies$/, "y").replace(/(?<!s)s$/, "");
+function guidesOf(entries: readonly Entry[]): Guide[] {
+  const sections = entries.filter(({ id }) => /^(?:start|guides)\//.test(id));
+  return [...Map.groupBy(sections, ({ id }) => pageOf(id))].map(([id, all]) => ({
+    id,
+    title: all[0]?.title ?? "",
+    keywords: all[0]?.keywords ?? "",
+    task: all[0]?.text.slice(0, TASK_CHARACTERS) ?? "",
+    headings: all.map(({ heading }) => heading).join(" "),
+    text: all.map(({ text }) => text).join(" "),
+  }));
 }

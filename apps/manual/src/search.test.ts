@@ -1,0 +1,45 @@
+/** Searches the real manual. The ranking was tuned with these questions, so they guard it and do not measure it. */
+import { resolve } from "node:path";
+import { beforeAll, describe, expect, it } from "vitest";
+import { SearchIndex } from "./browser/search-index.ts";
+import { render } from "./markdown.ts";
+import { outline } from "./outline.ts";
+import { entriesIn } from "./search-scripts.ts";
+import { readSources } from "./sources.ts";
+
+const index = new SearchIndex();
+const find = (query: string) => index.find(query, false).map(({ entry }) => entry.id);
+
+beforeAll(async () => {
+  const pages = outline(readSources(resolve(import.meta.dirname, "../../..")));
+  const contents = [...pages.values()].map((page) => render(page, pages));
+  await index.add(entriesIn("default", contents), false);
+}, 120_000);
+
+describe("the search", () => {
+  it.each([
+    ["Our root token is lost. What now?", "guides/operate/ceremonies.html"],
+    ["How do I roll back to the previous value of a secret?", "guides/engines/kv.html"],
+    ["We pushed an API key to a public repo", "guides/operate/secret-leaked.html"],
+    ["The disk is full and the node won't start", "guides/operate/repair.html"],
+    ["How do I get notified when a secret changes?", "guides/clients/watch.html"],
+    ["how do I rotate without downtme", "guides/clients/rotation.html"],
+    ["2FA", "guides/access/identity.html"],
+    ["Terraf", "guides/clients/terraform.html"],
+    ["kv put", "reference/commands.html#kv-put"],
+    ["-on-change", "guides/clients/"],
+  ])("answers %j with %s", (query, page) => {
+    expect(find(query)[0]).toContain(page);
+  });
+
+  it("finds a field by its name and by its parts, and shows each page once", () => {
+    expect(find("cas_required").join()).toContain("reference/http/secrets/kv.html#");
+    expect(find("max stale ms").slice(0, 30).join()).toContain("reference/libraries/node.html#");
+    const pages = find("lease").map((id) => id.split("#")[0]);
+    expect(pages).toEqual([...new Set(pages)]);
+  });
+
+  it("finds nothing for no words, or for words that no page has", () => {
+    expect([find(""), find("?"), find("qqqqzzzz")]).toEqual([[], [], []]);
+  });
+});
