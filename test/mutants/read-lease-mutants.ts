@@ -81,15 +81,11 @@ export const READ_LEASE_MUTANTS: readonly Mutant[] = [
     ["lease-survives-snapshot", "a node overlooks the setting of a snapshot", "this.#reads.stateReplaced();"],
   ]),
   ...mutantsOf({ file: `${CLUSTER}/port/shared-read-lease.ts`, test }, [
-    [
-      "lease-with-old-state",
-      "a worker reads before it has the published index",
-      "if (appliedIndex < Number(Atomics.load(this.#cells, INDEX))) return false;",
-    ],
+    ["lease-with-old-state", "a worker reads before it has the published index", " || appliedIndex < bound"],
     [
       "lease-by-wall-clock",
       "a clock that is set back extends a lease",
-      "if (clock.monotonicMs() - monotonicMs >= READ_LEASE_MS) return false;",
+      "if (clock.monotonicMs() - monotonicMs >= READ_LEASE_MS) return undefined;",
     ],
     ["lease-through-sleep", "a lease outlasts the sleep of its machine", " || wallAgeMs >= READ_LEASE_MS"],
   ]),

@@ -298,7 +298,7 @@ describe("decoded rows", () => {
   /** Keeps every row that it is given. */
   function rows(): DecodedRows & { readonly kept: Map<string, DecodedRow> } {
     const kept = new Map<string, DecodedRow>();
-    return { kept, get: (key) => kept.get(key), fill: (key, _, row) => void kept.set(key, row) };
+    return { kept, get: (_, key) => kept.get(key), fill: (key, _, row) => void kept.set(key, row) };
   }
 
   function decoding() {

@@ -88,7 +88,7 @@ export class BarrierView {
     const { tx, sealer, names, scope } = this.#parts;
     sealer.assertOpen();
     const { key: storageKey, id } = names.leaf(scope, path);
-    const cached = cache?.get(id, tx.appliedIndex);
+    const cached = cache?.get(tx, id);
     const row = cached ?? tx.get(storageKey, id);
     if (row === undefined) return undefined;
     tx.pacer.charge(row.value.length / BYTES_A_STEP + (cached === undefined ? 0 : STEPS_OF_A_ROW));
@@ -118,7 +118,7 @@ export class BarrierView {
       const value = this.get(path);
       return value === undefined ? undefined : decode(value);
     }
-    const known = decodedRows.get(id, tx.appliedIndex);
+    const known = decodedRows.get(tx, id);
     if (known !== undefined) {
       tx.know(storageKey, known.row, id);
       return known.value as T | undefined;

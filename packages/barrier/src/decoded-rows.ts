@@ -3,7 +3,7 @@
  * encrypts for clients. The owner reports every change, so that a snapshot never sees content that it does not hold. The
  * rows are in a worker's memory only, and sealing ends the worker.
  */
-import type { Row } from "@strongroom/storage";
+import type { Row, Transaction } from "@strongroom/storage";
 
 export interface DecodedRow {
   /** The stored row, or undefined if there is none. */
@@ -13,8 +13,8 @@ export interface DecodedRow {
 
 /** Indexed by `mapKey` of the storage key. */
 export interface DecodedRows {
-  /** The row as a snapshot at `appliedIndex` sees it. */
-  get(key: string, appliedIndex: number): DecodedRow | undefined;
+  /** The row as the transaction's snapshot has it. Notes it in the transaction's read set. */
+  get(tx: Transaction, key: string): DecodedRow | undefined;
   /** Caches `row` as a snapshot at `appliedIndex` has it. */
   fill(key: string, appliedIndex: number, row: DecodedRow): void;
 }

@@ -32,8 +32,8 @@ export class Directory implements DirectorySource {
     this.#parts = parts;
   }
 
-  get appliedIndex(): number {
-    return this.#parts.tx.appliedIndex;
+  get tx(): Transaction {
+    return this.#parts.tx;
   }
 
   /** Reads all names. Throws `ListTooLargeError` if there are more than `maxEntries`. */

@@ -1,5 +1,5 @@
 import { utf8 } from "@strongroom/runtime";
-import { runTransaction, Transaction } from "@strongroom/storage";
+import { OutdatedReadError, ReadSet, runTransaction, Transaction } from "@strongroom/storage";
 import { MemoryStore } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -161,5 +161,17 @@ describe("a cached listing", () => {
       expect(cached).toEqual(plain);
       expect(barrier.listings.bytes).toBeLessThanOrEqual(10_000);
     }
+  });
+});
+
+describe("a cached listing", () => {
+  it("needs all pending writes in a read by lease", async () => {
+    const { barrier, store, list, write } = world(ALL);
+    await write((view) => view.put("a", utf8("1")));
+    await list("");
+    const readSet = new ReadSet({ bound: 2, lastWriteOf: () => 0 }, 1);
+    const tx = new Transaction(store.localSnapshot(), { readOnly: true, readSet });
+    const listed = barrier.view(tx, TEST_SCOPE, { listings: barrier.listings }).list("");
+    await expect(listed).rejects.toBeInstanceOf(OutdatedReadError);
   });
 });

@@ -5,7 +5,7 @@
  * The owner reports every change of the store. A change only marks a child: the next LIST reads the marked children from
  * its own snapshot. So a listing is exactly that of its snapshot, and writes to a directory do not end its entry.
  */
-import { type Invalidation, KEY_KIND, mapKey } from "@strongroom/storage";
+import { type Invalidation, KEY_KIND, mapKey, type Transaction } from "@strongroom/storage";
 import { SCOPE_BYTES, SEGMENT_BYTES } from "./names.ts";
 import { comparePaths } from "./path.ts";
 
@@ -24,8 +24,8 @@ const MAX_CHANGED = 4096;
 
 /** The children of a directory in one snapshot. Hashes are the `mapKey` of the child's part of the storage key. */
 export interface DirectorySource {
-  /** The index of the snapshot. */
-  readonly appliedIndex: number;
+  /** The transaction that reads the snapshot. */
+  readonly tx: Transaction;
   /** Adds all children to `names`, by hash. */
   readAll(names: Map<string, string>): Promise<void>;
   /** The child's name, or undefined if it does not exist. `known`: the name if it existed before. */
@@ -65,13 +65,14 @@ export class ListingCache {
 
   /** The sorted names of the directory as `source` has them. The result must not be changed. */
   async names(directory: Uint8Array, source: DirectorySource): Promise<readonly string[]> {
+    source.tx.readSet?.all();
     const id = mapKey(directory);
     const entry = this.#entries.get(id);
     if (entry === undefined) return this.#fill(id, source);
     // While a directory is read for the first time, only a large one is worth waiting for.
     if (entry.byHash.size < this.#limits.minNames) return readNames(source);
     const names = await inTurn(entry, async () => {
-      if (this.#entries.get(id) !== entry || source.appliedIndex < entry.since) return undefined;
+      if (this.#entries.get(id) !== entry || source.tx.appliedIndex < entry.since) return undefined;
       this.#entries.delete(id);
       this.#entries.set(id, entry);
       if (entry.changed.size > 0) await this.#update(id, entry, source);
@@ -94,7 +95,7 @@ export class ListingCache {
   }
 
   async #fill(id: string, source: DirectorySource): Promise<readonly string[]> {
-    const { appliedIndex } = source;
+    const { appliedIndex } = source.tx;
     // Changes after the snapshot that were reported already would be missed.
     if (appliedIndex < this.#reportedIndex) return readNames(source);
     const entry: Entry = {
@@ -133,9 +134,9 @@ export class ListingCache {
       else entry.byHash.set(hash, name);
       if (name === undefined && known !== undefined) removed.push(known);
       if (name !== undefined && known === undefined) added.push(name);
-      if ((entry.changed.get(hash) ?? 0) <= source.appliedIndex) entry.changed.delete(hash);
+      if ((entry.changed.get(hash) ?? 0) <= source.tx.appliedIndex) entry.changed.delete(hash);
     }
-    entry.since = source.appliedIndex;
+    entry.since = source.tx.appliedIndex;
     if (removed.length + added.length === 0) return;
     entry.names = edited(entry.names, removed, added);
     if (entry.names.length < this.#limits.minNames) this.#drop(id, entry);

@@ -14,7 +14,7 @@ async function storedAs(value: Uint8Array) {
   const put = (tx: Transaction): void => barrier.view(tx, TEST_SCOPE).put("a", value);
   await runTransaction(store, put, { mode: "write", deadlineMs: 1000 });
   const kept = new Map<string, Row>();
-  const storedRows: StoredRows = { get: (key) => kept.get(key), fill: (key, _, row) => void kept.set(key, row) };
+  const storedRows: StoredRows = { get: (_, key) => kept.get(key), fill: (key, _, row) => void kept.set(key, row) };
   const snapshot = store.localSnapshot();
   const view = (tx = new Transaction(snapshot, { readOnly: true })) => barrier.view(tx, TEST_SCOPE, { storedRows });
   return { barrier, snapshot, kept, view };

@@ -2,12 +2,12 @@
  * Rows that reads have decrypted lately, such as the versions of secrets, in the encrypted form that the table has. They
  * spare a read the table and its checks, but not the key: each read decrypts the row again. The owner reports every change.
  */
-import type { Row } from "@strongroom/storage";
+import type { Row, Transaction } from "@strongroom/storage";
 
 /** Indexed by `mapKey` of the storage key. */
 export interface StoredRows {
-  /** The row as a snapshot at `appliedIndex` sees it. */
-  get(key: string, appliedIndex: number): Row | undefined;
+  /** The row as the transaction's snapshot has it. Notes it in the transaction's read set. */
+  get(tx: Transaction, key: string): Row | undefined;
   /** Caches `row` as a snapshot at `appliedIndex` has it. */
   fill(key: string, appliedIndex: number, row: Row, memoryBytes: number): void;
 }

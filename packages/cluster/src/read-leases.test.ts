@@ -3,8 +3,17 @@ import { Worker } from "node:worker_threads";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
-import { KEY_KIND, type Mutation, makeKey, READ_LEASES_KEY, READ_LEASES_VALUE } from "@strongroom/storage";
+import {
+  KEY_KIND,
+  type Mutation,
+  makeKey,
+  READ_LEASES_KEY,
+  READ_LEASES_VALUE,
+  runTransaction,
+  UnavailableError,
+} from "@strongroom/storage";
 import { afterEach, describe, expect, it, vi } from "vitest";
+import { PendingReads } from "./port/pending-reads.ts";
 import { WorkerPort } from "./port/worker-port.ts";
 import { TestCluster, type TestNode } from "./testing/nodes.ts";
 
@@ -80,6 +89,66 @@ describe("a worker of a node with a read lease", () => {
     expect(follower.shell.status().readLeases?.holders).toEqual([]);
     await run(closed);
     await run(cluster.close());
+  });
+});
+
+describe("a read by read set", () => {
+  /** The follower has an entry that writes `KEY`. Its commit waits for a third node, which holds a lease and is cut off. */
+  async function withPendingWrite() {
+    const { cluster, run, leader, follower } = await leasedCluster();
+    const third = cluster.nodes.find((node) => node !== leader && node !== follower) as TestNode;
+    const read = async (key: Uint8Array, timeoutMs = 5_000, node = follower): Promise<boolean> => {
+      const options = { ...cluster.within(timeoutMs), mode: "read", byReadSet: true } as const;
+      return (await runTransaction(node.store, (tx) => tx.get(key) !== undefined, options)).result;
+    };
+    await run(cluster.until(() => read(KEY, 5_000, third).then(() => third.shell.status().readLeases?.reads !== 0)));
+    cluster.network.partition([[leader.id, follower.id], [third.id]]);
+    const mutation = { kind: "put", key: KEY, term: 1, value: utf8("new") } as const;
+    const committed = leader.store.commit({ guards: [], mutations: [mutation] }, cluster.within(5_000));
+    await run(
+      cluster.until(() => {
+        const leased = follower.store.leasedState(cluster.within(5_000));
+        leased?.snapshot.release();
+        return leased !== undefined && leased.pending.bound > leased.snapshot.appliedIndex;
+      }),
+    );
+    const delayed = () => follower.shell.status().readLeases?.delayedReads;
+    const close = async () => {
+      cluster.network.heal();
+      await run(committed);
+      await run(cluster.close());
+    };
+    return { cluster, run, leader, follower, read, committed, delayed, close };
+  }
+
+  it("needs no message while only other rows are being written", async () => {
+    const { read, delayed, close } = await withPendingWrite();
+    const scheduled = vi.spyOn(WorkerPort.prototype, "schedule");
+    expect(await read(makeKey(KEY_KIND.barrier, utf8("other")))).toBe(false);
+    expect([scheduled.mock.calls, delayed()]).toEqual([[], 0]);
+    await close();
+  });
+
+  it("waits no longer than a read index for an entry that is not committed", async () => {
+    const { run, read, committed, delayed, close } = await withPendingWrite();
+    expect([await run(read(KEY)), delayed()]).toEqual([false, 1]);
+    await run(committed);
+    expect(await run(read(KEY))).toBe(true);
+    await close();
+  });
+
+  it("ends with its entry if no read index arrives", async () => {
+    const { run, read, close } = await withPendingWrite();
+    vi.spyOn(PendingReads.prototype, "confirmed").mockReturnValue();
+    expect(await run(read(KEY))).toBe(true);
+    await close();
+  });
+
+  it("fails at its deadline if it gets neither", async () => {
+    const { cluster, run, leader, follower, read, close } = await withPendingWrite();
+    cluster.network.partition([[leader.id], [follower.id]]);
+    await expect(run(read(KEY, 50))).rejects.toBeInstanceOf(UnavailableError);
+    await close();
   });
 });
 

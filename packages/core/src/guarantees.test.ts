@@ -1,109 +1,13 @@
 /** Promises of docs/guarantees.md that core keeps, on a node whose state and caches both lag. */
-import type { Clock, Timers } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
-import type {
-  CommandDraft,
-  Invalidation,
-  ReplicatedStore,
-  SnapshotReader,
-  TableImage,
-  Verdict,
-  WaitOptions,
-} from "@strongroom/storage";
-import type { MemoryStore } from "@strongroom/storage/testing";
+import { LaggingStore, type MemoryStore } from "@strongroom/storage/testing";
 import { bodyOf, TestNode, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-
-/**
- * Another node's view of a store. While it lags, it shows an old state and has reported no newer keys, like a worker
- * whose node has not applied them yet. It catches up when it must return a linearizable state or the verdict of its own
- * commit.
- */
-class OtherNodeStore implements ReplicatedStore {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly timings: ReplicatedStore["timings"];
-  readonly #store: MemoryStore;
-  readonly #listeners = new Set<(event: Invalidation) => void>();
-  #untold: Invalidation[] = [];
-  #old: SnapshotReader | undefined;
-
-  constructor(store: MemoryStore) {
-    this.#store = store;
-    this.clock = store.clock;
-    this.timers = store.timers;
-    this.timings = store.timings;
-    store.onInvalidation((event) => {
-      if (this.#old === undefined) this.#tell(event);
-      else this.#untold.push(event);
-    });
-  }
-
-  fallBehind(): void {
-    this.#old = this.#store.localSnapshot();
-  }
-
-  localSnapshot(): SnapshotReader {
-    if (this.#old === undefined) return this.#store.localSnapshot();
-    this.#old.retain();
-    return this.#old;
-  }
-
-  async linearizableSnapshot(options: WaitOptions): Promise<SnapshotReader> {
-    this.#catchUp();
-    return this.#store.linearizableSnapshot(options);
-  }
-
-  image(): Promise<TableImage> {
-    return this.#store.image();
-  }
-
-  async commit(draft: CommandDraft, options: WaitOptions): Promise<Verdict> {
-    const verdict = await this.#store.commit(draft, options);
-    this.#catchUp();
-    return verdict;
-  }
-
-  logTimeMs(): number {
-    return this.#store.logTimeMs();
-  }
-
-  whenTimeKnown(): undefined {
-    return undefined;
-  }
-
-  presentMs(): number {
-    return this.#store.presentMs();
-  }
-
-  isLeaderNode(): boolean {
-    return false;
-  }
-
-  raftTerm(): number {
-    return this.#store.raftTerm();
-  }
-
-  onInvalidation(listener: (event: Invalidation) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  #catchUp(): void {
-    this.#old?.release();
-    this.#old = undefined;
-    for (const event of this.#untold.splice(0)) this.#tell(event);
-  }
-
-  #tell(event: Invalidation): void {
-    for (const listener of this.#listeners) listener(event);
-  }
-}
 
 interface TwoNodes {
   readonly node: TestNode;
   readonly other: TestNode;
-  readonly behind: OtherNodeStore;
+  readonly behind: LaggingStore;
   readonly token: string;
 }
 
@@ -112,7 +16,7 @@ async function twoNodes(): Promise<TwoNodes> {
   const node = new TestNode([kvFactory]);
   await node.initialize();
   await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
-  const behind = new OtherNodeStore(node.store);
+  const behind = new LaggingStore(node.store);
   const other = new TestNode([kvFactory], { seed: 2, store: behind as unknown as MemoryStore });
   other.unsealKeys = node.unsealKeys;
   await other.unseal();

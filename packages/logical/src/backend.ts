@@ -38,6 +38,11 @@ export interface OperationDefinition<S extends FieldSchemas = FieldSchemas> {
   readonly preparesOnDemand?: true;
   /** A read or list whose handler may write, such as one that creates what it shows. */
   readonly writes?: true;
+  /**
+   * A read whose handler uses nothing but its request and its context, and has no effect. With read leases it waits only for
+   * writes to the rows that it uses; the handler may then be interrupted at any read and run again.
+   */
+  readonly waitsOnlyForItsRows?: true;
   /** A list whose handler also serves scans; see `isScan`. */
   readonly scans?: true;
   handler(

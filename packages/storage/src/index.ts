@@ -68,6 +68,7 @@ export { MemoryTable } from "./memory-table.ts";
 export { BYTES_A_STEP, type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
 export { makePrivateDirectory, syncDirectory, syncPath } from "./private-directory.ts";
 export { READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "./read-leases-row.ts";
+export { isTracked, OutdatedReadError, type PendingWrites, ReadSet } from "./read-set.ts";
 export type { Revision } from "./revision.ts";
 export { ABSENT_REVISION, compareRevisions, equalRevisions } from "./revision.ts";
 export type { Row } from "./row.ts";
@@ -75,7 +76,15 @@ export { decodeRow, encodeRow, ROW_FORMAT, ROW_HEADER_BYTES } from "./row.ts";
 export type { TransactionOptions, TransactionResult } from "./run-transaction.ts";
 export { readSnapshot, runTransaction } from "./run-transaction.ts";
 export { openSnapshotReader } from "./snapshot-reader.ts";
-export type { Invalidation, KeyedRow, ReplicatedStore, RowIterator, SnapshotReader, WaitOptions } from "./store.ts";
+export type {
+  Invalidation,
+  KeyedRow,
+  LeasedState,
+  ReplicatedStore,
+  RowIterator,
+  SnapshotReader,
+  WaitOptions,
+} from "./store.ts";
 export type { Table, TableEntry, TableImage, TableIterator, TableOp, TableSnapshot } from "./table.ts";
 export { PAGE_BYTES } from "./table.ts";
 export { DATA_DAMAGED } from "./table-conditions.ts";

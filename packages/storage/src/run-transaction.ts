@@ -10,18 +10,24 @@ import { Contention } from "./contention.ts";
 import { CommandRejectedError } from "./errors.ts";
 import { EPOCH_KEY } from "./keys.ts";
 import type { TransactionPacer } from "./pacer.ts";
+import { ReadSet } from "./read-set.ts";
 import { ABSENT_REVISION, equalRevisions, type Revision } from "./revision.ts";
-import type { ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
+import type { LeasedState, ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
 import { Transaction } from "./transaction.ts";
 
 export interface TransactionOptions extends WaitOptions {
-  /** `read`: the body writes nothing and runs once. `write`: it may write and may run again. */
+  /** `read`: the body writes nothing and runs once, unless `byReadSet`. `write`: it may write and may run again. */
   readonly mode: "read" | "write";
   /**
    * If true, a transaction of the mode `write` starts on a state at or above a new ReadIndex, as a read does. A body
    * needs this if its response depends on more than its guards prove, such as a LIST.
    */
   readonly fresh?: boolean;
+  /**
+   * If true, a transaction of the mode `read` on a node with a read lease waits only for writes to the rows that it uses.
+   * Its body may then be interrupted at any read and run again, and must use no state of the node besides the transaction.
+   */
+  readonly byReadSet?: boolean;
   /** The pacer of the request or job. Each run of the body first gives way to other work. */
   readonly pacer?: TransactionPacer;
 }
@@ -45,6 +51,8 @@ export async function runTransaction<T>(
 ): Promise<TransactionResult<T>> {
   options.signal?.throwIfAborted();
   if (options.mode === "write") return runWrite(store, body, options);
+  const leased = options.byReadSet === true ? store.leasedState?.(options) : undefined;
+  if (leased !== undefined) return { result: await runLeased(leased, body, options.pacer) };
   const answer = await runOnce(await store.linearizableSnapshot(options), body, {
     readOnly: true,
     pacer: options.pacer,
@@ -76,6 +84,31 @@ interface Answer<T> {
 interface View {
   readonly snapshot: SnapshotReader;
   readonly linearizable: boolean;
+}
+
+/** Runs on the local state, and again after each pending write that it meets. */
+async function runLeased<T>(
+  leased: LeasedState,
+  body: (transaction: Transaction) => Promise<T> | T,
+  pacer: TransactionPacer | undefined,
+): Promise<T> {
+  const { pending } = leased;
+  let { snapshot } = leased;
+  for (let awaitedIndex = 0; ; ) {
+    const { appliedIndex } = snapshot;
+    const isLinearizable = appliedIndex >= pending.bound || appliedIndex < awaitedIndex;
+    if (isLinearizable) return (await runOnce(snapshot, body, { readOnly: true, pacer })).give();
+    const readSet = new ReadSet(pending, appliedIndex);
+    // The body may have caught the read set's error, and returned or thrown something else.
+    try {
+      const answer = await runOnce(snapshot, body, { readOnly: true, pacer, readSet });
+      if (readSet.neededIndex === 0) return answer.give();
+    } catch (error) {
+      if (readSet.neededIndex === 0) throw error;
+    }
+    awaitedIndex = readSet.neededIndex;
+    snapshot = await leased.stateAt(awaitedIndex);
+  }
 }
 
 async function runWrite<T>(

@@ -5,6 +5,7 @@
 import type { Clock, Timers } from "@strongroom/runtime";
 import type { CommandDraft, Verdict } from "./command.ts";
 import type { KeyRange } from "./keys.ts";
+import type { PendingWrites } from "./read-set.ts";
 import type { Row } from "./row.ts";
 import type { TableImage } from "./table.ts";
 import type { ClusterTimings } from "./time-limit.ts";
@@ -49,6 +50,15 @@ export type Invalidation =
   | { readonly type: "keys"; readonly keys: readonly Uint8Array[]; readonly index: number }
   | { readonly type: "all"; readonly index: number };
 
+/** The local state of a node with a read lease, and the writes that it may lack. */
+export interface LeasedState {
+  /** The caller releases it. */
+  readonly snapshot: SnapshotReader;
+  readonly pending: PendingWrites;
+  /** Works like `linearizableSnapshot`, but also ends with a state at or above `index`. So a lower one is linearizable. */
+  stateAt(index: number): Promise<SnapshotReader>;
+}
+
 export interface ReplicatedStore {
   /** The clock that deadlines refer to. */
   readonly clock: Clock;
@@ -61,6 +71,8 @@ export interface ReplicatedStore {
    * turn share. The caller releases it. Throws `UnavailableError` at the deadline, or the signal's reason when it is aborted.
    */
   linearizableSnapshot(options: WaitOptions): Promise<SnapshotReader>;
+  /** Undefined without a read lease, and while the state lacks a write that concerns all reads (see `isTracked`). */
+  leasedState?(options: WaitOptions): LeasedState | undefined;
   /** An image of this node's own table, however old. See `Table.image`. */
   image(): Promise<TableImage>;
   /**

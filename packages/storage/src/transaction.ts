@@ -15,6 +15,7 @@ import { feedPlaceholder } from "./feed-key.ts";
 import { EPOCH_KEY, type KeyRange, mapKey, replicatedKeyProblem } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
+import type { ReadSet } from "./read-set.ts";
 import { ABSENT_REVISION, type Revision } from "./revision.ts";
 import type { Row } from "./row.ts";
 import type { KeyedRow, RowIterator, SnapshotReader } from "./store.ts";
@@ -27,6 +28,7 @@ interface TransactionKind {
   readonly readOnly?: boolean;
   readonly contended?: boolean;
   readonly pacer?: TransactionPacer | undefined;
+  readonly readSet?: Transaction["readSet"];
 }
 
 export class Transaction {
@@ -38,6 +40,8 @@ export class Transaction {
   readonly readOnly: boolean;
   /** True if an earlier run lost a conflict. Many exact guards are then worth more than a few broad ones. */
   readonly contended: boolean;
+  /** Set if the snapshot may lack committed writes. A cache that answers in place of the snapshot notes its rows here. */
+  readonly readSet: Pick<ReadSet, "row" | "all"> | undefined;
   readonly #snapshot: SnapshotReader;
   /** By `mapKey`, whose order is the keys' own. */
   readonly #guards = new Map<string, Guard>();
@@ -59,6 +63,7 @@ export class Transaction {
     this.pacer = options.pacer ?? UNPACED;
     this.readOnly = options.readOnly ?? false;
     this.contended = options.contended ?? false;
+    this.readSet = options.readSet;
     this.#guarding = !this.readOnly;
   }
 
@@ -120,6 +125,7 @@ export class Transaction {
   /** The guard that holds while the row stays as it is in the snapshot, for `addGuard`. Takes ownership of `key`. */
   guardFor(key: Uint8Array): Guard {
     if (equalBytes(key, EPOCH_KEY)) return { kind: "epoch", revision: this.epochRevision() };
+    this.readSet?.row(mapKey(key));
     const revision = this.#snapshot.get(key)?.revision;
     return revision === undefined ? { kind: "absent", key } : { kind: "point", key, revision };
   }
@@ -217,6 +223,7 @@ export class Transaction {
    */
   iterate(range: KeyRange): RowIterator {
     this.#assertRunning();
+    this.readSet?.all();
     const iterator = new MergedIterator(this.#snapshot.iterate(range), range, this.#writes, this.pacer, (closed) =>
       this.#iterators.delete(closed),
     );
@@ -261,6 +268,7 @@ export class Transaction {
   }
 
   #read(id: string, key: Uint8Array): Row | undefined {
+    this.readSet?.row(id);
     let row = this.#rows.get(id);
     if (row === undefined && !this.#rows.has(id)) {
       this.pacer.charge(STEPS_OF_A_ROW);

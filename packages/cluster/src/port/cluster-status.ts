@@ -49,6 +49,8 @@ export interface ReadLeaseStatus {
   readonly holders: readonly number[];
   /** Reads that this node has answered by its lease since its start. */
   readonly reads: number;
+  /** Those of them that first waited for a write in flight. */
+  readonly delayedReads: number;
   /** Times that this node, as the leader, could commit only after a lease had ended. */
   readonly waitedOut: number;
 }

@@ -13,6 +13,7 @@ import {
   commandMacInput,
   encodeCommand,
   type Invalidation,
+  type LeasedState,
   OutcomeUnknownError,
   type ReplicatedStore,
   type SnapshotReader,
@@ -33,10 +34,10 @@ import { type Outgoing, proposeMessage } from "./outgoing.ts";
 import { unpackKeys } from "./packed.ts";
 import { passFloor } from "./pass-floor.ts";
 import { PendingCommits } from "./pending-commits.ts";
-import { PendingReads } from "./pending-reads.ts";
 import { SharedReadLease } from "./shared-read-lease.ts";
 import { readAppliedIndex, SnapshotShelf } from "./snapshot-shelf.ts";
 import type { WorkerPort } from "./worker-port.ts";
+import { WorkerReads } from "./worker-reads.ts";
 import { WorkerRegistration } from "./worker-registration.ts";
 import { WorkerTime } from "./worker-time.ts";
 
@@ -70,13 +71,12 @@ export class WorkerStore implements ReplicatedStore {
   /** The listeners that clients wait for. */
   readonly #awaited = new Set<(event: Invalidation) => void>();
   readonly #lease: SharedReadLease;
-  readonly #reads = new PendingReads();
+  readonly #reads: WorkerReads;
   readonly #roomWaiters: (() => void)[] = [];
   #outgoing: Outgoing[] = [];
   readonly #registration: WorkerRegistration;
   #leaderId = 0;
   #term = 0;
-  #contact: LeaderContact = "ok";
   /** Messages that wait while a new generation is being opened; undefined otherwise. */
   #held: ReplicaToWorker[] | undefined;
   #closed = false;
@@ -90,6 +90,13 @@ export class WorkerStore implements ReplicatedStore {
     this.#attached = attached;
     this.#lease = new SharedReadLease(attached.readLease);
     this.#shelf = new SnapshotShelf(table, readAppliedIndex);
+    this.#reads = new WorkerReads({
+      port: parts.port,
+      clock: parts.clock,
+      shelf: this.#shelf,
+      lease: this.#lease,
+      limit: this.#limit.bind(this),
+    });
     this.#registration = new WorkerRegistration({
       worker: attached,
       signer: parts.signer,
@@ -141,32 +148,11 @@ export class WorkerStore implements ReplicatedStore {
 
   linearizableSnapshot(options: WaitOptions): Promise<SnapshotReader> {
     const known = this.whenTimeKnown(options);
-    if (known !== undefined) return known.then(() => this.linearizableSnapshot(options));
-    return new Promise((resolve, reject) => {
-      const leased = this.#lease.isSet ? this.#leasedSnapshot(options) : undefined;
-      if (leased !== undefined) return resolve(leased);
-      let cancelShelf: (() => void) | undefined;
-      const end = this.#limit(options, reject, () => {
-        cancelShelf?.();
-        return new UnavailableError(
-          "no leader confirmed the read within its deadline; try again, or check the cluster's status",
-        );
-      });
-      if (end === undefined) return;
-      const failed = (error: Error) => {
-        if (end.close()) reject(error);
-      };
-      if (this.#contact !== "ok") return failed(noLeader(this.#contact));
-      const confirmed = (index: number) => {
-        if (!end.isOpen()) return;
-        cancelShelf = this.#shelf.whenAt(index, (snapshot) => {
-          if (end.close()) resolve(snapshot);
-          else snapshot.release();
-        });
-      };
-      this.#reads.add({ confirmed, failed });
-      this.#parts.port.schedule();
-    });
+    return known === undefined ? this.#reads.snapshot(options) : known.then(() => this.linearizableSnapshot(options));
+  }
+
+  leasedState(options: WaitOptions): LeasedState | undefined {
+    return this.#lease.isSet && this.#time.isKnown() ? this.#reads.leasedState(options) : undefined;
   }
 
   image(which?: "latest"): Promise<TableImage> {
@@ -230,7 +216,7 @@ export class WorkerStore implements ReplicatedStore {
 
   whenTimeKnown(options: WaitOptions): Promise<void> | undefined {
     const known = this.#time.whenKnown((reject) => this.#limit(options, reject, timeUnknown));
-    if (known !== undefined && this.#contact !== "ok") this.#time.endWaits(noLeader(this.#contact));
+    if (known !== undefined && this.#reads.contact !== "ok") this.#time.endWaits(noLeader(this.#reads.contact));
     return known;
   }
 
@@ -263,15 +249,6 @@ export class WorkerStore implements ReplicatedStore {
     await this.#shelf.close();
   }
 
-  /** The newest snapshot, if the node's read lease proves that it is current. */
-  #leasedSnapshot({ signal }: WaitOptions): SnapshotReader | undefined {
-    if (this.#contact !== "ok" || this.#parts.port.isClosed || signal?.aborted === true) return undefined;
-    const snapshot = this.#shelf.take();
-    if (this.#lease.admits(snapshot.appliedIndex, this.clock)) return snapshot;
-    snapshot.release();
-    return undefined;
-  }
-
   async #commit(
     draft: CommandDraft,
     options: WaitOptions,
@@ -279,7 +256,7 @@ export class WorkerStore implements ReplicatedStore {
     send = (sequence: number, command: Uint8Array) => this.#send(sequence, command, options.deadlineMs),
   ): Promise<Verdict> {
     // The rows that the transaction decides by may be wrong.
-    if (this.#contact === "damaged") throw noLeader(this.#contact);
+    if (this.#reads.contact === "damaged") throw noLeader(this.#reads.contact);
     while (!this.#commits.hasRoom) await this.#room(options);
     return new Promise((resolve, reject) => {
       let sequence: number | undefined;
@@ -341,7 +318,7 @@ export class WorkerStore implements ReplicatedStore {
 
   /** Posts what the turn collected, as one message of each kind. */
   #collect(): void {
-    const id = this.#reads.take();
+    const id = this.#reads.pending.take();
     if (id !== undefined) this.#parts.port.post({ type: "read", id });
     if (this.#outgoing.length === 0) return;
     const outgoing = this.#outgoing;
@@ -394,7 +371,7 @@ export class WorkerStore implements ReplicatedStore {
         for (const sequence of message.sequences) if (this.#commits.abandon(sequence)) passFloor(this);
         return;
       case "read-index":
-        this.#reads.confirmed(message.id, message.index);
+        this.#reads.pending.confirmed(message.id, message.index);
         return;
       case "leader":
         this.#leaderId = message.leaderId;
@@ -411,12 +388,12 @@ export class WorkerStore implements ReplicatedStore {
 
   /** Without a leader, requests that wait for one fail at once; for proposed writes the replica decides. */
   #setContact(contact: LeaderContact): void {
-    this.#contact = contact;
+    this.#reads.contact = contact;
     const error = contact === "ok" ? undefined : noLeader(contact);
     this.#registration.leaderLost(error);
     if (error === undefined) return;
     this.#time.endWaits(error);
-    this.#reads.failAll(error);
+    this.#reads.pending.failAll(error);
   }
 
   #verdict(sequence: number, verdict: Verdict): void {

@@ -44,7 +44,7 @@ export class WorkerTime {
 
   /** Undefined if the time is known; otherwise resolves when it is, unless the wait that `limit` returns ends first. */
   whenKnown(limit: (reject: (error: unknown) => void) => LimitedWait | undefined): Promise<void> | undefined {
-    if (this.#isKnown()) return undefined;
+    if (this.isKnown()) return undefined;
     return new Promise((resolve, reject) => {
       const end = limit(reject);
       this.#waiting.push((error) => {
@@ -67,7 +67,7 @@ export class WorkerTime {
   }
 
   /** False before the replica's first report and after the machine slept, which the monotonic clock does not count. */
-  #isKnown(): boolean {
+  isKnown(): boolean {
     if (this.#report === undefined) return false;
     const sleptMs = this.#clock.wallMs() - this.#report.wallMs - (this.#clock.monotonicMs() - this.#report.monotonicMs);
     return sleptMs <= SKEW_LIMIT_MS;

@@ -1,7 +1,8 @@
 /** This node's own read lease: when to ask for one, and what its workers may conclude from it (ADR 57). */
-import type { BasicStatus } from "@strongroom/raft";
+import type { BasicStatus, MsgStorageAppend } from "@strongroom/raft";
 import { READ_LEASE_MS, SharedReadLease } from "../port/shared-read-lease.ts";
 import type { Instant } from "../state/log-clock.ts";
+import { markWrites } from "./mark-writes.ts";
 
 /** One request can be lost without a gap between two leases. */
 const RENEW_MS = 200;
@@ -17,6 +18,8 @@ export class LeaseHolder {
   #renewAtMs = Number.NEGATIVE_INFINITY;
   #idleAtMs = Number.NEGATIVE_INFINITY;
   #reads = 0;
+  /** True while the workers see a lease. Without one, no entry is decoded. */
+  #isMarking = false;
 
   get isHeld(): boolean {
     return this.#askedAt !== undefined;
@@ -67,16 +70,30 @@ export class LeaseHolder {
     this.#end();
   }
 
+  /** Call it when entries or a snapshot go to the log, which is before they can be acknowledged or committed. */
+  appending({ entries, snapshot }: MsgStorageAppend): void {
+    if (!this.#isMarking) return;
+    if (snapshot !== undefined) this.shared.markAll(snapshot.metadata.index);
+    for (const entry of entries) markWrites(this.shared, entry);
+  }
+
   /** Updates the workers' view. Call it before any message that `status` has caused is sent. */
   publish(status: BasicStatus, nowMs: number): void {
     if (this.#askedAt === undefined) return;
+    if (hasEnded(this.#askedAt, nowMs)) {
+      this.#end();
+      return;
+    }
+    // The entries from before the lease have no marks. They include the recovered log.
+    if (!this.#isMarking) this.shared.markAll(status.lastIndex);
+    this.#isMarking = true;
     const decidesCommits = status.state === "StateLeader" && status.committedInTerm;
-    if (hasEnded(this.#askedAt, nowMs)) this.#end();
-    else this.shared.set(this.#askedAt, decidesCommits ? status.commit : status.lastIndex);
+    this.shared.set(this.#askedAt, decidesCommits ? status.commit : status.lastIndex);
   }
 
   #end(): void {
     this.#askedAt = undefined;
+    this.#isMarking = false;
     this.shared.clear();
   }
 }

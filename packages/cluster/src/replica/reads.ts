@@ -47,7 +47,8 @@ export class Reads {
   status(): ReadLeaseStatus {
     const { holder } = this;
     const holders = [...(holder.isHeld ? [this.#parts.id] : []), ...this.#grantor.holders].sort((a, b) => a - b);
-    return { enabled: this.#hasLeases, holders, reads: holder.shared.reads, waitedOut: this.#grantor.waitedOut };
+    const { reads, delayedReads } = holder.shared;
+    return { enabled: this.#hasLeases, holders, reads, delayedReads, waitedOut: this.#grantor.waitedOut };
   }
 
   fromWorker(request: ReadRequest, nowMs: number): void {

@@ -422,6 +422,7 @@ export class Replica {
   #dispatch(message: Message): void {
     if (message.to === LOCAL_APPEND_THREAD) {
       assert(message.type === "MsgStorageAppend", "the message is for the log");
+      this.#reads.holder.appending(message);
       this.#storage.append(message);
     } else if (message.to === LOCAL_APPLY_THREAD) {
       assert(message.type === "MsgStorageApply", "the message is for the state machine");

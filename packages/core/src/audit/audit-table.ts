@@ -35,7 +35,7 @@ const EMPTY: AuditTableState = { devices: [], headers: [] };
 
 export class AuditTable {
   readonly #barrier: Barrier;
-  readonly #cache = new StateCache<AuditSettings>(1);
+  readonly #cache = new StateCache<AuditSettings>("epoch", 1);
   #latest: AuditSettings = settingsOf(EMPTY);
 
   constructor(barrier: Barrier) {
@@ -44,7 +44,7 @@ export class AuditTable {
 
   /** The settings in the transaction's state. */
   settings(tx: Transaction): AuditSettings {
-    let settings = this.#cache.get(CACHE_KEY, tx.appliedIndex);
+    let settings = this.#cache.get(tx, CACHE_KEY);
     if (settings === undefined) {
       settings = settingsOf(this.#load(tx));
       this.#cache.fill(CACHE_KEY, tx.appliedIndex, settings);

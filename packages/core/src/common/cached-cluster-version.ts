@@ -12,12 +12,12 @@ import { StateCache } from "./state-cache.ts";
 const ID = mapKey(CLUSTER_VERSION_KEY);
 
 export class CachedClusterVersion {
-  readonly #cache = new StateCache<number>(1);
+  readonly #cache = new StateCache<number>("row", 1);
 
   /** Works like `clusterVersionOf`. */
   of(tx: Transaction): number {
     if (tx.hasWritten(ID)) return clusterVersionOf(tx);
-    const known = this.#cache.get(ID, tx.appliedIndex);
+    const known = this.#cache.get(tx, ID);
     if (known !== undefined) return known;
     const version = clusterVersionOf(tx);
     this.#cache.fill(ID, tx.appliedIndex, version);

@@ -112,7 +112,7 @@ export interface Stamp {
 
 /** Caches the revisions of epochs, so that a guard reads no row. Its owner reports every change of the store. */
 export class Epochs {
-  readonly #guards = new StateCache<Guard>(CACHED_EPOCHS);
+  readonly #guards = new StateCache<Guard>("row", CACHED_EPOCHS);
   /** The log index of the last change of any epoch. */
   #changedAt = 0;
 
@@ -150,7 +150,7 @@ export class Epochs {
   }
 
   #guardOf(tx: Transaction, epoch: Epoch): Guard {
-    let guard = this.#guards.get(epoch, tx.appliedIndex);
+    let guard = this.#guards.get(tx, epoch);
     if (guard === undefined) {
       guard = tx.guardFor(latin1(epoch));
       this.#guards.fill(epoch, tx.appliedIndex, guard);

@@ -3,13 +3,15 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { StateCache } from "./state-cache.ts";
 
+const at = (appliedIndex: number) => ({ appliedIndex, readSet: undefined });
+
 describe("StateCache", () => {
   it("evicts as much as a heavy value weighs, and frees that weight with it", () => {
-    const cache = new StateCache<number>(4);
+    const cache = new StateCache<number>("row", 4);
     const kept = () =>
       "abcdef"
         .split("")
-        .filter((key) => cache.get(key, 0) !== undefined)
+        .filter((key) => cache.get(at(0), key) !== undefined)
         .join("");
     for (const key of "abc") cache.fill(key, 0, 1);
     cache.fill("d", 0, 1, 3);
@@ -27,7 +29,7 @@ describe("StateCache", () => {
     );
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
-        const cache = new StateCache<number>(4);
+        const cache = new StateCache<number>("row", 4);
         const writes = [0];
         let index = 0;
         const pending: { at: number; due: number; value: number }[] = [];
@@ -42,7 +44,7 @@ describe("StateCache", () => {
             return;
           }
           const snapshot = Math.max(0, index - action.lag);
-          const cached = cache.get("k", snapshot);
+          const cached = cache.get(at(snapshot), "k");
           if (cached !== undefined) expect(cached).toBe(valueAt(snapshot));
           else pending.push({ at: snapshot, due: now + 1 + action.slow, value: valueAt(snapshot) });
         });
@@ -51,14 +53,14 @@ describe("StateCache", () => {
   });
 
   it("stays within its size", () => {
-    const cache = new StateCache<number>(2);
+    const cache = new StateCache<number>("row", 2);
     for (const [i, key] of ["a", "b", "c"].entries()) cache.fill(key, 1, i);
-    expect(["a", "b", "c"].map((key) => cache.get(key, 1))).toEqual([undefined, 1, 2]);
+    expect(["a", "b", "c"].map((key) => cache.get(at(1), key))).toEqual([undefined, 1, 2]);
   });
 
   it("distinguishes rows with equal key endings that were replaced, evicted or changed", () => {
-    const cache = new StateCache<number>(2);
-    const get = (): unknown[] => ["1-row", "2-row", "3-row"].map((key) => cache.get(key, 9));
+    const cache = new StateCache<number>("row", 2);
+    const get = (): unknown[] => ["1-row", "2-row", "3-row"].map((key) => cache.get(at(9), key));
     cache.fill("1-row", 1, 1);
     cache.fill("1-row", 2, 1);
     cache.fill("2-row", 2, 2);

@@ -3,11 +3,21 @@
  * remove an entry, and the index of the snapshot that it was read from decides which snapshots may use it. A value from
  * a snapshot that is older than the row's last change would be outdated from the start and is not cached.
  */
-import { mapKey } from "@strongroom/storage";
+import { mapKey, type Transaction } from "@strongroom/storage";
 
 const KEPT_SHARE = 0.98;
 
+/**
+ * What a cached value depends on, so that a read by lease knows which writes to wait for (ADR 57).
+ *
+ * - `row`: the row whose `mapKey` is the entry's key, and at most epochs besides. The read notes that row.
+ * - `epoch`: settings whose every change raises an epoch. All reads wait for such a change.
+ * - `content`: no row, because the key or a comparison by the caller determines the value.
+ */
+type Dependency = "row" | "epoch" | "content";
+
 export class StateCache<V> {
+  readonly #dependency: Dependency;
   readonly #capacity: number;
   /** Keyed by `mapKey`. */
   readonly #entries = new Map<string, { readonly value: V; readonly filledAt: number; readonly weight: number }>();
@@ -17,14 +27,16 @@ export class StateCache<V> {
   #changedAt = 0;
 
   /** Holds entries up to a total weight of `capacity`, and evicts the oldest first. */
-  constructor(capacity: number) {
+  constructor(dependency: Dependency, capacity: number) {
+    this.#dependency = dependency;
     this.#capacity = capacity;
   }
 
-  /** The value for a snapshot at `appliedIndex`; undefined if the snapshot is older than the entry. */
-  get(key: string, appliedIndex: number): V | undefined {
+  /** The value for the transaction's snapshot; undefined if that is older than the entry. Throws `OutdatedReadError`. */
+  get(tx: Pick<Transaction, "appliedIndex" | "readSet">, key: string): V | undefined {
+    if (this.#dependency === "row") tx.readSet?.row(key);
     const entry = this.#entries.get(key);
-    return entry !== undefined && entry.filledAt <= appliedIndex ? entry.value : undefined;
+    return entry !== undefined && entry.filledAt <= tx.appliedIndex ? entry.value : undefined;
   }
 
   fill(key: string, appliedIndex: number, value: V, weight = 1): void {

@@ -40,7 +40,7 @@ const CACHED_SUBJECTS = 4096;
 
 export class Recordings {
   readonly #barrier: Barrier;
-  readonly #cache = new StateCache<{ readonly since: Position | undefined }>(CACHED_SUBJECTS);
+  readonly #cache = new StateCache<{ readonly since: Position | undefined }>("epoch", CACHED_SUBJECTS);
   readonly #gathered = new WeakMap<Transaction, Map<string, SecretChange[]>>();
 
   constructor(barrier: Barrier) {
@@ -67,7 +67,7 @@ export class Recordings {
 
   /** The position after which all changes of `subject` entered the feed; undefined if it is not being recorded. */
   since(tx: Transaction, subject: string): Position | undefined {
-    let cached = this.#cache.get(subject, tx.appliedIndex);
+    let cached = this.#cache.get(tx, subject);
     if (cached === undefined) {
       const row = tx.peek(keyOf(subject));
       cached = { since: row === undefined ? undefined : endOfEntry(decode(row).sinceIndex) };

@@ -22,6 +22,7 @@ interface Walk {
 export class EntityWalks {
   /** A walk that reads the rows compares their tags, so no write invalidates these. */
   readonly #rows = new StateCache<{ readonly tag: string; readonly entity: Entity; readonly bytes: number }>(
+    "content",
     CACHED_BYTES,
   );
   /** The newest walk, until one of its namespace's entities is written. A search repeats it for each typed letter. */
@@ -29,6 +30,7 @@ export class EntityWalks {
   #reportedIndex = 0;
 
   async *pages(tx: Transaction, view: BarrierView): AsyncGenerator<readonly Entity[]> {
+    tx.readSet?.all();
     const directory = view.storageKey("entity/any").slice(0, -SEGMENT_BYTES);
     const last = tx.dirty ? undefined : this.#last;
     if (last?.pages !== undefined && last.since <= tx.appliedIndex && isBelow(last, directory))
@@ -44,7 +46,7 @@ export class EntityWalks {
       for (let at = 0; at < rows.length; at += ENTITIES_A_PAGE) {
         const page = rows.slice(at, at + ENTITIES_A_PAGE).map(({ storageKey, tag, value }) => {
           const key = mapKey(storageKey);
-          let known = this.#rows.get(key, 0);
+          let known = this.#rows.get(tx, key);
           if (known?.tag !== tag) {
             const plain = value();
             known = { tag, entity: decodeJson<Entity>(plain), bytes: plain.length };

@@ -36,7 +36,7 @@ export class Identities {
   readonly oidc: OidcStore;
   readonly expiring: ExpiringRows;
   readonly #epochs = new Epochs();
-  readonly #cache = new StateCache<CachedIdentity>(CACHED);
+  readonly #cache = new StateCache<CachedIdentity>("row", CACHED);
   readonly #nowMs: () => number;
 
   /** `nowMs` returns the log time. */
@@ -89,7 +89,7 @@ export class Identities {
     const groups = groupsEpoch(namespaceOf(tx).id);
     this.#epochs.guard(tx, groups);
     // The cache does not have this transaction's own writes.
-    const cached = tx.dirty ? undefined : this.#cache.get(id, tx.appliedIndex);
+    const cached = tx.dirty ? undefined : this.#cache.get(tx, id);
     const hasEnded = cached?.identity.endMs !== undefined && this.#nowMs() >= cached.identity.endMs;
     if (cached !== undefined && !hasEnded && this.#epochs.isCurrent(tx, cached)) {
       tx.know(key, cached.entityRow);

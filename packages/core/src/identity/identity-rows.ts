@@ -24,7 +24,7 @@ type Watcher = (tx: Transaction, scope: Scope) => ViewOptions["onWrite"];
 export class IdentityRows {
   readonly #barrier: BarrierViews;
   readonly #watcher: Watcher | undefined;
-  readonly #decodedRows = new StateCache<DecodedRow>(CACHED_ROWS);
+  readonly #decodedRows = new StateCache<DecodedRow>("row", CACHED_ROWS);
 
   /** `watcher` plans the jobs of the rows that a transaction writes. */
   constructor(barrier: BarrierViews, watcher?: Watcher) {

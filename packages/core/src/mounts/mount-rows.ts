@@ -20,7 +20,7 @@ const PART_PATHS = Array.from({ length: PARTS }, (_, part) => `${TABLE_PATH}/${p
 export class MountRows {
   readonly #barrier: Barrier;
   /** By the `mapKey` of the part's row. */
-  readonly #parts = new StateCache<MountPart>(2 * PARTS);
+  readonly #parts = new StateCache<MountPart>("row", 2 * PARTS);
   /** The tables that running transactions have written. */
   readonly #written = new WeakMap<Transaction, MountParts>();
 
@@ -78,7 +78,7 @@ export class MountRows {
 
   #part(tx: Transaction, view: BarrierView, path: string): MountPart {
     const id = mapKey(view.storageKey(path));
-    const cached = this.#parts.get(id, tx.appliedIndex);
+    const cached = this.#parts.get(tx, id);
     if (cached !== undefined) return cached;
     const bytes = view.get(path);
     const part = new MountPart(bytes === undefined ? EMPTY_MOUNT_TABLE : decodeMountTable(bytes));

@@ -84,11 +84,11 @@ export class Mounts {
   /** By `CATEGORY/TYPE`: an auth method and a secrets engine may have the same type. */
   readonly #factories = new Map<string, BackendFactory>();
   readonly #aliases = new Map<string, { readonly type: string; readonly options: ReadonlyMap<string, string> }>();
-  readonly #cache = new StateCache<ClusterMounts>(1);
+  readonly #cache = new StateCache<ClusterMounts>("epoch", 1);
   readonly #epochs = new Epochs();
   /** Rows that engines read for their decisions: metadata, settings, roles. */
-  readonly #decodedRows = new StateCache<DecodedRow>(DECODED_ROWS);
-  readonly #storedRows = new StateCache<Row>(STORED_ROWS_BYTES);
+  readonly #decodedRows = new StateCache<DecodedRow>("row", DECODED_ROWS);
+  readonly #storedRows = new StateCache<Row>("row", STORED_ROWS_BYTES);
   readonly #caches: ViewCaches;
   readonly #tableRows: MountRows;
   /** The table that was last loaded, for hints. */
@@ -132,7 +132,7 @@ export class Mounts {
 
   /** Works like `table`, for all namespaces. */
   all(tx: Transaction, mode: "read" | "write"): ClusterMounts {
-    let cached = this.#cache.get(CACHE_KEY, tx.appliedIndex);
+    let cached = this.#cache.get(tx, CACHE_KEY);
     if (cached === undefined) {
       cached = new ClusterMounts(this.#tableRows.load(tx), this.#running);
       if (!this.#tableRows.isWritten(tx)) {

@@ -51,10 +51,10 @@ const DETAILS_ROW = new JsonRow<NamespaceDetails>("a namespace's row", { version
 
 export class NamespaceStore {
   readonly #barrier: Barrier;
-  readonly #cache = new StateCache<NamespaceTree>(1);
+  readonly #cache = new StateCache<NamespaceTree>("epoch", 1);
   readonly #epochs = new Epochs();
   /** By the `mapKey` of the part's row. */
-  readonly #parts = new StateCache<Part>(2 * PARTS);
+  readonly #parts = new StateCache<Part>("row", 2 * PARTS);
   #latest: { readonly tree: NamespaceTree; readonly parts: readonly Part[] } = {
     tree: new NamespaceTree(),
     parts: [],
@@ -74,7 +74,7 @@ export class NamespaceStore {
    * that depends on a single one uses `read` and `guard`.
    */
   tree(tx: Transaction, mode: "read" | "write"): NamespaceTree {
-    let tree = this.#cache.get(CACHE_KEY, tx.appliedIndex);
+    let tree = this.#cache.get(tx, CACHE_KEY);
     if (tree === undefined) {
       tree = tx.unguarded(() => this.#load(tx));
       if (!tx.dirty) this.#cache.fill(CACHE_KEY, tx.appliedIndex, tree);
@@ -176,7 +176,7 @@ export class NamespaceStore {
 
   #part(tx: Transaction, view: BarrierView, path: string): Part {
     const key = mapKey(view.storageKey(path));
-    let part = this.#parts.get(key, tx.appliedIndex);
+    let part = this.#parts.get(tx, key);
     if (part === undefined) {
       part = readPart(view, path);
       if (!tx.dirty) this.#parts.fill(key, tx.appliedIndex, part);

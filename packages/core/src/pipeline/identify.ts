@@ -21,6 +21,7 @@ export function identify(
   const nowMs = dependencies.store.logTimeMs();
   const { request, system, presented, trail } = routed;
   const target = resolveTarget(system, request.path, () => mounts.table(tx, "read"));
+  if (target?.match?.route.operations.read?.waitsOnlyForItsRows !== true) tx.readSet?.all();
   trail.mount = target && mountEntry(mounts, tx, target);
   // Without a target, any new mount could have served the path.
   if (trail.mount === undefined) mounts.table(tx, mode);

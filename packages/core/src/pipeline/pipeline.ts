@@ -217,7 +217,9 @@ export class Pipeline {
     };
     if (batch !== undefined) return readSnapshot(batch.snapshot, run);
     const fresh = state.writes || (state.system === undefined && services.mounts.mostlyReads(state.namespace, path));
-    const options = { mode, fresh, deadlineMs, signal };
+    // `identify` finds out whether the route has opted in. System endpoints also read this node's state, as a watch does.
+    const byReadSet = state.system === undefined && state.request.operation === "read" && !preparing;
+    const options = { mode, fresh, byReadSet, deadlineMs, signal };
     const { result, revision } = await runTransaction(services.dependencies.store, run, options);
     if (revision !== undefined) {
       state.tookEffect = true;

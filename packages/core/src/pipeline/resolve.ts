@@ -41,6 +41,8 @@ export function resolve(attempt: Attempt, sent: Operation): Resolved {
     throw new LogicalError("invalid_request", "cannot write to a path ending in '/'");
   }
   const snapshotUse = snapshotUseOf(state.request);
+  // A loaded snapshot is not among the transaction's rows.
+  if (snapshotUse !== undefined) attempt.tx.readSet?.all();
   const asked = logicalRequest(attempt, sent, snapshotUse);
   if (target === undefined) return { asked, operation: sent, context: undefined, snapshotUse };
   const context = target.kind === "engine" ? engineContext(attempt, target) : systemContext(attempt, target);

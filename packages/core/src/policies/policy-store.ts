@@ -92,9 +92,9 @@ type Creator = GatedCreator & { readonly identity?: Identity };
 export class PolicyStore {
   readonly #barrier: BarrierViews;
   readonly #identities: Pick<Identities, "ofToken">;
-  readonly #sets = new StateCache<PolicySet>(CACHED_SETS);
-  readonly #acls = new StateCache<CompiledAcl>(CACHED_ACLS);
-  readonly #shared = new StateCache<WeakRef<Policy>>(CACHED_ACLS);
+  readonly #sets = new StateCache<PolicySet>("epoch", CACHED_SETS);
+  readonly #acls = new StateCache<CompiledAcl>("content", CACHED_ACLS);
+  readonly #shared = new StateCache<WeakRef<Policy>>("content", CACHED_ACLS);
   readonly #epochs = new Epochs();
   readonly #nowMs: () => number;
   #loadedSets = 0;
@@ -164,7 +164,7 @@ export class PolicyStore {
     home: Namespace = namespaceOf(tx),
   ): CompiledAcl {
     const setKey = home.id + keyOf(names);
-    let set = this.#sets.get(setKey, tx.appliedIndex);
+    let set = this.#sets.get(tx, setKey);
     if (
       set === undefined ||
       !this.#epochs.isCurrent(tx, set) ||
@@ -176,7 +176,7 @@ export class PolicyStore {
     if (mode === "write") this.#guard(tx, set, home);
     const values = set.selectors.map((selector) => selector.resolve(identity) ?? null);
     const key = (values.length === 0 ? set.id : `${set.id}${JSON.stringify(values)}`) + prefix;
-    let acl = this.#acls.get(key, tx.appliedIndex);
+    let acl = this.#acls.get(tx, key);
     if (acl === undefined) {
       if (set.policies === undefined) return OVERSIZED_ACL;
       acl = compileAcl(set.policies, identity, prefix);
@@ -334,7 +334,7 @@ export class PolicyStore {
   #parsed(tx: Transaction, name: string, text: string | undefined): Policy | undefined {
     if (text === undefined) return BUILT_IN_POLICIES.get(name);
     const key = namespaceOf(tx).id + name;
-    const known = this.#shared.get(key, 0)?.deref();
+    const known = this.#shared.get(tx, key)?.deref();
     if (known?.text === text) return known;
     const policy = parsePolicy(name, text);
     this.#shared.fill(key, 0, new WeakRef(policy));

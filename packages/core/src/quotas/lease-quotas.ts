@@ -35,7 +35,7 @@ export class LeaseQuotas {
   readonly #barrier: Barrier;
   readonly #entropy: Entropy;
   readonly #epochs = new Epochs();
-  readonly #cache = new StateCache<QuotaRules<LeaseQuota>>(1);
+  readonly #cache = new StateCache<QuotaRules<LeaseQuota>>("epoch", 1);
 
   constructor(parts: { readonly barrier: Barrier; readonly entropy: Entropy }) {
     this.#barrier = parts.barrier;
@@ -57,7 +57,7 @@ export class LeaseQuotas {
   /** The quotas of the transaction's snapshot. The transaction fails at its commit if they have changed. */
   rules(tx: Transaction): QuotaRules<LeaseQuota> {
     this.#epochs.guard(tx, LEASE_QUOTAS_EPOCH);
-    let rules = this.#cache.get(PATH, tx.appliedIndex);
+    let rules = this.#cache.get(tx, PATH);
     if (rules === undefined) {
       rules = new QuotaRules(this.all(tx));
       this.#cache.fill(PATH, tx.appliedIndex, rules);

@@ -36,7 +36,7 @@ interface CachedToken {
 export class TokenStore {
   readonly #barrier: Barrier;
   readonly #bounds: Bounds | undefined;
-  readonly #cache = new StateCache<CachedToken>(CACHED_TOKENS);
+  readonly #cache = new StateCache<CachedToken>("row", CACHED_TOKENS);
 
   /** Without `bounds`, every token that has one counts as ended. */
   constructor(barrier: Barrier, bounds?: Bounds) {
@@ -53,7 +53,7 @@ export class TokenStore {
   lookup(tx: Transaction, hash: Uint8Array, mode: Mode): TokenEntry | undefined {
     const rowKey = tokenRowKey(hash);
     const id = mapKey(rowKey);
-    const cached = this.#cache.get(id, tx.appliedIndex);
+    const cached = this.#cache.get(tx, id);
     // The cache does not have this transaction's own writes.
     if (cached !== undefined && !tx.dirty) {
       if (mode === "write") tx.guard(rowKey, cached.revision, id);

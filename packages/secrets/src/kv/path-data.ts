@@ -55,7 +55,11 @@ export const pathData: PathDefinition = definePath({
   effect: "secret",
   fields,
   operations: {
-    read: { summary: "Read a version of the secret, the current one by default.", handler: (c, _r, f) => read(c, f) },
+    read: {
+      summary: "Read a version of the secret, the current one by default.",
+      waitsOnlyForItsRows: true,
+      handler: (c, _r, f) => read(c, f),
+    },
     create: { summary: "Write the first version of a secret.", handler: (c, _r, f) => write(c, f) },
     update: { summary: "Write a new version of the secret.", handler: (c, _r, f) => write(c, f) },
     patch: {

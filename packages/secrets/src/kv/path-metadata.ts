@@ -62,7 +62,11 @@ export const pathMetadata: PathDefinition = definePath({
   effect: { class: "setting", also: "data/*path" },
   fields,
   operations: {
-    read: { summary: "Read a secret's metadata and the times of its versions.", handler: (c, _r, f) => read(c, f) },
+    read: {
+      summary: "Read a secret's metadata and the times of its versions.",
+      waitsOnlyForItsRows: true,
+      handler: (c, _r, f) => read(c, f),
+    },
     list: { summary: "List the secrets and folders below a path.", scans: true, handler: list },
     create: { summary: "Make a secret's metadata, without a version.", handler: (c, _r, f) => write(c, f) },
     update: { summary: "Change what is given of a secret's metadata.", handler: (c, _r, f) => write(c, f) },

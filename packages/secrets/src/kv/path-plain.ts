@@ -28,7 +28,11 @@ export const pathPlain: PathDefinition = definePath({
   batchable: true,
   comparison: { contents: true },
   operations: {
-    read: { summary: "Read a secret.", handler: (context, _request, fields) => read(context, readableKey(fields)) },
+    read: {
+      summary: "Read a secret.",
+      waitsOnlyForItsRows: true,
+      handler: (context, _request, fields) => read(context, readableKey(fields)),
+    },
     list: {
       summary: "List the secrets and folders below a path.",
       scans: true,

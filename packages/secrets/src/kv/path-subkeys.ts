@@ -16,6 +16,7 @@ export const pathSubkeys: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Read the keys of a version, with null for every value.",
+      waitsOnlyForItsRows: true,
       handler(context, _request, fields) {
         const key = readableKey(fields);
         const depth = fields.get("depth");

@@ -2,6 +2,7 @@
 
 export { LevelManifest } from "../level-manifest.ts";
 export { DistantStore } from "./distant-store.ts";
+export { LaggingStore } from "./lagging-store.ts";
 export type { CommitFailure } from "./memory-store.ts";
 export { MemoryStore } from "./memory-store.ts";
 export type { OpenTable, TableClaim } from "./table-suite.ts";
