@@ -92,7 +92,9 @@ export const pathRotation: PathDefinition = definePath({
   synopsis: "Rotates one key of a secret on a schedule, or gives the secret a due date.",
   description:
     "A change needs update or patch on data/ of the secret. If the rotation has or gets a webhook, it also needs read " +
-    "there, and sudo there or on this path. The token then owns the webhook, which stops when that owner loses its access.",
+    "there, and sudo there or on this path. The token then owns the webhook, which stops when that owner loses its access. " +
+    "A read returns due_time, last_rotation_time, last_error and state. The state is scheduled, due, pending (the webhook " +
+    "has not confirmed a value), overwritten (a client has changed the webhook's key), deleted or stopped.",
 });
 
 /** A webhook gets the secret's values, and stops at a gate. */

@@ -163,7 +163,9 @@ export function consumersPath(services: Services, systems: () => readonly System
       "A consumer is current, outdated, silent if it had an old version and has stopped reporting, or stopped. " +
       "The consumers of its followers are included. " +
       "The verdict says whether every holder has the current version. It also counts the clients that only read, which " +
-      "sys/unreported-readers names.",
+      "sys/unreported-readers names. A read returns consumers, their counts by state, the counts of readers, and " +
+      "verdict with answer (yes, no or unknown) and reasons. Without since or accept_readers, the answer is never yes. " +
+      "A deletion returns forgotten and remaining; repeat it until none remain.",
   });
 }
 

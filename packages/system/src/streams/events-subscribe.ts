@@ -29,7 +29,13 @@ export function eventsSubscribePath(
     run: "effect",
     reply: "envelope",
     fields: {
-      type: { type: "string", description: "The event type, such as kv-v2/data-write. * stands for any text." },
+      type: {
+        type: "string",
+        description:
+          "The event type, in which * stands for any text. kv-v1/ has write and delete. kv-v2/ has data-write, " +
+          "data-patch, data-delete, delete, undelete, destroy, metadata-write, metadata-patch and metadata-delete. " +
+          "database/ and ldap/ have rotate and static-role-delete, and database/ also static-role-create.",
+      },
       json: { type: "bool", description: "Must be true: events are sent as JSON.", default: false },
       namespaces: {
         type: "comma-string-slice",
