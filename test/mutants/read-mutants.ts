@@ -4,6 +4,7 @@ import { CORE } from "./core-mutants.ts";
 import { type Mutant, mutantsOf } from "./mutant.ts";
 
 const REPLICA = "packages/cluster/src/replica";
+const ROUNDS_TEST = `${REPLICA}/read-service.test.ts`;
 
 export const READ_MUTANTS: readonly Mutant[] = [
   {
@@ -68,14 +69,32 @@ export const READ_MUTANTS: readonly Mutant[] = [
     replace: "if (nowMs - this.#askedAtMs >= this.#retryMs) this.retryAll();\n    this.#isRetryDue = nowMs",
     tests: ["test/simulation/schedules/distance.test.ts"],
   },
-  ...mutantsOf({ file: `${REPLICA}/read-service.ts`, test: `${REPLICA}/read-service.test.ts` }, [
+  ...mutantsOf({ file: `${REPLICA}/read-service.ts`, test: ROUNDS_TEST, simulation: "replica" }, [
     ["read-by-older-round", "an answer confirms a newer round", " && round.context <= context"],
+    [
+      "read-joins-running-round",
+      "a read shares a round that began before it",
+      "this.#waiting.push(request);",
+      "((this.#rounds.at(-1)?.requests ?? this.#waiting) as ReadRequest[]).push(request);",
+    ],
+  ]),
+  ...mutantsOf({ file: `${REPLICA}/read-service.ts`, test: ROUNDS_TEST }, [
     ["read-by-own-round-only", "an answer leaves older rounds open", "context <= context", "context === context"],
     ["read-by-earlier-run", "an answer from before a restart counts", "if (context >= this.#nextContext) return [];"],
-    ["read-rounds-unbounded", "unanswered rounds pile up", "this.#rounds.length < MAX_READ_ROUNDS", "true"],
+    ["read-rounds-unbounded", "unanswered rounds pile up", "this.#rounds.length >= MAX_READ_ROUNDS", "false"],
     ["read-oldest-round-moved", "slow answers find no round", "this.#rounds.pop()", "this.#rounds.shift()"],
     ["read-lost-with-round", "a round beyond the limit loses its reads", "moved?.requests.concat(this.#waiting) ?? "],
     ["read-rounds-outlive-leader", "a new leader is not asked at once", "    this.#rounds = [];\n"],
+    ["read-distance-outlives-leader", "a near leader gets more rounds", "this.#spacing = new RoundSpacing();"],
+    ["read-repetition-measured", "a lost message counts as distance", "if (round.context === context) this", "this"],
+  ]),
+  ...mutantsOf({ file: `${REPLICA}/round-spacing.ts`, test: ROUNDS_TEST }, [
+    ["read-rounds-overlap-nearby", "near nodes halve their batches", "tripMs < DISTANT_MS", "tripMs < 0"],
+    ["read-distance-of-last-round", "load counts as distance", "Math.min(this.#fastestMs, nowMs", "(nowMs"],
+    ["read-distance-never-grows", "an old fast round counts for ever", "nowMs >= this.#periodEndMs", "false"],
+  ]),
+  ...mutantsOf({ file: `${REPLICA}/reads.ts`, test: "test/simulation/schedules/read-rounds.test.ts" }, [
+    ["read-round-without-turn", "a round that is due waits for another event", ", this.rounds.deadlineMs"],
   ]),
   ...mutantsOf({ file: `${REPLICA}/read-witnesses.ts`, test: `${REPLICA}/peer-outbox.test.ts` }, [
     [

@@ -39,9 +39,10 @@ export class Reads {
     this.stateReplaced();
   }
 
-  /** When a lease needs a turn, on the monotonic clock; infinity if none does. */
+  /** When a lease or a round needs a turn, on the monotonic clock; infinity if none does. */
   get deadlineMs(): number {
-    return Math.min(this.#hasLeases ? this.holder.deadlineMs : Number.POSITIVE_INFINITY, this.#grantor.deadlineMs);
+    const holderMs = this.#hasLeases ? this.holder.deadlineMs : Number.POSITIVE_INFINITY;
+    return Math.min(holderMs, this.#grantor.deadlineMs, this.rounds.deadlineMs);
   }
 
   status(): ReadLeaseStatus {
@@ -91,9 +92,9 @@ export class Reads {
   }
 
   /** A grant of a lease is a read index too, and confirms the rounds before it. Only its own answer grants a lease. */
-  answer({ context, index }: ReadState): void {
+  answer({ context, index }: ReadState, nowMs: number): void {
     const { leadership, workers } = this.#parts;
-    const requests = this.rounds.resolve(context);
+    const requests = this.rounds.resolve(context, nowMs);
     if (requests.length > 0) leadership.answered();
     if (this.#hasLeases) this.holder.confirmed(context);
     for (const { worker, id } of requests) workers.post(worker, { type: "read-index", id, index });

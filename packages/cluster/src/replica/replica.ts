@@ -413,7 +413,7 @@ export class Replica {
     while (this.#raft.hasReady()) {
       moved = true;
       const ready = this.#raft.ready();
-      for (const state of ready.readStates) this.#reads.answer(state);
+      for (const state of ready.readStates) this.#reads.answer(state, this.#now.monotonicMs);
       for (const message of ready.messages) this.#dispatch(message);
     }
     return this.#storage.advance() || moved;
