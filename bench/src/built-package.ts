@@ -15,6 +15,11 @@ export function builtPackage(root: string = ROOT): string {
   return launcher;
 }
 
+/** Returns the launcher of a commit, or of a clone whose bundle is built. */
+export function builtBaseline(commitOrDirectory: string): string {
+  return existsSync(commitOrDirectory) ? builtPackage(commitOrDirectory) : builtCommit(commitOrDirectory);
+}
+
 /** Returns the launcher of a commit of this repository, which is built once and kept in the user's cache. */
 export function builtCommit(revision: string): string {
   const run = (cwd: string, program: string, ...args: string[]): string =>

@@ -96,7 +96,9 @@ export async function contest(entrants: readonly Entrant[], options: ContestOpti
  * Returns a function that pauses all clusters of Strongroom but one, or none. Their heartbeats would take CPU time from
  * the peer. OpenBao uses little while idle, and would elect another leader after a pause.
  */
-function turnsOf(entrants: readonly Entrant[]): (running: Servers | undefined) => Promise<void> {
+export function turnsOf(
+  entrants: readonly Pick<Entrant, "subject">[],
+): (running: Servers | undefined) => Promise<void> {
   const clusters = new Set(entrants.map(({ subject }) => subject).filter(isStrongroom));
   return async (running) => {
     for (const subject of clusters) {

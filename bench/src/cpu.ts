@@ -2,12 +2,12 @@
  * `npm run bench -- cpu`: the CPU time that three nodes spend on a request, and on a second without requests. An earlier
  * release, this tree, this tree with read leases, and OpenBao take turns under the load of `npm run bench -- vault`.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startBao } from "./bao.ts";
-import { builtCommit, builtPackage } from "./built-package.ts";
+import { builtBaseline, builtPackage } from "./built-package.ts";
 import { contest, type Entrant, HEADER, type Row } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
 import { inParallel } from "./in-parallel.ts";
@@ -92,8 +92,7 @@ function choice<Name extends string>(option: string, list: string, known: readon
 
 function launcherOf(name: (typeof SERVERS)[number], baseline: string): string | undefined {
   if (name === "openbao") return undefined;
-  if (name !== "baseline") return builtPackage();
-  return existsSync(baseline) ? builtPackage(baseline) : builtCommit(baseline);
+  return name === "baseline" ? builtBaseline(baseline) : builtPackage();
 }
 
 async function start(name: string, launcher: string | undefined, place: ClusterOptions): Promise<Subject> {

@@ -2,29 +2,32 @@
  * `npm run bench -- distance`: the latency of audited KV writes and reads with a delay between the nodes, beside OpenBao,
  * under a load that arrives at a fixed rate. A second, heavier load compares Strongroom with and without the wait of
  * group commit (ADR 22). The contestants take turns, so that a slow minute of the machine affects both.
- * `--compare leases` measures Strongroom alone, with and without read leases.
+ * `--compare leases` measures Strongroom with and without read leases, beside an earlier release.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { present } from "@strongroom/runtime";
 import { startBao } from "./bao.ts";
-import { builtPackage } from "./built-package.ts";
+import { builtBaseline, builtPackage } from "./built-package.ts";
 import { DistantCluster, type Load, type Probe, type Sample } from "./distance/distant-cluster.ts";
 import { GroupCommitSwitch } from "./distance/group-commit-switch.ts";
-import { compareLeases } from "./distance/read-leases.ts";
+import { type Latency, type LoadRow, leaseTable } from "./distance/lease-table.ts";
+import { compareLeases, comparePauses, latencyOf, type PauseRow } from "./distance/read-leases.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { quantile } from "./quantile.ts";
 import { startStrongroom } from "./strongroom.ts";
 import { startTable } from "./table.ts";
 
 const OPTIONS = {
-  compare: ["openbao", "openbao, or leases: read leases off and on, with three nodes at the last of the delays"],
+  compare: ["openbao", "openbao, or leases: read leases off and on, at the last of the delays"],
+  baseline: ["34e7395f", "for leases: a commit, or the directory of a clone whose bundle is built; empty for none"],
+  rounds: [6, "for leases: how often each release is measured with each setting"],
   nodes: ["3,5", "sizes of the clusters"],
   delays: ["1,10,30", "milliseconds between two nodes, in each direction"],
-  rate: [100, "writes a second, and as many reads"],
-  seconds: [4, "of that load in each of two rounds"],
+  rate: [100, "writes a second; beside OpenBao, as many reads"],
+  seconds: [4, "of that load in each round; beside OpenBao there are two"],
   "group-rate": [400, "writes a second in the comparison of group commit"],
   "group-seconds": [1.5, "of that load in each of four rounds"],
   "warm-up": [15, "seconds of load on Strongroom before, while V8 compiles"],
@@ -33,11 +36,6 @@ const OPTIONS = {
 } as const;
 
 type Options = ReturnType<typeof benchOptions<typeof OPTIONS>>;
-
-interface Latency {
-  readonly p50Ms: number;
-  readonly p99Ms: number;
-}
 
 interface PeerRow extends Probe {
   readonly subject: string;
@@ -64,14 +62,14 @@ interface Setting {
 
 const PEER_ROUNDS = 2;
 const GROUP_ROUNDS = 4;
-const BAO_PORT_OFFSET = 100;
+const PEER_PORT_OFFSET = 100;
 
 export async function distanceBench(args: readonly string[]): Promise<void> {
   const options = benchOptions(args, OPTIONS);
   const [sizes, delaysMs] = [listOf("nodes", options.nodes, 2), listOf("delays", options.delays, 1)];
   const { compare, json, rate, "group-rate": groupRate } = options;
   if (compare === "leases") {
-    save(json || "bench/results/distance-leases.json", await measureLeases(Number(delaysMs.at(-1)), options));
+    save(json || "bench/results/distance-leases.json", await measureLeases(sizes, Number(delaysMs.at(-1)), options));
     return;
   }
   if (compare !== "openbao") throw new UsageError(`--compare is openbao or leases, not "${compare}"`);
@@ -87,25 +85,40 @@ function save(file: string, figures: object): void {
   writeFileSync(file, `${JSON.stringify({ machine, ...figures }, undefined, 2)}\n`);
 }
 
-async function measureLeases(delayMs: number, options: Options): Promise<object> {
-  const launcher = builtPackage();
-  const directory = mkdtempSync(join(tmpdir(), "strongroom-distance-"));
-  let cluster: DistantCluster | undefined;
-  try {
-    cluster = await DistantCluster.start((common) => startStrongroom({ ...common, launcher }), {
-      directory,
-      basePort: options["base-port"],
-      nodes: 3,
-    });
-    await cluster.fill();
-    await cluster.warmUp(options["warm-up"]);
-    cluster.network.delayAll(delayMs);
-    process.stdout.write(`3 nodes, ${delayMs} ms apart; reads at the followers, writes at the leader; times in ms\n`);
-    return { delayMs, ...(await compareLeases(cluster, options.seconds)) };
-  } finally {
-    await cluster?.close();
-    rmSync(directory, { recursive: true, force: true });
+async function measureLeases(sizes: readonly number[], delayMs: number, options: Options): Promise<object> {
+  const { baseline, rate: writesPerSecond, seconds, rounds, "warm-up": warmUpSeconds } = options;
+  const launchers = { strongroom: builtPackage(), ...(baseline === "" ? {} : { baseline: builtBaseline(baseline) }) };
+  const loads: LoadRow[] = [];
+  let pauses: readonly PauseRow[] | undefined;
+  for (const nodes of sizes) {
+    process.stdout.write(`${nodes} nodes, ${delayMs} ms apart\n`);
+    const directory = mkdtempSync(join(tmpdir(), "strongroom-distance-"));
+    const clusters: DistantCluster[] = [];
+    try {
+      for (const [name, launcher] of Object.entries(launchers)) {
+        const basePort = options["base-port"] + clusters.length * PEER_PORT_OFFSET;
+        const cluster = await DistantCluster.start(
+          async (common) => ({ ...(await startStrongroom({ ...common, launcher })), name }),
+          { directory: join(directory, name), basePort, nodes },
+        );
+        clusters.push(cluster);
+        await cluster.fill();
+      }
+      const rows = await compareLeases(clusters, { delayMs, writesPerSecond, seconds, rounds, warmUpSeconds });
+      loads.push(...rows);
+      process.stdout.write(
+        `\nReads at the followers, ${writesPerSecond} writes a second at the leader; median / p99 in ms\n\n`,
+      );
+      process.stdout.write(`${leaseTable(rows, baseline)}\n`);
+      pauses ??= await comparePauses(present(clusters[0], "this tree has a cluster"));
+    } finally {
+      await Promise.allSettled(clusters.map((cluster) => cluster.close()));
+      rmSync(directory, { recursive: true, force: true });
+    }
   }
+  if (loads.some(({ staleReads }) => staleReads > 0))
+    throw new Error("reads were stale, so the figures are not written");
+  return { delayMs, writesPerSecond, baseline, loads, pauses };
 }
 
 function listOf(name: string, text: string, least: number): readonly number[] {
@@ -125,7 +138,7 @@ async function measureSize(nodes: number, delaysMs: readonly number[], options: 
       basePort,
       nodes,
     }),
-    DistantCluster.start(startBao, { directory: join(directory, "bao"), basePort: basePort + BAO_PORT_OFFSET, nodes }),
+    DistantCluster.start(startBao, { directory: join(directory, "bao"), basePort: basePort + PEER_PORT_OFFSET, nodes }),
   ] as const;
   try {
     const clusters = await Promise.all(starting);
@@ -195,10 +208,6 @@ async function compareWaits(cluster: DistantCluster, groupSwitch: GroupCommitSwi
     off: latencyOf(samples.off.flatMap(({ writesMs }) => writesMs)),
     failures: failuresOf([...samples.on, ...samples.off]),
   };
-}
-
-function latencyOf(valuesMs: readonly number[]): Latency {
-  return { p50Ms: quantile(valuesMs, 0.5), p99Ms: quantile(valuesMs, 0.99) };
 }
 
 function failuresOf(samples: readonly Sample[]): number {

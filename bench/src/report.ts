@@ -6,6 +6,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { type Multiple, multiples, type Row, rowOf } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
+import { type LoadRow, leaseTable } from "./distance/lease-table.ts";
 import type { Machine } from "./machine.ts";
 import { median } from "./median.ts";
 
@@ -68,6 +69,10 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
         ...peers.map(({ staleShare }) => `${Math.round(100 * staleShare)} %`),
       ]),
     );
+  },
+  leases() {
+    const { loads, baseline } = result<{ loads: readonly LoadRow[]; baseline: string }>("distance-leases");
+    return leaseTable(loads, baseline);
   },
   cluster() {
     type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };

@@ -38,7 +38,7 @@ const LEAD_IN_SECONDS = 0.5;
 export class DistantCluster {
   readonly name: string;
   readonly network: ProxyNetwork;
-  readonly #subject: Subject;
+  readonly subject: Subject;
   readonly #pool: HttpsPool;
   readonly #random = new SeededRandom(1);
   #requests = 0;
@@ -46,7 +46,7 @@ export class DistantCluster {
   private constructor(subject: Subject, network: ProxyNetwork) {
     this.name = subject.name;
     this.network = network;
-    this.#subject = subject;
+    this.subject = subject;
     this.#pool = new HttpsPool(subject);
   }
 
@@ -72,7 +72,7 @@ export class DistantCluster {
 
   /** Sends as much as the cluster accepts. A fixed rate would overload code that is not compiled yet. */
   async warmUp(seconds: number): Promise<void> {
-    const { targets } = this.#subject;
+    const { targets } = this.subject;
     const endMs = performance.now() + seconds * 1000;
     while (performance.now() < endMs) {
       await inParallel(KEYS, async (key) => {
@@ -84,8 +84,8 @@ export class DistantCluster {
   }
 
   nodes(): readonly { readonly target: string; readonly pid: number }[] {
-    const pids = this.#subject.pids();
-    return this.#subject.targets.map((target, node) => ({ target, pid: Number(pids[node]) }));
+    const pids = this.subject.pids();
+    return this.subject.targets.map((target, node) => ({ target, pid: Number(pids[node]) }));
   }
 
   /** Sends one request, as `HttpsPool.send` does. */
@@ -94,7 +94,7 @@ export class DistantCluster {
   }
 
   async setReadLeases(enabled: boolean): Promise<void> {
-    await this.#subject.asRoot("POST", "sys/storage/raft/read-leases", { enabled });
+    await this.subject.asRoot("POST", "sys/storage/raft/read-leases", { enabled });
   }
 
   async leader(): Promise<{ readonly target: string; readonly pid: number }> {
@@ -109,7 +109,7 @@ export class DistantCluster {
 
   /** Requests arrive like those of independent clients (a Poisson process), each at a random node. */
   async run({ writesPerSecond, readsPerSecond, seconds }: Load): Promise<Sample> {
-    const { targets } = this.#subject;
+    const { targets } = this.subject;
     const perSecond = writesPerSecond + readsPerSecond;
     const share = (): number => (this.#random.below(2 ** 30) + 1) / 2 ** 30;
     const gapMs = (): number => (-Math.log(share()) * 1000) / perSecond;
@@ -138,7 +138,7 @@ export class DistantCluster {
   async probe(): Promise<Probe> {
     const path = "secret/data/bench/0";
     const { target: leader } = await this.leader();
-    const follower = String(this.#subject.targets.find((target) => target !== leader));
+    const follower = String(this.subject.targets.find((target) => target !== leader));
     const write = async (target: string): Promise<{ readonly version: number; readonly tookMs: number }> => {
       const startMs = performance.now();
       const { data } = JSON.parse(await this.#pool.send(target, path, BODY)) as { data: { version: number } };
@@ -162,7 +162,7 @@ export class DistantCluster {
 
   async close(): Promise<void> {
     this.#pool.close();
-    await this.#subject.close();
+    await this.subject.close();
     await this.network.close();
   }
 }

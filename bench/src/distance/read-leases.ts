@@ -1,148 +1,154 @@
 /**
- * Three distant nodes with read leases off and on, in alternating rounds: the latency of reads at the followers and of
- * writes at the leader, stale reads, and the pause of writes when a node that has had reads stops responding.
+ * Distant nodes with read leases off and on: the latency of reads at the followers and of writes at the leader, stale reads,
+ * and the pause of writes when a node that has had reads stops responding.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { turnsOf } from "../contest.ts";
 import { openLoop } from "../open-loop.ts";
 import { quantile } from "../quantile.ts";
 import { startTable } from "../table.ts";
 import type { DistantCluster } from "./distant-cluster.ts";
+import type { Latency, LoadRow } from "./lease-table.ts";
 
-export interface LeaseFigures {
-  readonly loads: readonly LoadRow[];
-  readonly pauses: readonly PauseRow[];
-}
-
-interface LoadRow {
+export interface LeaseLoad {
+  readonly delayMs: number;
   readonly writesPerSecond: number;
-  readonly leases: Mode;
-  readonly readP50Ms: number;
-  readonly readP99Ms: number;
-  readonly writeP50Ms: number;
-  readonly writeP99Ms: number;
-  readonly reads: number;
-  readonly staleReads: number;
+  /** The measured time of each round. */
+  readonly seconds: number;
+  readonly rounds: number;
+  readonly warmUpSeconds: number;
 }
 
-interface PauseRow {
+export interface PauseRow {
   readonly stopped: "follower" | "leader";
-  readonly leases: Mode;
+  readonly leases: LoadRow["leases"];
   /** The latency of a write that began when the node stopped, in each trial. */
   readonly pausesMs: readonly number[];
 }
 
-interface Samples {
-  readonly readsMs: number[];
+interface Round {
+  readonly quietMs: number[];
+  readonly newestMs: number[];
   readonly writesMs: number[];
+  checkedReads: number;
   staleReads: number;
 }
 
-type Mode = "off" | "on";
-
 const MODES = ["off", "on"] as const;
-const WRITE_RATES = [1, 100];
-const READS_PER_SECOND = 50;
-const ROUNDS = 2;
+/** Half of them ask for the secret that was written last. */
+const TIMED_READS_PER_SECOND = 80;
 const TRIALS = 3;
-/** So many that two writes of one secret do not overlap. */
+/** The load writes this many secrets, so that two writes of one do not overlap. As many others are only read. */
 const KEYS = 100;
 const BODY = JSON.stringify({ data: { value: "v".repeat(480) } });
 /** Long enough for every node to apply the setting, or to catch up, and to get a lease. */
 const SETTLE_MS = 1_000;
+/** Without spare connections to each node, a short pause would be followed by handshakes, which prolong it. */
+const CONNECTIONS = 24;
 
-/** Measures each load for `seconds` in each round, and prints the figures. A failed request ends the run. */
-export async function compareLeases(cluster: DistantCluster, seconds: number): Promise<LeaseFigures> {
-  const loads: LoadRow[] = [];
-  for (const rate of WRITE_RATES) loads.push(...(await measureLoad(cluster, rate, seconds)));
-  const printLoad = startTable([
-    "writes/s",
-    "leases",
-    "read p50",
-    "read p99",
-    "write p50",
-    "write p99",
-    "reads",
-    "stale",
-  ]);
-  for (const { writesPerSecond, leases, readP50Ms, readP99Ms, writeP50Ms, writeP99Ms, reads, staleReads } of loads) {
-    printLoad([writesPerSecond, leases, readP50Ms, readP99Ms, writeP50Ms, writeP99Ms, reads, staleReads]);
+/** Measures each cluster with leases off and on, in alternating rounds. A failed request ends the run. */
+export async function compareLeases(clusters: readonly DistantCluster[], load: LeaseLoad): Promise<readonly LoadRow[]> {
+  const variants = MODES.flatMap((leases) => clusters.map((cluster) => ({ cluster, leases, rounds: [] as Round[] })));
+  const alone = turnsOf(clusters);
+  const enter = async ({ cluster, leases }: (typeof variants)[number]): Promise<void> => {
+    await alone(cluster.subject);
+    await cluster.setReadLeases(leases === "on");
+  };
+  try {
+    // Leases have code of their own, which V8 must compile too.
+    for (const variant of variants) {
+      await enter(variant);
+      await variant.cluster.warmUp(load.warmUpSeconds / MODES.length);
+    }
+    for (const { network } of clusters) network.delayAll(load.delayMs);
+    for (let round = 0; round < load.rounds; round++) {
+      for (const variant of round % 2 === 0 ? variants : variants.toReversed()) {
+        await enter(variant);
+        variant.rounds.push(await runRound(variant.cluster, load, new SeededRandom(1 + round)));
+      }
+    }
+  } finally {
+    await alone(undefined);
   }
+  return variants.map(({ cluster, leases, rounds }) => ({
+    nodes: cluster.nodes().length,
+    subject: cluster.name,
+    leases,
+    quietRead: latencyOf(rounds.flatMap(({ quietMs }) => quietMs)),
+    newestRead: latencyOf(rounds.flatMap(({ newestMs }) => newestMs)),
+    write: latencyOf(rounds.flatMap(({ writesMs }) => writesMs)),
+    roundsWriteP99Ms: rounds.map(({ writesMs }) => latencyOf(writesMs).p99Ms),
+    checkedReads: rounds.reduce((sum, { checkedReads }) => sum + checkedReads, 0),
+    staleReads: rounds.reduce((sum, { staleReads }) => sum + staleReads, 0),
+  }));
+}
+
+/** Stops a follower and the leader, with leases off and on, and prints how long writes pause. */
+export async function comparePauses(cluster: DistantCluster): Promise<readonly PauseRow[]> {
   const pauses: PauseRow[] = [];
-  const printPause = startTable(["stopped", "leases", "pauses of writes, ms"]);
+  const print = startTable(["stopped", "leases", "pauses of writes, ms"]);
   for (const stopped of ["follower", "leader"] as const) {
     for (const leases of MODES) {
       await cluster.setReadLeases(leases === "on");
       const pausesMs: number[] = [];
       for (let trial = 0; trial < TRIALS; trial++) pausesMs.push(Math.round(await measurePause(cluster, stopped)));
       pauses.push({ stopped, leases, pausesMs });
-      printPause([stopped, leases, pausesMs.join(" ")]);
+      print([stopped, leases, pausesMs.join(" ")]);
     }
   }
-  return { loads, pauses };
+  return pauses;
 }
 
-async function measureLoad(cluster: DistantCluster, writesPerSecond: number, seconds: number): Promise<LoadRow[]> {
-  const empty = (): Samples => ({ readsMs: [], writesMs: [], staleReads: 0 });
-  const samples = { off: empty(), on: empty() };
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const leases of round % 2 === 0 ? MODES : MODES.toReversed()) {
-      await cluster.setReadLeases(leases === "on");
-      await runLoad(cluster, { writesPerSecond, seconds: SETTLE_MS / 1000 }, empty());
-      await runLoad(cluster, { writesPerSecond, seconds }, samples[leases]);
-    }
-  }
-  return MODES.map((leases) => {
-    const { readsMs, writesMs, staleReads } = samples[leases];
-    return {
-      writesPerSecond,
-      leases,
-      readP50Ms: quantile(readsMs, 0.5),
-      readP99Ms: quantile(readsMs, 0.99),
-      writeP50Ms: quantile(writesMs, 0.5),
-      writeP99Ms: quantile(writesMs, 0.99),
-      reads: readsMs.length,
-      staleReads,
-    };
-  });
+export function latencyOf(valuesMs: readonly number[]): Latency {
+  return { p50Ms: quantile(valuesMs, 0.5), p99Ms: quantile(valuesMs, 0.99) };
 }
 
-/** Reads ask for the secret that was written last: at random times, and once at the moment of each acknowledgement. */
-async function runLoad(
-  cluster: DistantCluster,
-  { writesPerSecond, seconds }: { readonly writesPerSecond: number; readonly seconds: number },
-  samples: Samples,
-): Promise<void> {
+/** Timed reads arrive at random. A further read follows every second acknowledgement at once, where a stale one is likeliest. */
+async function runRound(cluster: DistantCluster, load: LeaseLoad, random: SeededRandom): Promise<Round> {
   const { target: leader } = await cluster.leader();
   const followers = cluster.nodes().filter(({ target }) => target !== leader);
-  const random = new SeededRandom(1);
-  let newest = { path: "secret/data/bench/0", version: 0 };
+  const pathOf = (key: number): string => `secret/data/bench/${key}`;
+  for (const { target } of cluster.nodes())
+    await Promise.all(Array.from({ length: CONNECTIONS }, () => cluster.send(target, pathOf(KEYS))));
+  const round: Round = { quietMs: [], newestMs: [], writesMs: [], checkedReads: 0, staleReads: 0 };
+  const measuredFromMs = performance.now() + SETTLE_MS;
+  const time = (into: number[], dueMs: number): void => {
+    if (dueMs >= measuredFromMs) into.push(performance.now() - dueMs);
+  };
+  let newest = { path: pathOf(0), version: 0 };
   let writes = 0;
-  const failures: unknown[] = [];
-  const read = async (): Promise<void> => {
+  const read = (path: string): Promise<string> =>
+    cluster.send(String(followers[random.below(followers.length)]?.target), path);
+  const readNewest = async (): Promise<void> => {
     const { path, version } = newest;
-    const answer = await cluster.send(String(followers[random.below(followers.length)]?.target), path);
-    const { data } = JSON.parse(answer) as { data: { metadata: { version: number } } };
-    if (data.metadata.version < version) samples.staleReads++;
+    const { data } = JSON.parse(await read(path)) as { data: { metadata: { version: number } } };
+    round.checkedReads++;
+    if (data.metadata.version < version) round.staleReads++;
   };
   const write = async (dueMs: number): Promise<void> => {
-    const path = `secret/data/bench/${writes++ % KEYS}`;
+    const number = writes++;
+    const path = pathOf(number % KEYS);
     const { data } = JSON.parse(await cluster.send(leader, path, BODY)) as { data: { version: number } };
-    samples.writesMs.push(performance.now() - dueMs);
+    time(round.writesMs, dueMs);
     newest = { path, version: data.version };
-    await read();
+    if (number % 2 === 0) await readNewest();
   };
   const timedRead = async (dueMs: number): Promise<void> => {
-    await read();
-    samples.readsMs.push(performance.now() - dueMs);
+    const isQuiet = random.chance(50);
+    await (isQuiet ? read(pathOf(KEYS + random.below(KEYS))) : readNewest());
+    time(isQuiet ? round.quietMs : round.newestMs, dueMs);
   };
+  const failures: unknown[] = [];
   const failed = (error: unknown): void => void failures.push(error);
-  const readGapMs = (): number => (-Math.log((random.below(2 ** 30) + 1) / 2 ** 30) * 1000) / READS_PER_SECOND;
+  const readGapMs = (): number => (-Math.log((random.below(2 ** 30) + 1) / 2 ** 30) * 1000) / TIMED_READS_PER_SECOND;
+  const seconds = SETTLE_MS / 1000 + load.seconds;
   await Promise.all([
-    openLoop({ gapMs: () => 1000 / writesPerSecond, seconds }, (dueMs) => write(dueMs).catch(failed)),
+    openLoop({ gapMs: () => 1000 / load.writesPerSecond, seconds }, (dueMs) => write(dueMs).catch(failed)),
     openLoop({ gapMs: readGapMs, seconds }, (dueMs) => timedRead(dueMs).catch(failed)),
   ]);
   if (failures.length > 0) throw new AggregateError(failures, "requests failed");
+  return round;
 }
 
 /** A stopped process closes no connection, which is the slowest kind of death for its peers to notice. */
