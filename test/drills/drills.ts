@@ -1,5 +1,6 @@
 import { BACKUP_DRILLS } from "./backup-drills.ts";
 import { DISK_DRILLS } from "./disk-drills.ts";
+import { DISTANCE_DRILLS } from "./distance-drills.ts";
 import type { Drill } from "./drill.ts";
 import { ENGINE_DRILLS } from "./engine-drills.ts";
 import { MEMBER_DRILLS } from "./member-drills.ts";
@@ -8,6 +9,7 @@ import { SET_UP_DRILLS } from "./set-up-drills.ts";
 
 export const DRILLS: readonly Drill[] = [
   ...MEMBER_DRILLS,
+  ...DISTANCE_DRILLS,
   ...DISK_DRILLS,
   ...ENGINE_DRILLS,
   ...MOVE_DRILLS,

@@ -31,9 +31,9 @@ export interface NodeConfig extends Data {
   readonly listener: readonly { readonly tcp: Readonly<Record<string, string>> }[];
 }
 
-const BASE_PORT = 24_300;
+export const BASE_PORT = 24_300;
 /** The chart's job gets a listener of its own, because it has no token. */
-const CHART_PORT_OFFSET = 3;
+const CHART_PORT_OFFSET = 4;
 /** A disk is filled by shrinking it, and a node lowers its limits on a disk that is too small for them. */
 const OTHER_FILES_BYTES = 16 * 1024 * 1024;
 

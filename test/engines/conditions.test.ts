@@ -120,6 +120,18 @@ describe("the conditions of a node", () => {
     expect(await list(ANYONE)).toEqual(["no_leader 1"]);
   });
 
+  it("name the timing profile that a distant member needs, also without a leader", async () => {
+    const tooDistant = [200, 200.1, 1_000, 1_001].map((roundTripMs) => ({ roundTripMs, tooDistantSinceMs: 0 }));
+    setMembers([{ roundTripMs: 60 }, ...tooDistant], { contact: "lost" });
+    const { conditions } = await report(ANYONE);
+    expect(conditions.find(({ kind }) => kind === "member_too_distant")?.subjects).toMatchObject([
+      { name: "node-3", detail: '200 ms, which the profile "default" allows' },
+      { name: "node-4", detail: '201 ms, which the profile "far" allows' },
+      { name: "node-5", detail: '1000 ms, which the profile "far" allows' },
+      { name: "node-6", detail: "1001 ms, which no profile allows" },
+    ]);
+  });
+
   it.each([
     [{ contact: "removed" }, "removed 1"],
     [{ dataDamaged: true }, "data_damaged 1"],

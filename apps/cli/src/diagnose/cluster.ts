@@ -16,6 +16,10 @@ type Member = Readonly<Record<string, unknown>>;
 const CONNECT_TIMEOUT_MS = 3_000;
 const CLOCK_SECONDS_MAX = 2;
 const BEHIND_MAX = 10_000;
+/** From this round trip on, a read spends most of its time between the nodes. */
+const DISTANT_MS = 10;
+/** A read lease whose renewal takes longer has gaps. */
+const LEASE_RENEWAL_MS_MAX = 400;
 
 export async function clusterFindings(
   connection: Connection,
@@ -38,10 +42,11 @@ export async function clusterFindings(
     ];
   const members = (json?.data?.["nodes"] ?? []) as readonly Member[];
   const own = await healthOf(api);
+  const voters = await votersOf(api);
   return [
     ...(listsConditions ? [] : members.flatMap(memberFaults)),
     ...(await Promise.all(members.map((member) => memberFindings(member, connection, own)))).flat(),
-    await toleranceFinding(api),
+    voters === undefined ? [] : [...toleranceFinding(voters), ...(await readLeaseFinding(api, { members, voters }))],
     await auditFinding(api),
     await backupFindings(api, listsConditions),
   ].flat();
@@ -149,17 +154,45 @@ async function comparisonFindings(
   }
 }
 
-/** Warns of a cluster that is too small. One that has lost its tolerance reports that itself. */
-async function toleranceFinding(api: ServerApi): Promise<readonly Finding[]> {
+/** Returns undefined if the token may not read the configuration. */
+async function votersOf(api: ServerApi): Promise<readonly Member[] | undefined> {
   const { status, json } = await api.send({ method: "GET", path: "sys/storage/raft/configuration" });
-  if (status !== 200) return [];
+  if (status !== 200) return undefined;
   const { servers = [] } = (json?.data?.["config"] ?? {}) as { readonly servers?: readonly Member[] };
-  const voters = servers.filter(({ voter }) => voter === true);
+  return servers.filter(({ voter }) => voter === true);
+}
+
+/** Warns of a cluster that is too small. One that has lost its tolerance reports that itself. */
+function toleranceFinding(voters: readonly Member[]): readonly Finding[] {
   const online = voters.filter((voter) => voter["online"] !== false).length;
   const tolerance = online - (Math.floor(voters.length / 2) + 1);
   if (tolerance > 0) return [finding("quorum", "ok", `${tolerance} of the voters may fail`)];
   const advice = "add nodes, up to three: strongroom operator raft join-token";
   return voters.length < 3 ? [finding("quorum", "warning", "If one voter fails, the cluster stops", advice)] : [];
+}
+
+/** Names read leases if distant voters would gain by them. It is no warning, since they have a price too. */
+async function readLeaseFinding(
+  api: ServerApi,
+  { members, voters }: { readonly members: readonly Member[]; readonly voters: readonly Member[] },
+): Promise<readonly Finding[]> {
+  // With more than three voters, the leader asks the others before it answers a follower.
+  const trips = voters.length > 3 ? 2 : 1;
+  const roundTripsMs = members
+    .filter(({ hostname }) => voters.some((voter) => voter["node_id"] === hostname))
+    .map((member) => Number(member["echo_duration_ms"]))
+    .filter((ms) => ms >= DISTANT_MS && trips * ms < LEASE_RENEWAL_MS_MAX);
+  if (roundTripsMs.length === 0) return [];
+  const { status, json } = await api.send({ method: "GET", path: "sys/storage/raft/read-leases" });
+  if (status !== 200 || json?.data?.["enabled"] !== false) return [];
+  return [
+    finding(
+      "read-leases",
+      "ok",
+      `Reads wait for round trips of up to ${Math.max(...roundTripsMs)} ms between voters, which read leases would save`,
+      "see docs/guides/operate/read-leases.md for their price, and then: strongroom operator raft read-leases enable",
+    ),
+  ];
 }
 
 async function auditFinding(api: ServerApi): Promise<readonly Finding[]> {

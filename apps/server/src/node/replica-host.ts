@@ -139,6 +139,7 @@ export class ReplicaHost {
         id: nodeId,
         clusterId: () => identity.membership?.clusterId,
         clusterAddress: settings.clusterAddress,
+        roundTripMsTo: (peer) => transport.roundTripMsTo(peer),
         ...timingsFor(settings.pace),
         tailLimits: DEFAULT_TAIL_LIMITS,
         flushEveryBytes: DEFAULT_FLUSH_EVERY_BYTES,

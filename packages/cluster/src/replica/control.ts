@@ -22,7 +22,10 @@ import type { StorageDriver } from "./storage-driver.ts";
 import { successor } from "./succession.ts";
 
 export interface ControlParts {
-  readonly options: Pick<ReplicaOptions, "id" | "clusterId" | "clusterAddress" | "supportedVersion" | "timings">;
+  readonly options: Pick<
+    ReplicaOptions,
+    "id" | "clusterId" | "clusterAddress" | "roundTripMsTo" | "supportedVersion" | "timings"
+  >;
   readonly raft: RawNode;
   readonly peers: PeerRegistry;
   readonly gate: AuthenticatorGate;
@@ -144,9 +147,17 @@ export class Control {
       members: peers
         .members({ ...status, lead: toNodeId(leaderId) }, view.now.monotonicMs, this.#nodeStatus())
         .map((known) => {
-          const member = known.sealed ? { ...known, sealedSinceMs: startOf(`sealed ${known.nodeId}`) } : known;
-          const clockOffsetMs = clock.offsetMs(member.nodeId, view.now);
-          return clockOffsetMs === undefined ? member : { ...member, clockOffsetMs };
+          const { nodeId } = known;
+          const clockOffsetMs = clock.offsetMs(nodeId, view.now);
+          const roundTripMs = options.roundTripMsTo?.(toNodeId(nodeId));
+          const isTooDistant = roundTripMs !== undefined && roundTripMs > options.timings.roundTripMs;
+          return {
+            ...known,
+            ...(known.sealed ? { sealedSinceMs: startOf(`sealed ${nodeId}`) } : {}),
+            ...(clockOffsetMs === undefined ? {} : { clockOffsetMs }),
+            ...(roundTripMs === undefined ? {} : { roundTripMs }),
+            ...(isTooDistant ? { tooDistantSinceMs: startOf(`distant ${nodeId}`) } : {}),
+          };
         }),
     };
   }

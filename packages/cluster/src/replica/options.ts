@@ -97,6 +97,8 @@ export interface ReplicaOptions {
   readonly clusterId: () => string | undefined;
   /** Address of this node for peers: `host:port`. */
   readonly clusterAddress: string;
+  /** Returns the fastest recent round trip to a peer, if the network measures it. Only the status shows it. */
+  readonly roundTripMsTo?: (peer: NodeId) => number | undefined;
   readonly timings: ReplicaTimings;
   readonly tailLimits: LogTailLimits;
   /** Appended bytes after which the table is flushed and the WAL is trimmed. */

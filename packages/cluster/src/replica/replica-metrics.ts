@@ -13,6 +13,8 @@ import { ReadLeaseMetrics } from "./read-lease-metrics.ts";
 
 /** Upper bounds in milliseconds. */
 const TIME_BOUNDS = [0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 500, 1000];
+/** A response is to an earlier heartbeat if it comes sooner than this share of the fastest ping, less a millisecond. */
+const LEAST_TRIP_SHARE = 0.9;
 const COUNT_BOUNDS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
 
 export class ReplicaMetrics {
@@ -41,6 +43,7 @@ export class ReplicaMetrics {
   readonly #heartbeatsAtMs = new Map<NodeId, number>();
   readonly #roundTrips = new Map<NodeId, Histogram>();
   readonly #members: MemberMetrics;
+  #seenMembers: ClusterStatus["members"] = [];
   #leaderId = 0;
   #leaderTerm = 0;
 
@@ -135,6 +138,9 @@ export class ReplicaMetrics {
   received(from: NodeId, messages: readonly PeerMessage[], nowMs: number): void {
     const sentMs = this.#heartbeatsAtMs.get(from);
     if (sentMs === undefined || !messages.some(({ type }) => type === "MsgHeartbeatResp")) return;
+    // Between distant nodes, several heartbeats are under way.
+    const pingMs = this.#seenMembers.find(({ nodeId }) => nodeId === from)?.roundTripMs ?? 0;
+    if (nowMs - sentMs < LEAST_TRIP_SHARE * pingMs - 1) return;
     this.#heartbeatsAtMs.delete(from);
     let roundTrips = this.#roundTrips.get(from);
     if (roundTrips === undefined) {
@@ -174,6 +180,7 @@ export class ReplicaMetrics {
     this.#logTimeAhead.set(status.logTimeAheadMs / 1000);
     this.#active.set(leaderId === nodeId ? 1 : 0);
     this.#unsealed.set(members.find((member) => member.nodeId === nodeId)?.sealed === false ? 1 : 0);
+    this.#seenMembers = members;
     this.#members.look(status);
     this.#readLeases.look(status);
   }

@@ -7,6 +7,7 @@ import { PeerCodecError } from "./codec.ts";
 import { encodeFrame, FrameError, FrameReader } from "./frame.ts";
 import { Inbox } from "./inbox.ts";
 import type { PeerMessage } from "./message.ts";
+import { STAMP_BYTES } from "./round-trips.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 
 export interface InboundPeerContext {
@@ -30,9 +31,10 @@ export function readInboundPeer(socket: TLSSocket, from: NodeId, context: Inboun
     deliver: (senderWallMs, messages) => {
       if (!socket.destroyed) onMessages(from, senderWallMs, messages);
     },
-    onPing: () => {
+    onPing: (payload) => {
       // If a peer does not read the answers, they are dropped instead of filling this node's memory.
-      if (socket.writableLength === 0) socket.write(encodeFrame("pong", clock.wallMs(), new Uint8Array(0)));
+      if (socket.writableLength === 0)
+        socket.write(encodeFrame("pong", clock.wallMs(), payload.subarray(0, STAMP_BYTES)));
     },
   });
   const reader = new FrameReader((frame) => inbox.take(frame));

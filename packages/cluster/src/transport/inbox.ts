@@ -10,7 +10,8 @@ export interface InboxContext {
   readonly route: Route;
   /** Gets the messages of one frame and the sender's clock. */
   readonly deliver: (senderWallMs: number, messages: readonly PeerMessage[]) => void;
-  readonly onPing: () => void;
+  /** Gets the ping's payload, whose bytes belong to the socket. */
+  readonly onPing: (payload: Uint8Array) => void;
 }
 
 export class Inbox {
@@ -47,7 +48,7 @@ export class Inbox {
         this.#deliverLargeIfWhole(frame.wallMs);
         return;
       case "ping":
-        this.#context.onPing();
+        this.#context.onPing(frame.payload);
         return;
       case "hello":
       case "pong":

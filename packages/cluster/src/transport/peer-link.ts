@@ -13,6 +13,7 @@ import { encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts"
 import type { PeerMessage } from "./message.ts";
 import { Outbox, type OutboxLimits } from "./outbox.ts";
 import type { PeerLookup } from "./peer-lookup.ts";
+import { RoundTrips, stampOf } from "./round-trips.ts";
 import { ALPN, clientTlsOptions, peerNodeId, type TlsIdentity } from "./tls-identity.ts";
 import type { Peer } from "./transport.ts";
 
@@ -46,6 +47,7 @@ export interface PeerLinkContext {
 export class PeerLink {
   readonly peer: Peer;
   readonly #context: PeerLinkContext;
+  readonly #roundTrips = new RoundTrips();
   #socket: TLSSocket | undefined;
   #outbox: Outbox | undefined;
   #failures = 0;
@@ -59,6 +61,11 @@ export class PeerLink {
     this.peer = peer;
     this.#context = context;
     this.#dial();
+  }
+
+  /** The fastest recent round trip of a ping. It is undefined while the link is down, and until it is measured. */
+  get roundTripMs(): number | undefined {
+    return this.#isUp ? this.#roundTrips.fastestMs : undefined;
   }
 
   /** False if a message was dropped; all are while there is no connection. */
@@ -122,7 +129,7 @@ export class PeerLink {
     const outbox = new Outbox({ sink: socket, route, wallMs: () => clock.wallMs(), limits });
     this.#outbox = outbox;
     this.#unansweredPings = 0;
-    const reader = new FrameReader(({ kind }) => {
+    const reader = new FrameReader(({ kind, payload }) => {
       if (kind === "removed") {
         // The reason is known already, so the end of the connection need not be reported.
         outbox.close();
@@ -132,6 +139,7 @@ export class PeerLink {
       }
       if (kind !== "pong") throw new FrameError(`a frame of kind "${kind}" on a connection for sending`);
       this.#unansweredPings = 0;
+      this.#roundTrips.returned(payload, clock.monotonicMs());
       // Only an answer shows that the peer accepted the connection: in TLS 1.3 a server that rejects the client closes
       // the connection after the handshake.
       this.#failures = 0;
@@ -151,14 +159,14 @@ export class PeerLink {
     socket.on("drain", () => outbox.drained());
     const { clusterId } = identity;
     outbox.writeControl("hello", encodeHello({ clusterId, ...route, newestVersion: FRAME_VERSION }));
-    outbox.writeControl("ping", new Uint8Array(0));
+    outbox.writeControl("ping", stampOf(clock.monotonicMs()));
     this.#cancelTimer = timers.every(timing.pingIntervalMs, () => this.#ping(socket, outbox));
   }
 
   #ping(socket: TLSSocket, outbox: Outbox): void {
     if (this.#unansweredPings++ >= this.#context.timing.missedPongs)
       socket.destroy(new FrameError("the peer has stopped responding"));
-    else outbox.writeControl("ping", new Uint8Array(0));
+    else outbox.writeControl("ping", stampOf(this.#context.clock.monotonicMs()));
   }
 
   /** Logs each new reason once, not each attempt. */

@@ -56,6 +56,16 @@ describe("streams of messages", () => {
     expect(Math.abs((b.received[0]?.wallMs ?? 0) - Date.now())).toBeLessThan(60_000);
   });
 
+  it("measure the round trip to a peer while they are connected", async () => {
+    const a = await nodes.start(nodes.identity(A), {}, { timing: { pingIntervalMs: 5, missedPongs: 10_000 } });
+    const b = await nodes.start(nodes.identity(B));
+    acquaint([a, b]);
+    expect(a.transport.roundTripMsTo(B)).toBeUndefined();
+    await eventually(() => expect(a.transport.roundTripMsTo(B)).toBeGreaterThan(0));
+    await b.transport.close();
+    await eventually(() => expect(a.transport.roundTripMsTo(B)).toBeUndefined());
+  });
+
   it("let heartbeats overtake a large entry", async () => {
     const a = await nodes.start(nodes.identity(A));
     const b = await nodes.start(nodes.identity(B));

@@ -146,6 +146,11 @@ export class TlsPeerTransport implements PeerTransport {
     return this.#links.get(to)?.send(messages) ?? messages.length === 0;
   }
 
+  /** The fastest recent round trip to a peer. It is undefined without a connection, and until it is measured. */
+  roundTripMsTo(id: NodeId): number | undefined {
+    return this.#links.get(id)?.roundTripMs;
+  }
+
   disconnect(id: NodeId): void {
     this.#links.get(id)?.disconnect("closed by this node");
     this.#running?.control.forget(id);

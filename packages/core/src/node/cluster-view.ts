@@ -28,6 +28,10 @@ export interface ClusterMember {
   readonly sealed?: boolean;
   /** The wall time since which this node knows that the member is sealed. */
   readonly sealedSinceMs?: number;
+  /** The fastest recent round trip to the member; undefined for the node itself, and while it is not measured. */
+  readonly roundTripMs?: number | undefined;
+  /** The wall time since which that round trip is too long for this node's timing profile. */
+  readonly tooDistantSinceMs?: number | undefined;
 }
 
 /** How a member is doing, for the lists of members. */

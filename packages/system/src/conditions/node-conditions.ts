@@ -81,6 +81,18 @@ export const MEMBER_SEALED: ConditionKind = defineCondition({
   remedy: "Run `strongroom operator unseal` for each share, with the address of a sealed member.",
 });
 
+export const MEMBER_TOO_DISTANT: ConditionKind = defineCondition({
+  name: "member_too_distant",
+  severity: "warning",
+  scope: "node",
+  isPublic: true,
+  summary: "Round trips to other members take too long for the timing profile, so the next election may fail.",
+  remedy:
+    'Give all nodes the profile "far", which allows round trips of up to 1 s: set heartbeat_interval = "250ms" and ' +
+    'election_timeout = "1500ms" in their storage, and restart them one at a time. Up to 200 ms, the profile "default" is ' +
+    "enough. Beyond 1 s no profile fits: repair the network, or move the member.",
+});
+
 export const NO_FAILURE_TOLERANCE: ConditionKind = defineCondition({
   name: "no_failure_tolerance",
   severity: "critical",
@@ -93,6 +105,11 @@ export const NO_FAILURE_TOLERANCE: ConditionKind = defineCondition({
 const OFFLINE_MS = 5_000;
 /** A smaller cluster tolerates no failure by design. */
 const TOLERANT_VOTERS = 3;
+/** The timing profiles that a remedy can name, with the longest round trip of each. */
+const PROFILES = [
+  { name: "default", roundTripMs: 200 },
+  { name: "far", roundTripMs: 1_000 },
+] as const;
 const OF_CLUSTER_VIEW = [
   NO_LEADER,
   REMOVED,
@@ -100,6 +117,7 @@ const OF_CLUSTER_VIEW = [
   CLOCK_WRONG,
   MEMBER_OFFLINE,
   MEMBER_SEALED,
+  MEMBER_TOO_DISTANT,
   NO_FAILURE_TOLERANCE,
 ];
 
@@ -165,8 +183,17 @@ function memberStates({ contact, nodeId: self, members }: ClusterSummary, nowMs:
   return [
     { kind: MEMBER_OFFLINE, subjects: offline.map(silence) },
     { kind: MEMBER_SEALED, subjects: sealed.map((each) => ({ name: memberName(each), sinceMs: each.sealedSinceMs })) },
+    { kind: MEMBER_TOO_DISTANT, subjects: known.flatMap(excessDistance) },
     { kind: NO_FAILURE_TOLERANCE, subjects: isAtRisk ? lost.map(silence) : [] },
   ];
+}
+
+function excessDistance(member: ClusterMember): ConditionSubject[] {
+  const { roundTripMs, tooDistantSinceMs: sinceMs } = member;
+  if (roundTripMs === undefined || sinceMs === undefined) return [];
+  const profile = PROFILES.find((each) => roundTripMs <= each.roundTripMs);
+  const fitting = profile === undefined ? "no profile" : `the profile "${profile.name}"`;
+  return [{ name: memberName(member), detail: `${Math.ceil(roundTripMs)} ms, which ${fitting} allows`, sinceMs }];
 }
 
 function stateOf(kind: ConditionKind, isOpen: boolean, subject: Omit<ConditionSubject, "name">): ConditionState {

@@ -25,7 +25,8 @@ export function haStatusPath({ dependencies }: Pick<CoreServices, "dependencies"
     synopsis: "The nodes of the cluster.",
     description:
       "Every node returns the leader's view. hostname is the node's name. last_echo is when the leader last received anything from the " +
-      "node, or began to wait for it, and null for the leader itself. Members do not report their versions and clocks to each other, " +
+      "node, or began to wait for it, and null for the leader itself. echo_duration_ms is the fastest round trip of the leader's last " +
+      "ten pings to the node, and missing until that is measured. Members do not report their versions and clocks to each other, " +
       "so Vault's fields for these are missing.",
   });
 }
@@ -40,6 +41,7 @@ function nodeBody(
     cluster_address: member.clusterAddress === "" ? "" : `https://${member.clusterAddress}`,
     active_node: member.leader,
     last_echo: member.leader ? null : formatTimestamp(nowMs - member.lastContactMs),
+    ...(member.roundTripMs === undefined ? {} : { echo_duration_ms: Math.round(member.roundTripMs) }),
     ...memberProgress(member, commitIndex),
   };
 }

@@ -35,7 +35,7 @@ describe("the nodes", () => {
   it("are listed as the leader knows them, on every node", async () => {
     const [first] = node.cluster.summary.members;
     const follower = { ...first, nodeId: 2, name: "", leader: false, lastContactMs: 1_500, match: 4, sealed: true };
-    const members = [first, follower] as typeof node.cluster.summary.members;
+    const members = [first, { ...follower, roundTripMs: 60.4 }] as typeof node.cluster.summary.members;
     node.cluster.summary = { ...node.cluster.summary, members: [] };
     node.cluster.leaderStatus = async () => ({ ...node.cluster.summary, members });
     const wallMs = node.store.clock.wallMs();
@@ -57,6 +57,7 @@ describe("the nodes", () => {
           cluster_address: "https://127.0.0.1:8201",
           active_node: false,
           last_echo: formatTimestamp(wallMs - 1_500),
+          echo_duration_ms: 60,
           online: true,
           sealed: true,
           entries_behind: 3,

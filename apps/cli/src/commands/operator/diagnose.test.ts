@@ -131,6 +131,29 @@ describe("operator diagnose", () => {
     expect(await diagnose({ VAULT_TOKEN: "t" })).toEqual({ code: 0, wrong: [] });
   });
 
+  it.each([
+    { where: "between distant voters", named: true },
+    { where: "between five distant voters", voters: 5, named: true },
+    { where: "that are on already", enabled: true, named: false },
+    { where: "between near voters", echo: 9, named: false },
+    { where: "before the distance is measured", echo: null, named: false },
+    { where: "for a distant non-voter", voter: false, named: false },
+    { where: "that could not be renewed in time", voters: 5, echo: 200, named: false },
+  ])("names read leases $where: $named", async ({ voters = 3, echo = 60, enabled = false, voter = true, named }) => {
+    health({});
+    const names = Array.from({ length: voter ? voters : voters + 1 }, (_, i) => `node-${i}`);
+    const nodes = names.map((hostname, i) => ({ hostname, echo_duration_ms: i === 1 ? (echo ?? undefined) : 0 }));
+    const servers = names.map((node_id, i) => ({ node_id, voter: voter || i !== 1 }));
+    harness.routes = {
+      ...harness.routes,
+      "GET /v1/sys/ha-status": [200, { data: { nodes } }],
+      "GET /v1/sys/storage/raft/configuration": [200, { data: { config: { servers } } }],
+      "GET /v1/sys/storage/raft/read-leases": [200, { data: { enabled } }],
+    };
+    const { code, out } = await harness.run(["operator", "diagnose"], { environment: { VAULT_TOKEN: "t" } });
+    expect([code, out.includes("strongroom operator raft read-leases enable")]).toEqual([0, named]);
+  });
+
   it("shows the remedy below each problem", async () => {
     health({ sealed: true });
     const { out } = await harness.run(["operator", "diagnose"]);
