@@ -1,7 +1,7 @@
 /** Ranks the pages for a query, and picks the best section of each. A page need not have all words of a question. */
 import MiniSearch, { type SearchOptions, type SearchResult } from "minisearch";
 import type { Entry } from "./entry.ts";
-import { stem, termsOf, topicOf, wordsOf } from "./terms.ts";
+import { namesIn, stem, termsOf, topicOf, wordsOf } from "./terms.ts";
 
 export interface Hit {
   readonly entry: Entry;
@@ -13,10 +13,12 @@ export interface Hit {
 type Guide = Readonly<Record<"id" | "title" | "keywords" | "task" | "headings" | "text", string>>;
 
 const TASK_CHARACTERS = 400;
-const GUIDE_BOOST = { title: 1.2, keywords: 4, task: 0.8, headings: 0.8 };
+const GUIDE_BOOST = { title: 1.2, keywords: 6, task: 0.8, headings: 0.8 };
+/** A name in a question, such as Python or AWS, says more about the guide than the other words do. */
+const NAME_BOOST = 2;
 const SECTION_BOOST = { name: 3 };
 /** The best guide scores 1. A page of the reference passes it only with a section that the query names. */
-const SCORE = { bestSection: 0.3, namedSection: 0.9 };
+const SCORE = { bestSection: 0.2, namedSection: 0.9 };
 const BM25 = { k: 1.2, b: 0.5, d: 0.4 };
 const TYPOS_PER_LETTER = 0.2;
 
@@ -63,7 +65,9 @@ export class SearchIndex {
       filter: ({ id }) => withInternals || !this.#internals.has(id),
       bm25: BM25,
     };
-    const guides = relativeToBest(this.#guides.search(topic, { ...options, boost: GUIDE_BOOST }));
+    const names = namesIn(query);
+    const boostTerm = (term: string): number => (names.has(term) ? NAME_BOOST : 1);
+    const guides = relativeToBest(this.#guides.search(topic, { ...options, boost: GUIDE_BOOST, boostTerm }));
     const sections = relativeToBest(this.#sections.search(topic, { ...options, boost: SECTION_BOOST }));
     const guideScores = new Map(guides.map(({ id, score }) => [id, score]));
     const best = new Map<string, Hit & { readonly score: number }>();
@@ -83,9 +87,11 @@ function relativeToBest(results: readonly SearchResult[]): { id: string; terms: 
   return results.map(({ id, terms, score }) => ({ id, terms, score: score / (results[0]?.score ?? 1) }));
 }
 
+/** A page of the reference counts as a guide if it has keywords. */
 function guidesOf(entries: readonly Entry[]): Guide[] {
-  const sections = entries.filter(({ id }) => /^(?:start|guides)\//.test(id));
-  return [...Map.groupBy(sections, ({ id }) => pageOf(id))].map(([id, all]) => ({
+  const pages = [...Map.groupBy(entries, ({ id }) => pageOf(id))];
+  const guides = pages.filter(([id, [top]]) => /^(?:start|guides)\//.test(id) || top?.keywords !== undefined);
+  return guides.map(([id, all]) => ({
     id,
     title: all[0]?.title ?? "",
     keywords: all[0]?.keywords ?? "",
