@@ -8,6 +8,11 @@ export interface ListenerAddress {
 }
 
 export const DEFAULT_GRACE_MS = 5_000;
+/**
+ * The connections that the kernel may keep until the worker accepts them. Linux lowers this to `net.core.somaxconn`. It
+ * drops further attempts, and their clients repeat them after a second or more.
+ */
+const BACKLOG = 65_535;
 
 export class Listener {
   readonly #server: Server;
@@ -39,7 +44,7 @@ export class Listener {
     });
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen({ host, port, reusePort }, () => {
+      server.listen({ host, port, reusePort, backlog: BACKLOG }, () => {
         server.removeListener("error", reject);
         resolve();
       });
