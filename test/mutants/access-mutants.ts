@@ -236,6 +236,7 @@ const BATCH_AND_STREAM_MUTANTS = [
       "an idle stream outlives its token",
       "      if (!this.#isChecking) void this.#authorizeAll();\n",
     ],
+    ["idle-stream-never-expires", "an idle stream outlives the end of its token", " && nowMs < open.basis.endMs"],
   ]),
 ];
 

@@ -277,6 +277,7 @@ export class Core {
     auditTable.onInvalidation(event);
     this.#services.clusterVersion.onInvalidation(event);
     this.#services.feed.onInvalidation(event);
+    this.#services.streams.onInvalidation(event);
   }
 
   async #idle(graceMs: number): Promise<void> {

@@ -46,7 +46,8 @@ interface ChangeFeedParts {
   readonly metrics: Metrics;
 }
 
-const BOOKMARK_MS = 5_000;
+/** Clients are promised a message every 10 s. With the tick of the tail, an idle stream gets a bookmark every 9 s. */
+const BOOKMARK_MS = 8_500;
 /** The charge for delivering a change. A write with thousands of subscribers must not block the worker. */
 const DELIVERY_MS = 1 / 64;
 const RENEWAL_DEADLINE_MS = 10_000;
@@ -62,6 +63,7 @@ export class ChangeFeed {
   #tail: FeedTail | undefined;
   #subscribers = 0;
   #changedIndex = 0;
+  #clusterVersion = 1;
 
   constructor(parts: ChangeFeedParts) {
     this.#parts = parts;
@@ -91,6 +93,12 @@ export class ChangeFeed {
     return from(asked, { type: "bookmark", revision: after });
   }
 
+  /** True if the cluster has reached this version. That only rises, so a fleet's watches do not each ask the replica. */
+  async hasVersion(version: number): Promise<boolean> {
+    if (this.#clusterVersion < version) this.#clusterVersion = (await this.#parts.cluster.status()).clusterVersion ?? 1;
+    return this.#clusterVersion >= version;
+  }
+
   onInvalidation(event: Invalidation): void {
     this.#changedIndex = event.index;
   }
@@ -100,13 +108,13 @@ export class ChangeFeed {
     const { subject } = subscription;
     const { revisions } = start;
     let { position, renewAtMs } = start;
-    let bookmarkMs = store.clock.monotonicMs();
+    let bookmarkMs = store.clock.monotonicMs() + BOOKMARK_MS;
     const tail = this.#join();
     signal.addEventListener("abort", () => tail.wake(subscription));
     try {
       yield start.first;
       while (!signal.aborted) {
-        const page = await tail.next(subscription, position);
+        const page = await tail.next(subscription, position, bookmarkMs);
         await this.#parts.budgets.turns.take(subscription.account, (page?.changes.length ?? 0) * DELIVERY_MS);
         signal.throwIfAborted();
         if (page === undefined || !this.#isRecorded(subject, position)) {
@@ -118,8 +126,8 @@ export class ChangeFeed {
         for (const change of page.changes)
           yield { type: "change", revision: revisions.format(change.position), change };
         if (page.through > position) position = page.through;
-        if (store.clock.monotonicMs() - bookmarkMs < BOOKMARK_MS) continue;
-        bookmarkMs = store.clock.monotonicMs();
+        if (store.clock.monotonicMs() < bookmarkMs) continue;
+        bookmarkMs = store.clock.monotonicMs() + BOOKMARK_MS;
         yield { type: "bookmark", revision: revisions.format(position) };
         if (store.logTimeMs() >= renewAtMs) renewAtMs = await this.#renew(subject);
       }
@@ -164,9 +172,8 @@ export class ChangeFeed {
   }
 
   async #keep(subject: string): Promise<number> {
-    const { store, cluster } = this.#parts;
-    const { clusterVersion = 1 } = await cluster.status();
-    if (clusterVersion < CHANGE_FEED) {
+    const { store } = this.#parts;
+    if (!(await this.hasVersion(CHANGE_FEED))) {
       const message =
         "a member of the cluster runs an older version that does not record changes: upgrade all members first";
       throw new LogicalError("invalid_request", message);

@@ -15,12 +15,13 @@ export interface Subscriber {
 
 interface Waiter {
   readonly after: Position;
+  readonly untilMs: number;
   readonly resolve: (page: FeedPage) => void;
 }
 
 const RECENT_CHANGES = 2048;
-/** The longest wait for a page. */
-const IDLE_MS = 3_000;
+/** A wait for a page ends at most this long after its time. */
+const TICK_MS = 1_000;
 /** A snapshot shows a change slightly later than its invalidation arrives. */
 const SNAPSHOT_WAIT_MS = 1;
 
@@ -52,17 +53,17 @@ export class FeedTail {
     this.#wanted = endOfEntry(changedIndex);
     this.#cancels = [
       store.onInvalidation((event) => this.#notice(event), "awaited"),
-      store.timers.every(IDLE_MS, () => this.#wakeAll()),
+      store.timers.every(TICK_MS, () => this.#wakeUntil(store.clock.monotonicMs())),
     ];
     void this.#catchUp();
   }
 
   /**
-   * The subscriber's next changes, or an empty page after some seconds without any. Undefined if changes after `after`
-   * were deleted.
+   * The subscriber's next changes, or an empty page soon after the monotonic time `untilMs`. Undefined if changes after
+   * `after` were deleted.
    */
-  async next(subscriber: Subscriber, after: Position): Promise<FeedPage | undefined> {
-    if (after >= this.#end) return new Promise((resolve) => this.#waiters.set(subscriber, { after, resolve }));
+  async next(subscriber: Subscriber, after: Position, untilMs: number): Promise<FeedPage | undefined> {
+    if (after >= this.#end) return new Promise((resolve) => this.#waiters.set(subscriber, { after, untilMs, resolve }));
     const page = after < this.#start ? await this.#read(after) : this.#recall(after);
     return page && { changes: page.changes.filter(subscriber.selects), through: page.through };
   }
@@ -114,14 +115,14 @@ export class FeedTail {
   }
 
   #skipTo(position: Position): void {
-    this.#wakeAll();
+    this.#wakeUntil(Number.POSITIVE_INFINITY);
     this.#recent = [];
     this.#start = position;
     this.#end = position;
   }
 
-  #wakeAll(): void {
-    for (const subscriber of this.#waiters.keys()) this.wake(subscriber);
+  #wakeUntil(nowMs: number): void {
+    for (const [subscriber, { untilMs }] of this.#waiters) if (untilMs <= nowMs) this.wake(subscriber);
   }
 
   #answer(subscriber: Subscriber, changes: readonly FeedChange[]): void {

@@ -7,6 +7,7 @@ import { canonicalPolicyName } from "@strongroom/logical";
 import { NO_IDENTITY, parseTemplate, ROOT_POLICY, renderTemplate } from "@strongroom/policy";
 import { equalBytes } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Row, type Transaction } from "@strongroom/storage";
+import { noteEnd } from "../common/access-end.ts";
 import { Epochs, groupsEpoch, type Stamp } from "../common/epochs.ts";
 import { enclosingOwner, inNamespace, namespaceOf, type Owned } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
@@ -69,7 +70,10 @@ export class Identities {
   ofToken(tx: Transaction, token: Owned & { readonly entityId: string }, even?: "disabled"): Identity | undefined {
     const home = enclosingOwner(namespaceOf(tx), token);
     if (home === undefined || home.closing) return undefined;
-    return token.entityId === "" ? EMPTY_IDENTITY : inNamespace(tx, home, () => this.of(tx, token.entityId, even));
+    if (token.entityId === "") return EMPTY_IDENTITY;
+    const identity = inNamespace(tx, home, () => this.of(tx, token.entityId, even));
+    noteEnd(tx, identity?.endMs);
+    return identity;
   }
 
   onInvalidation(event: Invalidation): void {

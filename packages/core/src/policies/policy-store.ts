@@ -20,6 +20,7 @@ import {
 } from "@strongroom/policy";
 import { fromHex, fromUtf8, toHex, utf8 } from "@strongroom/runtime";
 import type { Invalidation, Transaction } from "@strongroom/storage";
+import { noteEnd } from "../common/access-end.ts";
 import {
   type Epoch,
   Epochs,
@@ -172,6 +173,7 @@ export class PolicyStore {
     ) {
       set = inNamespace(tx, home, () => this.#load(tx, setKey, names));
     }
+    noteEnd(tx, set.untilMs);
     const prefix = namespaceOf(tx).path.slice(home.path.length);
     if (mode === "write") this.#guard(tx, set, home);
     const values = set.selectors.map((selector) => selector.resolve(identity) ?? null);

@@ -1,17 +1,18 @@
 /**
  * The open streams of a worker. A stream outlives the request that authorized it, so its token and policies are checked
- * again before each message and once a second. These checks read this node's own state, which a read index each second
- * proves to be recent.
+ * again before each message, and within a second after something has changed or ended that the last check rested on. These
+ * checks read this node's own state, which a read index each second proves to be recent.
  */
 import { type Barrier, SealedError } from "@strongroom/barrier";
 import { type JobMemory, LogicalError, type LogicalResponse } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import { type Cancel, type Gauge, type Metrics, present } from "@strongroom/runtime";
-import { type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
+import { type Invalidation, type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
 import type { Budgets } from "../budgets/budgets.ts";
 import { jsonBytes } from "../budgets/json-bytes.ts";
 import { type Account, Hold } from "../budgets/pool.ts";
 import { SLICE_MS, UPKEEP } from "../budgets/turns.ts";
+import { onEnd } from "../common/access-end.ts";
 import { enterNamespace } from "../common/namespace.ts";
 import { readLocally } from "../common/read-locally.ts";
 import { NamespaceNotFoundError, requireAvailable } from "../namespaces/errors.ts";
@@ -20,6 +21,7 @@ import type { PolicyStore } from "../policies/policy-store.ts";
 import { ClosingError } from "../request/errors.ts";
 import { type CoreRequest, namespacePrefix } from "../request/request.ts";
 import type { Authenticator, Bearer } from "../token/authenticator.ts";
+import { AccessBasis, RecentWrites } from "./access-basis.ts";
 import { type LiveMessage, LiveStream } from "./live-stream.ts";
 import { openStreamsGauge } from "./stream-metrics.ts";
 
@@ -38,13 +40,18 @@ interface StreamOptions {
   readonly account: Account;
   /** The number of streams that it counts as (default 1). */
   readonly weight?: number;
-  /** Throws the error that ends the stream. */
+  /** Throws the error that ends the stream. It decides by what it reads through `WithAccess`. */
   readonly authorize: () => unknown;
   /** Produces the messages, and ends soon after `signal` is aborted. */
   readonly source: (signal: AbortSignal, budget: StreamBudget) => AsyncIterable<LiveMessage>;
   readonly contentType?: string;
   /** The stream stays open while this node has no leader. */
   readonly outlivesLeader?: true;
+}
+
+interface OpenStream {
+  readonly options: StreamOptions;
+  basis: AccessBasis;
 }
 
 interface OpenStreamsParts {
@@ -67,7 +74,10 @@ const STREAM_CHECK_MS = 0.015;
 export class OpenStreams {
   readonly #parts: OpenStreamsParts;
   readonly #gauge: Gauge;
-  readonly #open = new Map<LiveStream, StreamOptions>();
+  readonly #open = new Map<LiveStream, OpenStream>();
+  readonly #writes = new RecentWrites();
+  /** Set during a check whose basis is kept. */
+  #recording: AccessBasis | undefined;
   #stopChecking: Cancel | undefined;
   #confirmedMs = 0;
   #isChecking = false;
@@ -89,7 +99,7 @@ export class OpenStreams {
     const { remoteAddress } = request;
     return (decide) => {
       if (barrier.sealed) throw new SealedError();
-      return readLocally(store, (tx) => {
+      return this.#read((tx) => {
         const namespace = namespaces.tree(tx, "read").at(namespacePrefix(request));
         if (namespace === undefined || namespace.closing) throw new NamespaceNotFoundError();
         requireAvailable(namespace);
@@ -109,6 +119,11 @@ export class OpenStreams {
     this.#parts.budgets.streams.require(options.account, options.weight ?? 1);
     const body: LiveStream = new LiveStream(() => this.#deliver(body, options));
     return { kind: "stream", contentType: options.contentType ?? "application/x-ndjson", body };
+  }
+
+  onInvalidation(event: Invalidation): void {
+    // Without streams nothing would drop the rows again.
+    this.#writes.add(this.#open.size > 0 ? event : { type: "all", index: event.index });
   }
 
   /** Ends all streams, and later ones at once. */
@@ -136,8 +151,8 @@ export class OpenStreams {
       pause: () => turns.wait(account, () => turns.spend(account, SLICE_MS)),
     };
     slot.draw(weight);
-    this.#add(stream, options);
     try {
+      this.#add(stream, options);
       for await (const message of options.source(signal, budget)) {
         const bytes = jsonBytes(message);
         if (bytes > SMALL_MESSAGE_BYTES) unsent.draw(bytes);
@@ -158,7 +173,7 @@ export class OpenStreams {
 
   #add(stream: LiveStream, options: StreamOptions): void {
     const { clock, timers } = this.#parts.store;
-    this.#open.set(stream, options);
+    this.#open.set(stream, { options, basis: this.#authorize(options) });
     this.#gauge.set(this.#open.size);
     stream.signal.addEventListener("abort", () => this.#remove(stream));
     // The request itself had a read index.
@@ -178,18 +193,47 @@ export class OpenStreams {
   }
 
   async #authorizeAll(): Promise<void> {
+    const { store, barrier } = this.#parts;
+    const [index, nowMs] = [readLocally(store, (tx) => tx.appliedIndex), store.logTimeMs()];
     this.#isChecking = true;
-    for (const [stream, { authorize }] of this.#open) {
+    for (const [stream, open] of this.#open) {
+      if (!barrier.sealed && nowMs < open.basis.endMs && !this.#writes.outdate(open.basis)) continue;
       // On the account of a busy tenant, the checks would delay the end of every other stream.
       const turn = this.#parts.budgets.turns.take(UPKEEP, STREAM_CHECK_MS);
       if (turn !== undefined) await turn;
       try {
-        authorize();
+        open.basis = this.#authorize(open.options);
       } catch (error) {
         stream.end(error);
       }
     }
+    this.#writes.forget(index);
     this.#isChecking = false;
+  }
+
+  /** Throws the error that ends the stream. */
+  #authorize({ authorize }: StreamOptions): AccessBasis {
+    const basis = new AccessBasis();
+    this.#recording = basis;
+    try {
+      authorize();
+      return basis;
+    } finally {
+      this.#recording = undefined;
+    }
+  }
+
+  #read<T>(read: (tx: Transaction) => T): T {
+    const basis = this.#recording;
+    if (basis === undefined) return readLocally(this.#parts.store, read);
+    const recorded = (tx: Transaction): T => {
+      basis.index = tx.appliedIndex;
+      onEnd(tx, (endMs) => {
+        basis.endMs = Math.min(basis.endMs, endMs);
+      });
+      return read(tx);
+    };
+    return readLocally(this.#parts.store, recorded, basis);
   }
 
   /** A node without a leader learns neither of changes nor of revoked tokens. */
@@ -205,7 +249,7 @@ export class OpenStreams {
     } catch (cause) {
       if (store.clock.monotonicMs() - this.#confirmedMs < unconfirmedMs) return;
       const error = new UnavailableError("this node has no contact with a leader; connect to another node", { cause });
-      for (const [stream, { outlivesLeader }] of this.#open) if (outlivesLeader !== true) stream.end(error);
+      for (const [stream, { options }] of this.#open) if (options.outlivesLeader !== true) stream.end(error);
     }
   }
 }

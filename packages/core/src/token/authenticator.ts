@@ -5,6 +5,7 @@
 import { beforeCutOver, type Caller } from "@strongroom/logical";
 import { Networks, present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import { noteEnd } from "../common/access-end.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
 import type { Mounts } from "../mounts/mounts.ts";
@@ -100,6 +101,7 @@ export class Authenticator {
       return entry?.isLoggedOut ? undefined : entry;
     }
     if (hasExpired(batch, nowMs)) return undefined;
+    noteEnd(tx, batch.expireTimeMs);
     if (this.#tokens.isPastBound(tx, batch, nowMs)) return undefined;
     if (this.#cutoffs.endsBatch(tx, batch)) return undefined;
     const { parentHash } = batch;

@@ -6,6 +6,7 @@
 import { accessorRowKey, type Barrier, tokenRowKey } from "@strongroom/barrier";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { type Invalidation, KEY_KIND, mapKey, type Revision, type Row, type Transaction } from "@strongroom/storage";
+import { noteEnd } from "../common/access-end.ts";
 import { stateOfMove } from "../common/move-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
@@ -70,13 +71,17 @@ export class TokenStore {
   live(tx: Transaction, hash: Uint8Array, mode: Mode, nowMs: number, known?: EndedAncestors): TokenEntry | undefined {
     const entry = this.lookup(tx, hash, mode);
     if (entry === undefined || entry.closing || hasExpired(entry, nowMs)) return undefined;
+    noteEnd(tx, entry.expireTimeMs);
     if (this.isPastBound(tx, entry, nowMs)) return undefined;
     return this.#endedWithAncestor(tx, entry, mode, nowMs, known) ? undefined : entry;
   }
 
   /** True if a membership has ended that the token, or one of its creators, has needed. Guarded. */
   isPastBound(tx: Transaction, { origin }: TokenEntry, nowMs: number): boolean {
-    return origin?.bounds !== undefined && nowMs >= (this.#bounds?.endOf(tx, origin.bounds) ?? 0);
+    if (origin?.bounds === undefined) return false;
+    const endMs = this.#bounds?.endOf(tx, origin.bounds) ?? 0;
+    noteEnd(tx, endMs);
+    return nowMs >= endMs;
   }
 
   /** True if a move has brought the token, and the old server still counts its uses. Guarded. */
@@ -155,6 +160,7 @@ export class TokenStore {
       // A renewal moves the expiry without a write to the descendants' rows; a revocation marks these.
       if (mode === "write" && ancestor.expireTimeMs !== 0) this.lookup(tx, hash, "write");
       if (hasExpired(ancestor, nowMs)) return true;
+      noteEnd(tx, ancestor.expireTimeMs);
       return hasEnded(ancestor.parentHash, distance + 1);
     };
     return hasEnded(entry.parentHash, 1);

@@ -1,8 +1,9 @@
+import { WatchedPath } from "@strongroom/core/streams";
 import { UnavailableError } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
 import { type StreamClient, StreamWorld } from "../testing/stream-world.ts";
-import { authOf } from "../testing/test-node.ts";
+import { authOf, bodyOf } from "../testing/test-node.ts";
 
 let world: StreamWorld;
 beforeEach(async () => {
@@ -159,6 +160,95 @@ describe("a stream whose client reads nothing", () => {
     expect(await endsAfter(1, () => world.time.jumpWall(60_000))).toEqual(all(DENIED.code));
     expect(await endsAfter(1, () => world.allow({ other: ["read"] }))).toEqual(all(DENIED.code));
     expect(world.node.logs.listeners.size).toBe(0);
+  });
+
+  describe("ends within a second, and no sooner, after", () => {
+    const READER = 'path "secret/*" { capabilities = ["read"] } path "auth/token/create" { capabilities = ["update"] }';
+    const create = async (path: string, body: object, token = world.node.rootToken) =>
+      authOf(await world.node.call("update", `auth/token/${path}`, { body, token }));
+    /** Returns a token whose only access comes from a group, and the path of its membership. */
+    async function member(settings: object) {
+      await world.write("auth/token/roles/r", { allowed_entity_aliases: "app" });
+      const { token, entityId } = await create("create/r", { policies: ["default"], entity_alias: "app" });
+      const body = { name: "g", policies: ["client"] };
+      const { id } = bodyOf(await world.node.call("update", "identity/group", { body })) as { id: string };
+      const membership = `identity/membership/${id}/${entityId}`;
+      await world.write(membership, settings);
+      return { token, entityId, membership };
+    }
+    const child = async (parent: string, body: object = {}) => (await create("create", body, parent)).token;
+    const wait = () => world.time.jumpWall(60_000);
+
+    beforeEach(async () => {
+      await setClusterVersion(world.node, 10);
+      await world.write("sys/policies/acl/client", { policy: READER });
+    });
+
+    it.each<[string, () => Promise<[token: string, fault: () => unknown]>]>([
+      ["its batch token expires", async () => [await world.token({ type: "batch", ttl: "1m" }), wait]],
+      ["the parent of its token expires", async () => [await child(await world.token({ ttl: "1m" })), wait]],
+      ["its membership ends", async () => [(await member({ ttl: "1m" })).token, wait]],
+      [
+        "the membership of its token's creator ends",
+        async () => {
+          const { token, membership } = await member({ ttl: "2h" });
+          await world.write("sys/policies/acl/client", { policy: READER.replace('"update"', '"update", "sudo"') });
+          const orphan = await child(token, { policies: ["client"], no_parent: true, ttl: "1h" });
+          await world.write(membership, { ttl: "1m" });
+          return [orphan, wait];
+        },
+      ],
+      [
+        "its policy expires",
+        async () => {
+          await world.write("sys/policies/acl/client", { policy: READER, ttl: "1m" });
+          return [await world.token(), wait];
+        },
+      ],
+      [
+        "the parent of its batch token is revoked",
+        async () => {
+          const token = await world.token();
+          return [await child(token, { type: "batch" }), () => world.write("auth/token/revoke", { token })];
+        },
+      ],
+      [
+        "its membership is removed",
+        async () => {
+          const { token, membership } = await member({ ttl: "1h" });
+          return [token, () => world.node.call("delete", membership)];
+        },
+      ],
+      [
+        "its entity is disabled",
+        async () => {
+          const { token, entityId } = await member({ ttl: "1h" });
+          return [token, () => world.write(`identity/entity/id/${entityId}`, { disabled: true })];
+        },
+      ],
+    ])("%s", async (_, prepare) => {
+      const [token, fault] = await prepare();
+      const client = await world.open("sys/watch/secret", token);
+      await client.next();
+      await world.pass(3);
+      expect(client.stream.signal.aborted).toBe(false);
+      await fault();
+      await world.pass(1);
+      expect(client.stream.signal.reason).toMatchObject(DENIED);
+    });
+  });
+
+  it("is not checked again after writes that do not concern it", async () => {
+    await world.allow({ "secret/*": ["read"] });
+    const client = await world.open("sys/watch/secret", await world.token());
+    await client.next();
+    await world.pass(1);
+    await world.put("a");
+    await world.write("auth/token/revoke", { token: await world.token() });
+    const checks = vi.spyOn(WatchedPath.prototype, "authorize");
+    await world.pass(5);
+    expect(checks).not.toHaveBeenCalled();
+    checks.mockRestore();
   });
 
   it("ends when its node is sealed", async () => {

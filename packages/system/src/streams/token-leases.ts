@@ -42,7 +42,8 @@ const LEASES_PER_TURN = 256;
 /** The memory for a known lease, and the time to read one. */
 const LEASE_BYTES = 512;
 const LEASE_MS = 0.02;
-const BOOKMARK_MS = 5_000;
+/** Clients are promised a message every 10 s. */
+const BOOKMARK_MS = 9_000;
 /** A snapshot shows a change slightly later than its invalidation arrives. */
 const SNAPSHOT_WAIT_MS = 1;
 

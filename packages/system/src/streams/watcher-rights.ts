@@ -43,9 +43,9 @@ export class WatcherRights {
     const [, after = subscription.after, earlier] = WITH_RIGHTS.exec(subscription.after) ?? [];
     this.#hasChanged ||= earlier !== undefined && earlier !== this.#digest;
     const events = await feed.subscribe({ ...subscription, after });
-    const { clusterVersion = 1 } = await dependencies.cluster.status();
+    const hasRights = await feed.hasVersion(RIGHTS_IN_REVISIONS);
     // An older member refuses a longer revision.
-    const suffix = (): string => (clusterVersion < RIGHTS_IN_REVISIONS ? "" : `-${this.#digest}`);
+    const suffix = (): string => (hasRights ? `-${this.#digest}` : "");
     const resyncs = resyncCounter(dependencies.metrics);
     return (signal) => this.#follow(events(signal), suffix, () => resyncs.add());
   }
