@@ -2,6 +2,7 @@ package strongroom
 
 import (
 	"context"
+	"slices"
 	"time"
 )
 
@@ -40,16 +41,27 @@ func (d *discovery) run(listed chan<- struct{}) {
 				return
 			}
 		}
-		settled = d.list()
-		settled = members.measure() && settled
+		if settled && members.rests() {
+			continue
+		}
+		// Trials would add to the load of a node that is too busy to answer.
+		if settled = d.list(); settled || !members.hasStream() {
+			settled = members.measure() && settled
+		}
 	}
 }
 
 // list reports whether there is nothing more to learn.
 func (d *discovery) list() bool {
 	members := &d.c.members
-	for _, n := range *members.usable.Load() {
-		h := members.probe(d.c.life, n)
+	// A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
+	nodes := slices.Clone(*members.usable.Load())
+	slices.SortStableFunc(nodes, func(a, b *member) int { return int(b.streams.Load() - a.streams.Load()) })
+	for _, n := range nodes {
+		h := members.probe(d.c.life, n, true)
+		if h == nil && n.streams.Load() > 0 {
+			return false
+		}
 		if !h.serves() || n.needsProof() {
 			continue
 		}

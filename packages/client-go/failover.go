@@ -67,6 +67,7 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 	if r, ok := call.request.(*pb.ExecuteRequest); ok && nodePath.MatchString(r.Path) {
 		nodes = &c.members.given
 	}
+	c.members.called.Store(true)
 	var last, doubt *Error
 	var sealed []*member
 	for tries := 1; ctx.Err() == nil; tries++ {
@@ -127,7 +128,7 @@ func (c *Client) limit(ctx context.Context, n *member, share time.Duration, hasO
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(share, func() {
-		for c.members.probe(ctx, n) != nil && sleep(ctx, share) {
+		for c.members.probe(ctx, n, false) != nil && sleep(ctx, share) {
 		}
 		cancel()
 	})

@@ -21,6 +21,8 @@ const (
 	// In a longer time without a response, another server could have taken a member's address.
 	proofLifetime = 10 * time.Second
 	unmeasured    = time.Duration(math.MaxInt64 / 2)
+	// The rounds of the discovery that a client leaves out after each one, while it only watches.
+	restingRounds = 9
 )
 
 // members are the nodes that a client can call: those that it was given, and those that it has learned. A learned
@@ -29,18 +31,21 @@ type members struct {
 	life     context.Context
 	settings *settings
 	failed   signal
+	called   atomic.Bool // A call was made since the last measurement.
 	// The nodes for a call, and the given ones among them. The first is preferred, and neither list is ever empty.
 	usable, given atomic.Pointer[[]*member]
 
 	mu        sync.Mutex
 	all       []*member
 	clusterID string // Empty until members are learned.
+	restsLeft int
 }
 
 type member struct {
 	*node
 	isGiven bool
 	proven  atomic.Pointer[time.Time] // Its last sign that it serves this cluster.
+	streams atomic.Int32              // Open or opening there. Each notices by itself if the node hangs.
 
 	// The mutex of members guards these.
 	distance time.Duration // The time of a round trip. It is unmeasured at first, and after a failure.
@@ -94,7 +99,30 @@ func (m *members) pick(ctx context.Context, nodes *atomic.Pointer[[]*member]) *m
 		if !n.needsProof() {
 			return n
 		}
-		m.probe(ctx, n)
+		m.probe(ctx, n, false)
+	}
+	return nil
+}
+
+// pickPatiently works like pick, but waits for the proof of a node as long as that answers knocks.
+func (m *members) pickPatiently(ctx context.Context) *member {
+	for ctx.Err() == nil {
+		n := (*m.usable.Load())[0]
+		if !n.needsProof() {
+			return n
+		}
+		n.streams.Add(1)
+		waiting, cancel := context.WithCancel(ctx)
+		stop := whileAlive(probeLimit, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
+		h := n.awaitHealth(waiting)
+		stop()
+		cancel()
+		n.streams.Add(-1)
+		if ctx.Err() == nil {
+			m.mu.Lock()
+			m.judge(n, h)
+			m.mu.Unlock()
+		}
 	}
 	return nil
 }
@@ -106,6 +134,12 @@ func (n *member) needsProof() bool {
 
 // leave prefers all other nodes to one that has failed.
 func (m *members) leave(n *member) {
+	m.leaveQuietly(n)
+	m.failed.fire()
+}
+
+// leaveQuietly starts no round of the discovery.
+func (m *members) leaveQuietly(n *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.demote(n)
@@ -115,16 +149,28 @@ func (m *members) leave(n *member) {
 func (m *members) demote(n *member) {
 	n.distance = unmeasured
 	n.proven.Store(nil)
+	m.restsLeft = 0
 	if i := slices.Index(m.all, n); i >= 0 {
 		m.all = append(slices.Delete(m.all, i, i+1), n)
 	}
 	m.publish()
-	m.failed.fire()
+}
+
+// judge sets a learned member aside unless it serves. It requires the mutex.
+func (m *members) judge(n *member, h *health) {
+	if h.serves() && h.ClusterID == m.clusterID {
+		n.proven.Store(new(time.Now()))
+	} else if m.clusterID != "" {
+		n.aside = !n.isGiven
+		m.demote(n)
+		m.failed.fire()
+	}
 }
 
 // probe returns the node's health, or nil if it does not respond. It sets a learned member aside unless that serves.
-// The context limits only the wait.
-func (m *members) probe(ctx context.Context, n *member) *health {
+// A routine probe does not judge the silence of a node with a stream, which may only be busy. The context limits only
+// the wait.
+func (m *members) probe(ctx context.Context, n *member, routine bool) *health {
 	m.mu.Lock()
 	p := n.probing
 	if p == nil {
@@ -135,11 +181,8 @@ func (m *members) probe(ctx context.Context, n *member) *health {
 			p.health = n.health()
 			m.mu.Lock()
 			defer m.mu.Unlock()
-			if n.probing = nil; p.health.serves() && p.health.ClusterID == m.clusterID {
-				n.proven.Store(new(time.Now()))
-			} else if m.clusterID != "" {
-				n.aside = !n.isGiven
-				m.demote(n)
+			if n.probing = nil; p.health != nil || !routine || n.streams.Load() == 0 {
+				m.judge(n, p.health)
 			}
 		}()
 	}
@@ -163,7 +206,9 @@ func (m *members) learnFrom(source *member, token string) (bool, error) {
 			}
 		}
 	}
-	if err := source.read("sys/members", token, &body); err != nil {
+	ctx, cancel := context.WithTimeout(m.life, probeLimit)
+	defer cancel()
+	if err := source.read(ctx, "sys/members", token, &body); err != nil {
 		return false, err
 	}
 	listed := map[string]bool{}
@@ -198,13 +243,36 @@ func (m *members) learnFrom(source *member, token string) (bool, error) {
 	return true, nil
 }
 
+func (m *members) hasStream() bool {
+	return slices.ContainsFunc(*m.usable.Load(), func(n *member) bool { return n.streams.Load() > 0 })
+}
+
+// onlyWatches reports whether the client has a stream, makes no calls, and depends on no learned member. It requires
+// the mutex.
+func (m *members) onlyWatches() bool {
+	return !m.called.Load() && m.hasStream() && len(*m.given.Load()) == len(m.all)
+}
+
+// rests reports whether a routine round of the discovery can be left out. A read of the health costs a node as much as
+// many bookmarks.
+func (m *members) rests() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.restsLeft--
+	return m.restsLeft >= 0 && m.onlyWatches()
+}
+
 // measure times the nodes that are new or have failed, and puts the nearest first. It reports whether all nodes serve.
 func (m *members) measure() bool {
 	m.mu.Lock()
 	due := slices.DeleteFunc(slices.Clone(m.all), func(n *member) bool { return n.distance != unmeasured })
 	clusterID, isAlone := m.clusterID, m.clusterID == "" || len(m.all) == 1
+	onlyWatches := m.onlyWatches()
+	m.called.Store(false)
+	m.restsLeft = restingRounds
 	m.mu.Unlock()
-	if isAlone {
+	// Each trial costs a handshake, and a client that only watches its given nodes would gain nothing.
+	if isAlone || onlyWatches {
 		return true
 	}
 	distances := make([]time.Duration, len(due))
@@ -253,17 +321,21 @@ func (m *members) distanceTo(address, clusterID string) time.Duration {
 }
 
 func (n *node) health() *health {
+	ctx, cancel := context.WithTimeout(n.life, probeLimit)
+	defer cancel()
+	return n.awaitHealth(ctx)
+}
+
+func (n *node) awaitHealth(ctx context.Context) *health {
 	var h health
-	if n.read("sys/health", "", &h) != nil {
+	if n.read(ctx, "sys/health", "", &h) != nil {
 		return nil
 	}
 	return &h
 }
 
 // read makes one attempt, and decodes the body of the response.
-func (n *node) read(path, token string, body any) error {
-	ctx, cancel := context.WithTimeout(n.life, probeLimit)
-	defer cancel()
+func (n *node) read(ctx context.Context, path, token string, body any) error {
 	request := &pb.ExecuteRequest{Operation: pb.Operation_OPERATION_READ, Path: path}
 	reply, err := pb.NewLogicalServiceClient(n.connection()).Execute(withHeaders(ctx, token, ""), request)
 	if err != nil {

@@ -24,13 +24,13 @@ type stream[T any] struct {
 func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 	c := s.c
 	for failures := 1; ; failures++ {
-		n := c.members.pick(ctx, &c.members.usable)
+		n := c.members.pickPatiently(ctx)
 		if n == nil {
 			return ctx.Err()
 		}
-		held := c.token.current.Load()
-		failure := s.read(withHeaders(ctx, held.value.text, c.namespace), n.node, func(message *T) bool {
-			failures = 1
+		held, wasOpen := c.token.current.Load(), false
+		failure := s.read(withHeaders(ctx, held.value.text, c.namespace), n, func(message *T) bool {
+			failures, wasOpen = 1, true
 			return yield(message)
 		})
 		if failure == nil {
@@ -38,7 +38,12 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 		}
 		s.onDisconnect(failure)
 		if failure.Address = n.address; failure.failsOver() && ctx.Err() == nil {
-			c.members.leave(n)
+			// A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
+			if wasOpen {
+				c.members.leaveQuietly(n)
+			} else {
+				c.members.leave(n)
+			}
 		}
 		switch err := c.recoverToken(ctx, held, failure); {
 		case ctx.Err() != nil:
@@ -55,10 +60,17 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 }
 
 // read passes on the messages of one connection, until that fails or falls silent.
-func (s stream[T]) read(ctx context.Context, n *node, yield func(*T) bool) *Error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	silence := time.AfterFunc(silenceLimit, cancel)
+func (s stream[T]) read(ctx context.Context, n *member, yield func(*T) bool) *Error {
+	n.streams.Add(1)
+	defer n.streams.Add(-1)
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	silent := &Error{Code: ErrUnavailable, Message: n.address + " sends no more messages"}
+	giveUp := func() { cancel(silent) }
+	isAlive := func(ctx context.Context) bool { return knock(ctx, n.address) || n.awaitHealth(ctx).serves() }
+	opened := whileAlive(silenceLimit, isAlive, giveUp)
+	defer opened()
+	silence := time.AfterFunc(longestWait, giveUp)
 	defer silence.Stop()
 	var trailer metadata.MD
 	messages, err := s.open(ctx, n.connection())
@@ -68,14 +80,15 @@ func (s stream[T]) read(ctx context.Context, n *node, yield func(*T) bool) *Erro
 			trailer = messages.Trailer()
 			break
 		}
+		opened()
 		silence.Stop() // The caller's time does not count as silence.
 		if !yield(message) {
 			return nil
 		}
 		silence.Reset(silenceLimit)
 	}
-	if !silence.Stop() || err == io.EOF {
-		return &Error{Code: ErrUnavailable, Message: n.address + " sends no more messages"}
+	if context.Cause(ctx) == error(silent) || err == io.EOF {
+		return silent
 	}
 	return n.failure(err, trailer, false)
 }

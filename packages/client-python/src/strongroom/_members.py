@@ -6,16 +6,18 @@ that lacks it.
 """
 
 import asyncio
+import contextlib
 import json
 import math
 import random
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Generator
 from typing import Any
 
 from ._errors import StrongroomError
 from ._keeper import Tasks, backoff, wait
 from ._node import Node
+from ._patience import LONGEST_SECONDS, while_alive
 from ._settings import Settings, is_loopback
 from .v1 import logical_pb2 as pb
 
@@ -25,6 +27,8 @@ _PROBE_SECONDS = 2
 #: In a longer time without a response, another server could have taken a member's address.
 _PROOF_SECONDS = 10
 _REFRESH_SECONDS = 60
+#: The rounds that a client leaves out after each one while it only watches. One costs as much as many bookmarks.
+_RESTS = 9
 
 
 class Member(Node):
@@ -39,18 +43,32 @@ class Member(Node):
         self.aside = False
         #: Whether it has its random place among the others.
         self.placed = False
+        #: The streams that are open or opening there. Each notices by itself if the node hangs.
+        self.streams = 0
         self.probing: asyncio.Task[Body | None] | None = None
 
     @property
     def needs_proof(self) -> bool:
         return not self.given and time.monotonic() - self.proven > _PROOF_SECONDS
 
-    async def read(self, path: str, token: str = "") -> Body | None:
+    @contextlib.contextmanager
+    def streaming(self) -> Generator[None]:
+        self.streams += 1
+        try:
+            yield
+        finally:
+            self.streams -= 1
+
+    async def is_alive(self) -> bool:
+        """Asks for a sign of life: the answer to a knock, or else a read of its health."""
+        return await self.knock() or _serves(await self.read("sys/health", seconds=LONGEST_SECONDS) or {})
+
+    async def read(self, path: str, token: str = "", *, seconds: float = _PROBE_SECONDS) -> Body | None:
         """Makes one attempt. Returns the body of the response, or None after a failure."""
         request = pb.ExecuteRequest(operation=pb.OPERATION_READ, path=path).SerializeToString()
         method, headers = "strongroom.v1.LogicalService/Execute", (("x-vault-token", token),)
         try:
-            reply = await self.call(method, request, headers, _PROBE_SECONDS, batchable=False)
+            reply = await self.call(method, request, headers, seconds, batchable=False)
             body = json.loads(pb.ExecuteResponse.FromString(reply).body)
         except (StrongroomError, ValueError):
             return None
@@ -62,6 +80,9 @@ class Members:
         self._settings, self._tasks = settings, tasks
         #: Set after the first attempt to read the list.
         self.listed = asyncio.Event()
+        #: Whether a call was made since the last measurement.
+        self.called = False
+        self._rests = 0
         self._failed = asyncio.Event()
         self._cluster_id = self._digest = ""
         self._behind_proxy = False
@@ -75,16 +96,31 @@ class Members:
             await self.probe(node)
         return node
 
-    def leave(self, node: Member) -> None:
-        """Prefers all other nodes to one that has failed."""
+    async def pick_patiently(self) -> Member:
+        """Works like `pick`, but waits for the proof of a node as long as that answers knocks."""
+        while (node := self.usable[0]).needs_proof:
+            health = None
+            with node.streaming(), contextlib.suppress(TimeoutError):
+                async with while_alive(_PROBE_SECONDS, node.knock):
+                    health = await node.read("sys/health", seconds=LONGEST_SECONDS)
+            self._judge(node, health)
+        return node
+
+    def leave(self, node: Member, *, quietly: bool = False) -> None:
+        """Prefers all other nodes to one that has failed. If it does so quietly, no round of the discovery starts."""
         node.distance, node.proven = math.inf, -math.inf
         self._arrange(sorted(self._all, key=lambda each: each is node))
-        self._failed.set()
+        self._rests = 0
+        if not quietly:
+            self._failed.set()
 
-    async def probe(self, node: Member) -> Body | None:
-        """Returns the node's health, or None if it does not respond. Sets a learned member aside unless it serves."""
+    async def probe(self, node: Member, *, routine: bool = False) -> Body | None:
+        """Returns the node's health, or None if it does not respond. Sets a learned member aside unless it serves.
+
+        A routine probe does not judge the silence of a node with a stream, which may only be busy.
+        """
         if node.probing is None or node.probing.done():
-            node.probing = self._tasks.start(self._probe(node))
+            node.probing = self._tasks.start(self._probe(node, routine))
         await asyncio.wait([probing := node.probing])
         return None if probing.cancelled() else probing.result()
 
@@ -100,8 +136,12 @@ class Members:
             await asyncio.sleep(backoff(rounds + 6, 10))
             pause = _REFRESH_SECONDS if settled else backoff(rounds + 6, _REFRESH_SECONDS)
             rounds = 1 if rounds and not await wait(self._failed, pause) and settled else rounds + 1
-            settled = await self._list(token)
-            settled = await self._measure() and settled
+            if settled and self._rests > 0 and self._only_watches():
+                self._rests -= 1
+                continue
+            # Trials would add to the load of a node that is too busy to answer.
+            if (settled := await self._list(token)) or not self._has_stream():
+                settled = await self._measure() and settled
 
     def close(self) -> None:
         for node in self._all:
@@ -112,22 +152,36 @@ class Members:
         #: The nodes for a call, and the given ones among them. The first is preferred, and neither list is ever empty.
         self.usable, self.given = [n for n in nodes if not n.aside], [n for n in nodes if n.given]
 
+    def _has_stream(self) -> bool:
+        return any(node.streams for node in self._all)
+
+    def _only_watches(self) -> bool:
+        """Returns whether the client has a stream, makes no calls, and depends on no learned member."""
+        return not self.called and self._has_stream() and len(self.given) == len(self._all)
+
     def _is_ours(self, health: Body | None) -> bool:
         return health is not None and _serves(health) and health.get("cluster_id") == self._cluster_id
 
-    async def _probe(self, node: Member) -> Body | None:
+    async def _probe(self, node: Member, routine: bool) -> Body | None:
         health = await node.read("sys/health")
+        if health is not None or not routine or not node.streams:
+            self._judge(node, health)
+        return health
+
+    def _judge(self, node: Member, health: Body | None) -> None:
         if self._is_ours(health):
             node.proven = time.monotonic()
         elif self._cluster_id:
             node.aside = not node.given
             self.leave(node)
-        return health
 
     async def _list(self, token: Callable[[], str]) -> bool:
         """Returns whether there is nothing more to learn."""
-        for node in self.usable:
-            health = await self.probe(node)
+        # A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
+        for node in sorted(self.usable, key=lambda each: -each.streams):
+            health = await self.probe(node, routine=True)
+            if health is None and node.streams:
+                return False
             if health is None or not _serves(health) or node.needs_proof:
                 continue
             if (digest := health.get("members_digest", self._digest)) == self._digest:
@@ -157,6 +211,11 @@ class Members:
         """Times the nodes that are new or have failed, and puts the nearest first. Returns whether all nodes serve."""
         if not self._cluster_id or len(self._all) == 1:
             return True
+        self._rests = _RESTS
+        # Each trial costs a handshake, and a client that only watches its given nodes would gain nothing.
+        if self._only_watches():
+            return True
+        self.called = False
         # Connections of their own keep no idle socket at each node.
         trials = {node: Member(node.address, self._settings) for node in self._all if node.distance == math.inf}
         try:

@@ -12,13 +12,14 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import AsyncGenerator, Callable, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Iterator
 from typing import Any
 
 import grpc
 
 from . import _forks
 from ._errors import StrongroomError, UnavailableError, no_response, refusal
+from ._patience import CONNECT_SECONDS, LONGEST_SECONDS, knock, while_alive
 from ._settings import Settings
 from .v1 import batch_pb2
 
@@ -34,7 +35,8 @@ _OPTIONS = {
     "grpc.max_receive_message_length": 64 << 20,
     "grpc.initial_reconnect_backoff_ms": 100,
     "grpc.max_reconnect_backoff_ms": 1000,
-    "grpc.min_reconnect_backoff_ms": 5000,  # In spite of its name, the time limit of a connection attempt.
+    # In spite of its name, the time limit of a connection attempt. Without signs of life, `Node` ends it much sooner.
+    "grpc.min_reconnect_backoff_ms": LONGEST_SECONDS * 1000,
     # Pings end the calls and watches of a node that hangs or has vanished.
     "grpc.keepalive_time_ms": 10_000,
     "grpc.keepalive_timeout_ms": 5000,
@@ -44,6 +46,8 @@ _OPTIONS = {
 _BROKEN = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "INTERNAL"}
 #: Only these texts show that gRPC had no connection for a call. After any other, the node may have received it.
 _NOT_SENT = ("failed to connect to all addresses", "errors resolving", "DNS resolution failed")
+_NO_CONNECTION = "it completes no handshake"
+_IDLE, _CONNECTING, _READY = range(3)
 
 #: A node sends a message at least every 10 s. Pings prove nothing, because a proxy answers them itself.
 _SILENCE_SECONDS = 20
@@ -69,6 +73,8 @@ class Node:
         self._retired: set[grpc.Channel] = set()
         self._batch: _Batch | None = None
         self._busy_until = 0.0
+        #: The start of the attempt to connect, or the node's last sign of life since. None while it is connected.
+        self._heard: float | None = None
         self._closed = False
 
     async def call(self, method: str, request: bytes, headers: Headers, timeout: float, *, batchable: bool) -> bytes:
@@ -78,6 +84,10 @@ class Node:
 
     async def _call(self, method: str, request: bytes, headers: Headers, timeout: float, batchable: bool) -> bytes:
         channel = self._current() or await self._connect(timeout)
+        if self._batch is None or not self._batch.has_room:
+            start = time.monotonic()
+            channel = await self._connected(channel, timeout)
+            timeout = max(0.001, timeout - (time.monotonic() - start))
         now = time.monotonic()
         busy, self._busy_until = now < self._busy_until, now + 0.1 if batchable else self._busy_until
         if busy and batchable and len(request) <= _BATCH_BYTES:
@@ -97,10 +107,23 @@ class Node:
             raise self._failure(call)
         return bytes(call.result())
 
-    async def stream(self, method: str, request: bytes, headers: Headers) -> AsyncGenerator[bytes]:
-        """Yields the messages of a stream that has no regular end."""
+    async def knock(self) -> bool:
+        """Returns whether the node answers that handshakes wait. That extends the time for the connection."""
+        if (busy := await knock(self.address)) and self._heard is not None:
+            self._heard = time.monotonic()
+        return busy
+
+    async def stream(
+        self, method: str, request: bytes, headers: Headers, is_alive: Callable[[], Awaitable[bool]]
+    ) -> AsyncGenerator[bytes]:
+        """Yields the messages of a stream that has no regular end. Signs of life extend the wait for the first."""
         async with _forks.Outside():
             channel = self._current() or await self._connect(self._settings.timeout)
+            try:
+                async with while_alive(CONNECT_SECONDS, self.knock):
+                    channel = await self._connected(channel, LONGEST_SECONDS)
+            except TimeoutError:
+                raise no_response(self.address, _NO_CONNECTION, sent=False) from None
             stub: Any = channel.unary_stream(f"/{method}")
             call = stub(request, metadata=headers)
         loop, room = asyncio.get_running_loop(), threading.Semaphore(64)
@@ -113,9 +136,13 @@ class Node:
 
         _read_in_thread(call, deliver)
         try:
-            while (message := await _next_of(messages)) is not None:
+            async with while_alive(_SILENCE_SECONDS, is_alive):
+                message = await messages.get()
+            while message is not None:
                 room.release()
                 yield message
+                async with asyncio.timeout(_SILENCE_SECONDS):
+                    message = await messages.get()
         except TimeoutError:
             raise no_response(self.address, "the stream is silent", sent=True) from None
         finally:
@@ -151,6 +178,28 @@ class Node:
         self._retired.discard(channel)
         channel.close()
 
+    async def _connected(self, channel: grpc.Channel, timeout: float) -> grpc.Channel:
+        """Waits until the channel is connected or refused. Replaces it first if its attempt has taken too long."""
+        start, state = time.monotonic(), _state_of(channel)
+        if state not in (_IDLE, _READY) and self._heard is not None and start - self._heard > CONNECT_SECONDS:
+            self._channel = self._batch = None
+            channel.close()
+            channel = await self._connect(timeout)
+            state = _state_of(channel)
+        if state == _IDLE or self._heard is None:
+            self._heard = start
+        while state in (_IDLE, _CONNECTING):
+            now = time.monotonic()
+            if now - start >= timeout or now - (self._heard or now) > CONNECT_SECONDS:
+                raise no_response(self.address, _NO_CONNECTION, sent=False)
+            await asyncio.sleep(min(0.1, max(0.001, (now - start) / 8)))
+            state = _state_of(channel)
+        if state is None:
+            raise no_response(self.address, "the connection was closed", sent=False)
+        if state == _READY:
+            self._heard = None
+        return channel
+
     async def _connect(self, timeout: float) -> grpc.Channel:
         settings = self._settings
         ca = settings.ca
@@ -160,6 +209,7 @@ class Node:
             raise UnavailableError("the client is closed")
         if self._channel is None:
             _forks.connected.add(self)
+            self._heard = None
             options: list[tuple[str, int | str]] = list(_OPTIONS.items())
             self._pair = settings.identity.current() if settings.identity else None
             if settings.insecure:
@@ -283,9 +333,15 @@ class _Batch:
             result.set_exception(no_response(self._address, reason, sent=True))
 
 
-async def _next_of(messages: asyncio.Queue[bytes | None]) -> bytes | None:
-    async with asyncio.timeout(_SILENCE_SECONDS):
-        return await messages.get()
+def _state_of(channel: grpc.Channel) -> int | None:
+    """Begins to connect an idle channel. Returns None for a closed one.
+
+    The public `subscribe` would start a thread that polls, and that fails if the channel is closed meanwhile.
+    """
+    try:
+        return int(channel._channel.check_connectivity_state(True))  # type: ignore[attr-defined]
+    except ValueError:
+        return None
 
 
 def _read_in_thread(stream: Iterator[bytes], deliver: Callable[[bytes | None], None]) -> None:

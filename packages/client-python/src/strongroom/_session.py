@@ -160,6 +160,7 @@ class Session:
         left = max(0.001, deadline - time.monotonic())
         share, members = max(1, left / 3), self.members
         given = isinstance(request, logical_pb2.ExecuteRequest) and bool(_NODE_PATH.match(request.path))
+        members.called = True
         last: StrongroomError | None = None
         doubt: StrongroomError | None = None
         sealed: set[Member] = set()

@@ -24,16 +24,17 @@ async def resume(
     while True:
         session.check_loop()
         node = held = None
+        was_open = False
         try:
             held = await session.token.replace(expired)
-            node = await session.members.pick()
-            stream = node.stream(
-                f"strongroom.v1.{method}", request.SerializeToString(), session.headers(held.value.text)
-            )
-            async with contextlib.aclosing(stream):
-                async for message in stream:
-                    failures = 0
-                    yield message
+            node = await session.members.pick_patiently()
+            headers = session.headers(held.value.text)
+            stream = node.stream(f"strongroom.v1.{method}", request.SerializeToString(), headers, node.is_alive)
+            with node.streaming():
+                async with contextlib.aclosing(stream):
+                    async for message in stream:
+                        failures, was_open = 0, True
+                        yield message
         except StrongroomError as error:
             on_disconnect(without_frames(error))
             if held is not None and session.needs_login(error):
@@ -41,7 +42,8 @@ async def resume(
             elif not error.retryable:
                 raise
             elif node is not None:
-                session.members.leave(node)
+                # A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
+                session.members.leave(node, quietly=was_open)
             if (failures := failures + 1) == 2 * len(session.members.usable):
                 log.warning("a watch of %s reaches no node, and keeps trying: %s", subject, error)
         session.check_usable()

@@ -3,6 +3,7 @@ import { backoffMs, sleep } from "@strongroom/runtime";
 import { CallError } from "../errors.ts";
 import type { StreamLimits } from "../transport/failover.ts";
 import { isRetryable } from "../transport/failure.ts";
+import { LONGEST_WAIT_MS } from "../transport/patience.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
 import type { TokenSession } from "./token-session.ts";
@@ -51,9 +52,10 @@ export async function* resume<Message>(
   async function* connect(): AsyncGenerator<Message, void> {
     const { token } = session;
     attemptMs = clock.monotonicMs();
-    const firstMs = Math.min(leftMs(), context.deadlineMs, SILENCE_MS);
+    const longestMs = Math.min(leftMs(), LONGEST_WAIT_MS);
+    const firstMs = Math.min(longestMs, context.deadlineMs, SILENCE_MS);
     try {
-      for await (const message of open({ token, signal, firstMs, silenceMs: SILENCE_MS, inBackground })) {
+      for await (const message of open({ token, signal, firstMs, longestMs, silenceMs: SILENCE_MS, inBackground })) {
         [failures, slowFailures, attemptMs] = [0, 0, undefined];
         giveUpMs = undefined;
         yield message;

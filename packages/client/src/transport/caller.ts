@@ -10,12 +10,13 @@ import {
 import { fromUtf8, type Timers } from "@strongroom/runtime";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
-import type { Channel, StreamMethod, UnaryMethod } from "./channel.ts";
+import type { Channel, StreamMethod, Try, UnaryMethod } from "./channel.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, type CallKind, Failover, type FailoverOptions, type StreamLimits } from "./failover.ts";
 import { readFailure } from "./failure.ts";
-import { type MemberAccess, Members, PROBE_MS } from "./members.ts";
+import { type MemberAccess, Members, PROBE_MS, serves } from "./members.ts";
 import { NODE_PATH } from "./node-paths.ts";
+import { LONGEST_WAIT_MS } from "./patience.ts";
 
 interface CallerOptions extends Pick<FailoverOptions<Channel>, "deadlineMs" | "retry"> {
   readonly addresses: readonly TargetAddress[];
@@ -81,12 +82,15 @@ export class Caller {
     method: StreamMethod<I, O>,
     request: MessageInitShape<I>,
     { token, ...limits }: StreamLimits & Sender,
-  ): AsyncGenerator<MessageShape<O>, never> {
+  ): AsyncGenerator<MessageShape<O>, void> {
     const timers = limits.inBackground ? this.#parts.backgroundTimers : this.#parts.timers;
-    return this.#failover.stream(
-      (channel) => channel.stream(method, request, { ...limits, metadata: this.#metadata({ token }), timers }),
-      limits.signal,
-    );
+    const open = (channel: Channel): AsyncGenerator<MessageShape<O>, never> => {
+      // A stream in the background has a connection of its own, about which the shared one proves nothing.
+      const isAlive = async (signal: AbortSignal): Promise<boolean> =>
+        (await channel.knock(signal)) || (!limits.inBackground && serves(await this.#awaitHealth(channel, signal)));
+      return channel.stream(method, request, { ...limits, metadata: this.#metadata({ token }), timers, isAlive });
+    };
+    return this.#failover.stream(open, limits, timers);
   }
 
   /** Running calls fail. Idempotent. */
@@ -102,17 +106,24 @@ export class Caller {
         return isPlain && !isLoopback(address.host) ? undefined : formatAddress(address);
       },
       open: (address) => open(parseAddress(address, 0)),
-      read: async (channel, path, token) => {
-        const metadata = this.#metadata({ token, nodeLocal: true });
-        const attempt = { metadata, batchable: false, timeoutMs: PROBE_MS, signal: undefined };
-        const { body } = await channel.unary(
-          LogicalService.method.execute,
-          { operation: Operation.READ, path },
-          attempt,
-        );
-        return JSON.parse(fromUtf8(body)) as JsonObject;
-      },
+      read: (channel, path, token) => this.#read(channel, path, { token, timeoutMs: PROBE_MS, signal: undefined }),
+      awaitHealth: (channel, signal) => this.#awaitHealth(channel, signal),
     };
+  }
+
+  async #awaitHealth(channel: Channel, signal: AbortSignal): Promise<JsonObject | undefined> {
+    if (signal.aborted) return undefined;
+    return this.#read(channel, "sys/health", { timeoutMs: LONGEST_WAIT_MS, signal }).catch(() => undefined);
+  }
+
+  async #read(
+    channel: Channel,
+    path: string,
+    { token, ...limits }: Pick<Sender, "token"> & Pick<Try, "timeoutMs" | "signal">,
+  ): Promise<JsonObject> {
+    const attempt = { ...limits, metadata: this.#metadata({ token, nodeLocal: true }), batchable: false };
+    const { body } = await channel.unary(LogicalService.method.execute, { operation: Operation.READ, path }, attempt);
+    return JSON.parse(fromUtf8(body)) as JsonObject;
   }
 
   /** Returns the same object as long as the token stays the same. */

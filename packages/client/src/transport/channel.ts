@@ -1,6 +1,7 @@
 /** One node's gRPC listener. grpc-js connects when the first call is made and again whenever the connection was lost. */
 import type { EventEmitter } from "node:events";
 import { type CallOptions, type ClientOptions, connectivityState, type Metadata, status } from "@grpc/grpc-js";
+import { knock } from "@strongroom/network/knock";
 import type { KeyPair } from "@strongroom/network/tls";
 import {
   create,
@@ -21,6 +22,7 @@ import { Batcher } from "./batcher.ts";
 import { type ChannelSecurity, channelSecurity, type Trust, unreferenced } from "./credentials.ts";
 import type { StreamLimits } from "./failover.ts";
 import type { TryError } from "./failure.ts";
+import { whileAlive } from "./patience.ts";
 import { onAbort } from "./signals.ts";
 import { tryError } from "./try-error.ts";
 
@@ -81,6 +83,13 @@ export interface ChannelParts {
   readonly backgroundTimers: Pick<Timers, "after">;
 }
 
+interface StreamTry extends StreamLimits {
+  readonly metadata: Metadata;
+  readonly timers: Pick<Timers, "after">;
+  /** Asks for a sign of life while the first message is awaited. */
+  readonly isAlive: (signal: AbortSignal) => Promise<boolean>;
+}
+
 interface Connection {
   readonly client: GrpcClient;
   readonly batcher: Batcher;
@@ -88,6 +97,7 @@ interface Connection {
 
 export class Channel {
   readonly address: string;
+  readonly #target: TargetAddress;
   readonly #securityFor: (keyPair: KeyPair | undefined) => ChannelSecurity;
   readonly #identity: Settings["identity"];
   readonly #parts: ChannelParts;
@@ -106,6 +116,7 @@ export class Channel {
     parts: ChannelParts,
   ) {
     this.address = formatAddress(address);
+    this.#target = address;
     this.#securityFor = (keyPair) => channelSecurity(trust, serverName ?? address.host, keyPair);
     this.#identity = identity;
     this.#keyPair = identity?.();
@@ -176,9 +187,9 @@ export class Channel {
   async *stream<I extends DescMessage, O extends DescMessage>(
     method: StreamMethod<I, O>,
     request: MessageInitShape<I>,
-    limits: StreamLimits & { metadata: Metadata; timers: Pick<Timers, "after"> },
+    limits: StreamTry,
   ): AsyncGenerator<MessageShape<O>, never> {
-    const { metadata, signal, firstMs, silenceMs, timers } = limits;
+    const { metadata, signal, firstMs, longestMs, silenceMs, timers, isAlive } = limits;
     const { path, requestSerialize, responseDeserialize } = methodDefinition(method);
     const message = create(method.input, request);
     const { client } = this.#connect();
@@ -195,7 +206,7 @@ export class Channel {
     const foreign = this.#watchContentType(call);
     const unlink = onAbort(signal, () => call.cancel());
     const timeOut = (): void => void call.destroy(tryError(status.DEADLINE_EXCEEDED, "the stream is silent", true));
-    let cancelTimer = timers.after(firstMs, timeOut);
+    let cancelTimer = whileAlive(timers, { limitMs: firstMs, longestMs, isAlive }, timeOut);
     try {
       for await (const response of call) {
         // The consumer's time does not count as silence.
@@ -214,6 +225,10 @@ export class Channel {
       call.cancel();
       own?.close();
     }
+  }
+
+  knock(signal: AbortSignal): Promise<boolean> {
+    return knock(this.#target, signal);
   }
 
   close(): void {

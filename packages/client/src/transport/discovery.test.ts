@@ -12,21 +12,30 @@ interface Node {
   state?: "down" | "hangs" | "sealed";
   cluster?: string;
   distanceMs?: number;
+  /** Its responses take this long, and it answers knocks meanwhile. */
+  busyMs?: number;
   /** A release without `sys/members`. */
   isOld?: boolean;
 }
 
 /** A client that was given the address `a`, and nodes on virtual time. */
-async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes), seed = 1 } = {}) {
+async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes), seed = 1, given = ["a"] } = {}) {
   const { context, pass } = virtualContext(seed);
-  const world = { listed, tokens: [] as string[], lists: 0 };
+  const world = { listed, tokens: [] as string[], lists: 0, reached: [] as string[] };
   const reach = async (address: string, limitMs: number): Promise<Node> => {
     const node = nodes[address] ?? { state: "down" };
+    world.reached.push(address);
+    if (node.busyMs) await sleep(context.timers, Math.min(node.busyMs, limitMs));
+    if (node.busyMs && node.busyMs > limitMs) throw new Error("unreachable");
     if (node.state === "hangs" || node.distanceMs) await sleep(context.timers, node.distanceMs ?? limitMs);
     if (node.state === "down" || node.state === "hangs") throw new Error("unreachable");
     return node;
   };
-  const open = (address: string): Endpoint => ({ address, close: () => {} });
+  const open = (address: string): Endpoint => ({
+    address,
+    close: () => {},
+    knock: async () => !!nodes[address]?.busyMs,
+  });
   const read = async ({ address }: Endpoint, _path: string, token?: string): Promise<JsonObject> => {
     const { state, cluster: cluster_id = "ours", isOld } = await reach(address, PROBE_MS);
     if (state === "sealed") return { sealed: true };
@@ -36,7 +45,12 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     world.lists++;
     return { data: { cluster_id, members: world.listed.map((name) => ({ name })) } };
   };
-  const members = new Members([open("a")], { access: { open, read, addressOf: ({ name }) => String(name) } }, context);
+  const awaitHealth = async ({ address }: Endpoint, signal: AbortSignal): Promise<JsonObject | undefined> => {
+    await sleep(context.timers, nodes[address]?.state === "hangs" ? 60_000 : (nodes[address]?.busyMs ?? 0), signal);
+    return signal.aborted ? undefined : { sealed: false, cluster_id: "ours" };
+  };
+  const access = { open, read, awaitHealth, addressOf: ({ name }: JsonObject) => String(name) };
+  const members = new Members(given.map(open), { access }, context);
   const readFailure = ({ message }: Error, address: string) => {
     const failure = { code: message, address, grpcStatus: 14 };
     return message === "sealed"
@@ -62,10 +76,68 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     for (await pass(0); result === undefined; ) await pass(250);
     return result;
   };
+  /** Yields the address of its node, and breaks when the next message is asked for. */
+  const watch = () =>
+    failover.stream(
+      async function* ({ address }) {
+        yield address;
+        throw new Error("unavailable");
+      },
+      { signal: context.closed, firstMs: 10_000, longestMs: 60_000, silenceMs: 20_000 },
+    );
   void discover(members, { ...context, token: () => "token" });
   await pass(0);
-  return Object.assign(world, { call, pass, order: () => members.usable.map(({ channel }) => channel.address) });
+  return Object.assign(world, { call, watch, pass, order: () => members.usable.map(({ channel }) => channel.address) });
 }
+
+describe("a client that watches", () => {
+  it("rarely asks its own node, and no other given one until it makes a call, even if its own is slow", async () => {
+    const nodes: Record<string, Node> = { a: {}, b: {}, c: {} };
+    const { watch, call, pass, order, reached } = await start(nodes, { given: ["a", "b", "c"] });
+    const { value: own } = await watch().next();
+    await pass(5000);
+    reached.length = 0;
+    Object.assign(nodes[String(own)] ?? {}, { busyMs: 3000 });
+    await pass(540_000);
+    expect(reached).toEqual([]);
+    await pass(160_000);
+    expect([[...new Set(reached)], order()[0]]).toEqual([[own], own]);
+    Object.assign(nodes[String(own)] ?? {}, { busyMs: 0 });
+    await call();
+    await pass(140_000);
+    expect(new Set(reached).size).toBe(3);
+  });
+
+  it("leaves the list to the next routine round when its open stream breaks", async () => {
+    const { watch, pass, reached } = await start({ a: {}, b: {} }, { given: ["a", "b"] });
+    const stream = watch();
+    await stream.next();
+    await pass(15_000);
+    reached.length = 0;
+    await expect(stream.next()).rejects.toThrow("unavailable");
+    await watch().next();
+    await pass(15_000);
+    expect(reached).toEqual([]);
+    await pass(45_000);
+    expect(reached).toHaveLength(1);
+  });
+
+  it.each<[string, Node, number, string]>([
+    ["waits for the proof of a learned member that is busy", { busyMs: 20_000 }, 20_000, "b"],
+    ["leaves a learned member that hangs after the time of a probe", { state: "hangs" }, PROBE_MS + 250, "c"],
+  ])("%s", async (_, b, afterMs, next) => {
+    const { watch, pass } = await start({ a: {}, b, c: {} });
+    const first = watch();
+    await first.next();
+    await expect(first.next()).rejects.toThrow("unavailable");
+    let reached: unknown;
+    void watch()
+      .next()
+      .then(({ value }) => (reached = value));
+    await pass(afterMs);
+    expect(reached).toBe(next);
+  });
+});
 
 describe("a client with one address", () => {
   it("goes on with the other members at once, but keeps a call about a node to the given one", async () => {

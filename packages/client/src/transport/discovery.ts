@@ -30,8 +30,10 @@ export async function discover<Channel extends Endpoint>(
 
   /** Returns true if there is nothing more to learn. */
   async function list(): Promise<boolean> {
-    for (const member of members.usable) {
-      const [health, token] = [await members.probe(member), parts.token()];
+    // A node with a stream needs no new connection. If it is slow, a fleet must not connect to the others as well.
+    for (const member of members.usable.toSorted((a, b) => b.streams - a.streams)) {
+      const [health, token] = [await members.probe(member, { isRoutine: true }), parts.token()];
+      if (health === undefined && member.streams > 0) return false;
       if (!serves(health) || members.needsProof(member)) continue;
       const current = health["members_digest"];
       if (current === undefined || current === digest) return true;
@@ -54,8 +56,10 @@ export async function discover<Channel extends Endpoint>(
       if (isSettled && !woken.signal.aborted) rounds = 0;
       woken.abort();
       if (closed.aborted) return;
+      if (isSettled && members.rests()) continue;
       const isListed = await list();
-      isSettled = (await members.measure()) && isListed;
+      // Trials would add to the load of a node that is too busy to answer.
+      isSettled = (isListed || !members.hasStream) && (await members.measure()) && isListed;
     }
   }
 

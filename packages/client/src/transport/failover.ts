@@ -43,6 +43,8 @@ export interface StreamLimits {
   readonly signal: AbortSignal;
   /** The longest wait for the first message. */
   readonly firstMs: number;
+  /** Replaces `firstMs` as long as the node gives signs of life, over gRPC. */
+  readonly longestMs: number;
   /** The longest wait for each further message. */
   readonly silenceMs: number;
   /** The stream does not keep the process running. */
@@ -89,6 +91,7 @@ export class Failover<Channel extends Endpoint> {
     const endMs = clock.monotonicMs() + deadlineMs;
     const shareMs = Math.max(TRY_MS_MIN, deadlineMs * TRY_SHARE);
     const tries = new Tries(kind);
+    members.hasCalled = true;
     for (;;) {
       if (this.#closed) throw new ClientOptionsError("this client is closed");
       const node = nodes()[0] as Member<Channel>;
@@ -136,21 +139,34 @@ export class Failover<Channel extends Endpoint> {
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next call goes to another node. */
   async *stream<T>(
     open: (channel: Channel) => AsyncGenerator<T, never>,
-    signal: AbortSignal,
-  ): AsyncGenerator<T, never> {
+    { signal, longestMs }: StreamLimits,
+    timers: Pick<Timers, "after"> = this.#parts.timers,
+  ): AsyncGenerator<T, void> {
     const { members, readFailure } = this.#options;
     const preferred = (): Member<Channel> => members.usable[0] as Member<Channel>;
-    while (members.needsProof(preferred())) await members.probe(preferred());
-    const node = preferred();
+    let node = preferred();
+    for (; members.needsProof(node) && !signal.aborted; node = preferred()) {
+      node.streams++;
+      await members.probePatiently(node, { timers, signal, longestMs });
+      node.streams--;
+    }
     const { channel } = node;
     throwIfAborted(channel.address, signal);
+    let wasOpen = false;
+    node.streams++;
     try {
-      return yield* open(channel);
+      for await (const message of open(channel)) {
+        wasOpen = true;
+        yield message;
+      }
     } catch (thrown) {
       throwIfAborted(channel.address, signal);
       const { error } = readFailure(asError(thrown), channel.address);
-      if (error.retryable) members.leave(node);
+      // A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
+      if (error.retryable) members.leave(node, { isQuiet: wasOpen });
       throw error;
+    } finally {
+      node.streams--;
     }
   }
 

@@ -163,9 +163,9 @@ export class HttpCaller {
   }
 
   /** Streams from one node. Throws a `CallError`; after a temporary one, the next request goes to another node. */
-  stream(request: ApiRequest, limits: StreamLimits): AsyncGenerator<JsonObject, never> {
+  stream(request: ApiRequest, limits: StreamLimits): AsyncGenerator<JsonObject, void> {
     const raw = this.#withHeaders(rawOf(request));
-    return this.#failover.stream((channel) => channel.stream(raw, limits), limits.signal);
+    return this.#failover.stream((channel) => channel.stream(raw, limits), limits);
   }
 
   /** Running requests fail. Idempotent. */

@@ -2,12 +2,16 @@
  * The nodes that a client can call, in the order in which it tries them: those that it was given, and the members that it
  * has learned. A learned member gets a token only while it serves, and shows the ID of the cluster that listed it.
  */
-import type { Clock, Random } from "@strongroom/runtime";
+import type { Clock, Random, Timers } from "@strongroom/runtime";
 import type { JsonObject } from "../types.ts";
+import { whileAlive } from "./patience.ts";
+import { linkedController } from "./signals.ts";
 
 /** The connection to one node, over either transport. */
 export interface Endpoint {
   readonly address: string;
+  /** Resolves to true if the node answers that handshakes wait. Never rejects. */
+  knock?(signal: AbortSignal): Promise<boolean>;
   close(): void;
 }
 
@@ -18,6 +22,8 @@ export interface MemberAccess<Channel> {
   open(address: string): Channel;
   /** Makes one attempt of at most `PROBE_MS`, and returns the body of the response. */
   read(channel: Channel, path: string, token?: string): Promise<JsonObject>;
+  /** Returns the node's health, or undefined after a failure or once `signal` aborts. Only a transport that knocks has it. */
+  readonly awaitHealth?: (channel: Channel, signal: AbortSignal) => Promise<JsonObject | undefined>;
 }
 
 export interface Member<Channel> {
@@ -31,6 +37,8 @@ export interface Member<Channel> {
   isAside?: boolean;
   /** True once it has its random place among the others. */
   isPlaced?: boolean;
+  /** The streams that are open or opening there. Each notices by itself if the node hangs. */
+  streams: number;
   probing?: Promise<JsonObject | undefined> | undefined;
 }
 
@@ -40,10 +48,14 @@ const PROOF_MS = 10_000;
 /** Members within this factor and margin of the nearest one count as equally near. */
 const NEAR = { factor: 1.5, marginMs: 2 } as const;
 const SAMPLES = 2;
+/** The rounds of the discovery that a client leaves out after each one, while it only watches. */
+const RESTS = 9;
 
 export class Members<Channel extends Endpoint> {
   /** Called when a node has failed. */
   onFailure: () => void = () => {};
+  /** True if a call was made since the last measurement. */
+  hasCalled = false;
   readonly #access: MemberAccess<Channel>;
   readonly #parts: { readonly clock: Clock; readonly random: Random };
   readonly #inOrder: boolean;
@@ -51,6 +63,7 @@ export class Members<Channel extends Endpoint> {
   #usable: readonly Member<Channel>[] = [];
   #given: readonly Member<Channel>[] = [];
   #clusterId: unknown;
+  #restsLeft = 0;
   #closed = false;
 
   /** With `inOrder`, the order of `given` counts instead of the distance. */
@@ -65,7 +78,7 @@ export class Members<Channel extends Endpoint> {
     // Spreads many clients with the same list over the nodes, and those of a failed node over the others.
     const rest = [...given];
     const ordered = inOrder ? rest : given.flatMap(() => rest.splice(parts.random.below(rest.length), 1));
-    this.#arrange(ordered.map((channel) => ({ channel, isGiven: true })));
+    this.#arrange(ordered.map((channel) => ({ channel, isGiven: true, streams: 0 })));
   }
 
   /** The nodes for a call, of which the first is preferred. Never empty. */
@@ -78,12 +91,22 @@ export class Members<Channel extends Endpoint> {
     return this.#given;
   }
 
-  /** Prefers all other nodes to one that has failed. */
-  leave(member: Member<Channel>): void {
+  get hasStream(): boolean {
+    return this.#all.some(({ streams }) => streams > 0);
+  }
+
+  /** True if a routine round of the discovery can be left out. A read of the health costs a node as much as many bookmarks. */
+  rests(): boolean {
+    return this.#onlyWatches() && this.#restsLeft-- > 0;
+  }
+
+  /** Prefers all other nodes to one that has failed. With `isQuiet`, that starts no round of the discovery. */
+  leave(member: Member<Channel>, { isQuiet = false }: { readonly isQuiet?: boolean } = {}): void {
     member.distanceMs = undefined;
     member.provenMs = undefined;
     if (this.#all.includes(member)) this.#arrange([...this.#all.filter((other) => other !== member), member]);
-    this.onFailure();
+    this.#restsLeft = 0;
+    if (!isQuiet) this.onFailure();
   }
 
   /** True if `member` must pass `probe` before it gets a token. */
@@ -91,18 +114,41 @@ export class Members<Channel extends Endpoint> {
     return !isGiven && (provenMs === undefined || this.#parts.clock.monotonicMs() - provenMs > PROOF_MS);
   }
 
-  /** Returns the node's health, or undefined if it does not respond. Sets a learned member aside unless it serves. */
-  probe(member: Member<Channel>): Promise<JsonObject | undefined> {
+  /**
+   * Returns the node's health, or undefined if it does not respond. Sets a learned member aside unless it serves. A probe
+   * that `isRoutine` does not judge the silence of a node with a stream, which may only be busy.
+   */
+  probe(
+    member: Member<Channel>,
+    { isRoutine = false }: { readonly isRoutine?: boolean } = {},
+  ): Promise<JsonObject | undefined> {
     member.probing ??= this.#health(member.channel).then((health) => {
       member.probing = undefined;
-      if (this.#isOurs(health)) member.provenMs = this.#parts.clock.monotonicMs();
-      else if (this.#clusterId !== undefined) {
-        member.isAside = !member.isGiven;
-        this.leave(member);
-      }
+      if (health !== undefined || !isRoutine || member.streams === 0) this.#judge(member, health);
       return health;
     });
     return member.probing;
+  }
+
+  /** Works like `probe`, but waits as long as the node answers knocks. */
+  async probePatiently(
+    member: Member<Channel>,
+    { timers, signal, longestMs }: { timers: Pick<Timers, "after">; signal: AbortSignal; longestMs: number },
+  ): Promise<void> {
+    const { channel } = member;
+    const { awaitHealth } = this.#access;
+    if (awaitHealth === undefined) {
+      await this.probe(member);
+      return;
+    }
+    const waiting = linkedController(signal);
+    const isAlive = async (asking: AbortSignal): Promise<boolean> => (await channel.knock?.(asking)) === true;
+    const patience = { limitMs: PROBE_MS, longestMs: Math.max(PROBE_MS, longestMs), isAlive };
+    const cancel = whileAlive(timers, patience, () => waiting.abort());
+    const health = await awaitHealth(channel, waiting.signal);
+    cancel();
+    waiting.abort();
+    if (!signal.aborted) this.#judge(member, health);
   }
 
   /**
@@ -124,7 +170,7 @@ export class Members<Channel extends Endpoint> {
     this.#clusterId = clusterId;
     this.#arrange([
       ...kept,
-      ...[...listed].map((address) => ({ channel: this.#access.open(address), isGiven: false })),
+      ...[...listed].map((address) => ({ channel: this.#access.open(address), isGiven: false, streams: 0 })),
     ]);
     return true;
   }
@@ -132,6 +178,10 @@ export class Members<Channel extends Endpoint> {
   /** Measures the nodes that are new or have failed, and puts the nearest first. Returns true if all of them serve. */
   async measure(): Promise<boolean> {
     if (this.#clusterId === undefined || this.#all.length === 1) return true;
+    this.#restsLeft = RESTS;
+    // Each trial costs a handshake, and a client that only watches its given nodes would gain nothing.
+    if (this.#onlyWatches()) return true;
+    this.hasCalled = false;
     // Connections of their own keep no idle socket at each node.
     const trials = this.#all
       .filter(({ distanceMs }) => distanceMs === undefined)
@@ -178,6 +228,19 @@ export class Members<Channel extends Endpoint> {
 
   async #health(channel: Channel): Promise<JsonObject | undefined> {
     return this.#closed ? undefined : this.#access.read(channel, "sys/health").catch(() => undefined);
+  }
+
+  /** True if the client has a stream, makes no calls, and depends on no learned member. */
+  #onlyWatches(): boolean {
+    return !this.hasCalled && this.hasStream && this.#given.length === this.#all.length;
+  }
+
+  #judge(member: Member<Channel>, health: JsonObject | undefined): void {
+    if (this.#isOurs(health)) member.provenMs = this.#parts.clock.monotonicMs();
+    else if (this.#clusterId !== undefined) {
+      member.isAside = !member.isGiven;
+      this.leave(member);
+    }
   }
 
   #isOurs(health: JsonObject | undefined): boolean {

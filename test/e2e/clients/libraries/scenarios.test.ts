@@ -12,6 +12,7 @@ import { mountDatabase } from "../../../chaos/database-users.ts";
 import { ALL_AWKWARD, awkwardMembers, jsonOf, valuesOf } from "../../../clients/awkward-json.ts";
 import { hasCommit, installRelease, RELEASES } from "../../../upgrade/release.ts";
 import { portBlock } from "../../port-block.ts";
+import { busyScenarios } from "./busy-scenarios.ts";
 import { revocationScenarios, waitingScenarios } from "./delay-scenarios.ts";
 import { addressesOfNodeFromGit, runFirstProgram } from "./first-programs.ts";
 import { gunicornScenarios } from "./gunicorn-scenarios.ts";
@@ -173,6 +174,7 @@ describe("revocations", () => revocationScenarios(world));
 describe.concurrent("background work", () => {
   waitingScenarios(world);
   scriptedMemberScenarios(world);
+  if (IS_FULL) busyScenarios(world);
 });
 describe("under Gunicorn, the library for Python", { timeout: SERVICE_START_MS }, () => gunicornScenarios(world));
 

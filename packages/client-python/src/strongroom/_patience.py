@@ -1,0 +1,49 @@
+"""Waits longer for a node that is busy than for one that hangs.
+
+The kernel accepts connections for both. Only a running node answers a knock, and it does so ahead of the handshakes
+that wait.
+"""
+
+import asyncio
+import contextlib
+from collections.abc import AsyncGenerator, Awaitable, Callable
+
+#: The longest wait for a new connection without a sign of life.
+CONNECT_SECONDS = 5
+#: No sign of life makes a client wait longer.
+LONGEST_SECONDS = 60
+
+#: A TLS record with an empty ClientHello, and the warning user_canceled.
+_KNOCK, _BUSY = bytes([0x16, 3, 1, 0, 4, 1, 0, 0, 0]), bytes([0x15, 3, 3, 0, 2, 1, 90])
+
+
+async def knock(address: str) -> bool:
+    """Returns whether the listener answers that handshakes wait."""
+    host, _, port = address.rpartition(":")
+    try:
+        reader, writer = await asyncio.open_connection(host.strip("[]"), int(port))
+        with contextlib.closing(writer):
+            writer.write(_KNOCK)
+            return await reader.readexactly(len(_BUSY)) == _BUSY
+    except (OSError, EOFError):
+        return False
+
+
+@contextlib.asynccontextmanager
+async def while_alive(seconds: float, is_alive: Callable[[], Awaitable[bool]]) -> AsyncGenerator[None]:
+    """Works like `asyncio.timeout`. After half of the time it asks for a sign of life, with which that begins again."""
+    loop = asyncio.get_running_loop()
+    end, grace = loop.time() + LONGEST_SECONDS, max(seconds, CONNECT_SECONDS)
+
+    async def ask() -> None:
+        await asyncio.sleep(seconds / 2)
+        while await is_alive() and not limit.expired():
+            limit.reschedule(min(end, loop.time() + grace))
+            await asyncio.sleep(grace / 2)
+
+    async with asyncio.timeout(seconds) as limit:
+        asking = loop.create_task(ask())
+        try:
+            yield
+        finally:
+            asking.cancel()
