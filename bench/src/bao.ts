@@ -1,6 +1,6 @@
 /**
- * A cluster of OpenBao with integrated storage, set up as its documentation recommends for production, over TLS and
- * with a file audit device on each node.
+ * A cluster of OpenBao or Vault with integrated storage, set up as their documentation recommends for production, over TLS
+ * and with a file audit device.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdirSync, openSync, writeFileSync } from "node:fs";
@@ -8,15 +8,37 @@ import { request as httpsRequest } from "node:https";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createServerCertificates } from "@strongroom/cluster";
+import { assert } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import { peerCommand } from "./peers.ts";
+import { isInLoopback } from "./loopback-only.ts";
+import { type Peer, peerCommand, VAULTS } from "./peers.ts";
 import { type ClusterOptions, prepare, type Subject } from "./subject.ts";
 
 const START_TIMEOUT_MS = 120_000;
 
-export async function startBao(options: ClusterOptions): Promise<Subject> {
+export function startBao(options: ClusterOptions): Promise<Subject> {
+  return startPeer("OpenBao", options);
+}
+
+/** The one target is the active node, to which Vault's standbys would forward every request. */
+export async function startVault(options: ClusterOptions): Promise<Subject> {
+  assert(isInLoopback(), "the nodes of Vault share the benchmark's network");
+  const vault = await startPeer(VAULTS[0], options);
+  try {
+    return { ...vault, targets: [String((await vault.asRoot("GET", "sys/leader"))["leader_address"])] };
+  } catch (error) {
+    await vault.close();
+    throw error;
+  }
+}
+
+async function startPeer(peer: Peer, options: ClusterOptions): Promise<Subject> {
   const { directory, basePort, nodes = 3, network } = options;
-  const [binary] = peerCommand("OpenBao");
+  const [binary] = peerCommand(peer);
+  const name = peer === "OpenBao" ? "openbao" : "vault";
+  const auditFile = join(directory, "audit.log");
+  // OpenBao takes audit devices only from its configuration, and Vault only from its API.
+  const audit = peer === "OpenBao" ? `audit "file" "file" {\n  options {\n    file_path = "${auditFile}"\n  }\n}` : "";
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const common = { hosts: ["127.0.0.1", "localhost"], clock: nodeClock, entropy: nodeEntropy };
   const authority = createServerCertificates({ ...common, directory: join(directory, "tls") });
@@ -51,11 +73,7 @@ listener "tcp" {
   tls_cert_file = "${certFile}"
   tls_key_file = "${keyFile}"
 }
-audit "file" "file" {
-  options {
-    file_path = "${join(directory, "audit.log")}"
-  }
-}
+${audit}
 `,
       );
       const log = openSync(join(home, "log"), "a", 0o600);
@@ -78,17 +96,17 @@ audit "file" "file" {
       body?: object,
     ): Promise<Readonly<Record<string, unknown>>> => {
       const { status, json } = await call(first, method, path, body, rootToken);
-      if (status >= 300) throw new Error(`openbao: ${method} ${path}: ${status} ${JSON.stringify(json)}`);
+      if (status >= 300) throw new Error(`${name}: ${method} ${path}: ${status} ${JSON.stringify(json)}`);
       return json;
     };
     await until(
       async () => (await call(first, "GET", "sys/leader", undefined, rootToken)).json["leader_address"] !== "",
     );
     await asRoot("POST", "sys/mounts/secret", { type: "kv", options: { version: "2" } });
-    const prepared = await prepare(asRoot, undefined);
+    const prepared = await prepare(asRoot, audit === "" ? auditFile : undefined);
     await until(async () => voters(await asRoot("GET", "sys/storage/raft/configuration")) === nodes);
     return {
-      name: "openbao",
+      name,
       targets: addresses,
       ca: authority.caPem,
       pids: () => children.flatMap(({ pid }) => (pid === undefined ? [] : [pid])),
@@ -144,7 +162,7 @@ function voters(answer: Readonly<Record<string, unknown>>): number {
 async function until(holds: () => Promise<boolean>): Promise<void> {
   const deadlineMs = Date.now() + START_TIMEOUT_MS;
   while (!(await holds())) {
-    if (Date.now() > deadlineMs) throw new Error("openbao did not come up in time");
+    if (Date.now() > deadlineMs) throw new Error("the peer did not come up in time");
     await sleep(200);
   }
 }

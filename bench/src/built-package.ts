@@ -22,11 +22,22 @@ export function builtBaseline(commitOrDirectory: string): string {
 
 /** Returns the launcher of a commit of this repository, which is built once and kept in the user's cache. */
 export function builtCommit(revision: string): string {
+  return builtPackage(builtPart(revision, "bundle"));
+}
+
+/** Returns the module of a commit's client library for Node, which is kept likewise. */
+export function builtLibrary(revision: string): string {
+  return join(builtPart(revision, "client"), "dist/staging/client/index.js");
+}
+
+/** Returns the root of a copy of the commit, in which `npm run package` has built the part. */
+function builtPart(revision: string, part: "bundle" | "client"): string {
   const run = (cwd: string, program: string, ...args: string[]): string =>
     execFileSync(program, args, { cwd, encoding: "utf8", stdio: ["ignore", "pipe", "inherit"] });
   const commit = run(ROOT, "git", "rev-parse", "--verify", `${revision}^{commit}`).trim();
-  const built = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "strongroom-bench", commit);
-  if (existsSync(built)) return builtPackage(built);
+  const cache = join(process.env["XDG_CACHE_HOME"] ?? join(homedir(), ".cache"), "strongroom-bench");
+  const built = join(cache, part === "bundle" ? commit : `${commit}-${part}`);
+  if (existsSync(built)) return built;
   process.stdout.write(`Building ${revision} in ${built}\n`);
   const building = `${built}.new`;
   rmSync(building, { recursive: true, force: true });
@@ -34,8 +45,8 @@ export function builtCommit(revision: string): string {
   run(ROOT, "git", "archive", `--output=${join(building, "sources.tar")}`, commit);
   run(building, "tar", "-xf", "sources.tar");
   run(building, "npm", "ci");
-  run(building, "npm", "run", "package", "--", "bundle");
+  run(building, "npm", "run", "package", "--", part);
   rmSync(join(building, "node_modules"), { recursive: true });
   renameSync(building, built);
-  return builtPackage(built);
+  return built;
 }

@@ -43,11 +43,14 @@ interface Ratio {
   readonly max: number;
 }
 
+/** By the name of the subject. */
+export const PEER_TITLES: Readonly<Record<string, string>> = { openbao: "OpenBao", vault: "Vault" };
+
 export const HEADER =
   "server      work           clients   per second      p50 ms      p99 ms  server µs/request  failures";
 
 /** For a server without a just-in-time compiler, to fill its caches. */
-const PEER_WARM_UP_SECONDS = 5;
+const PEER_WARM_UP_SECONDS = 3;
 /** Many TLS handshakes would take a tenth of a round, and favour a client that needs few connections. */
 const LEAD_IN_SECONDS = 1;
 /** The time for a paused cluster to hear its members again. */
@@ -94,7 +97,7 @@ export async function contest(entrants: readonly Entrant[], options: ContestOpti
 
 /**
  * Returns a function that pauses all clusters of Strongroom but one, or none. Their heartbeats would take CPU time from
- * the peer. OpenBao uses little while idle, and would elect another leader after a pause.
+ * a peer. OpenBao and Vault use little while idle, and would elect another leader after a pause.
  */
 export function turnsOf(
   entrants: readonly Pick<Entrant, "subject">[],
@@ -154,16 +157,18 @@ function line({ subject, work, clients, perSecond, p50Ms, p99Ms, serverCpuUs, fa
 
 /** One row's throughput, and its work for a second of the servers' CPU, as multiples of another's in the same rounds. */
 export interface Multiple {
+  /** The subject of the other row. */
+  readonly peer: string;
   readonly work: string;
   readonly clients: number;
   readonly throughput: Ratio;
   readonly efficiency: Ratio;
 }
 
-/** Compares each row of Strongroom with the row that `other` finds for it, by default OpenBao's. */
+/** Compares each row of Strongroom with the row that `other` finds for it, by default the faster peer's. */
 export function multiples(
   rows: readonly Row[],
-  other = ({ work, clients }: Row): Row | undefined => rowOf(rows, "openbao", work, clients),
+  other = (own: Row): Row | undefined => fasterPeer(rows, own),
 ): Multiple[] {
   return rows.flatMap((own) => {
     const peer = own.subject === "strongroom" ? other(own) : undefined;
@@ -173,7 +178,7 @@ export function multiples(
       return { median: median(ratios), min: Math.min(...ratios), max: Math.max(...ratios) };
     };
     const [throughput, efficiency] = [ratio(({ perSecond }) => perSecond), ratio(({ serverCpuUs }) => 1 / serverCpuUs)];
-    return [{ work: own.work, clients: own.clients, throughput, efficiency }];
+    return [{ peer: peer.subject, work: own.work, clients: own.clients, throughput, efficiency }];
   });
 }
 
@@ -187,6 +192,11 @@ export function comparison(...args: Parameters<typeof multiples>): string {
   return lines.length === 0
     ? ""
     : `work           clients             throughput   work a server core-second\n${lines.join("")}`;
+}
+
+function fasterPeer(rows: readonly Row[], { work, clients }: Row): Row | undefined {
+  const peers = Object.keys(PEER_TITLES).flatMap((peer) => rowOf(rows, peer, work, clients) ?? []);
+  return peers.toSorted((a, b) => b.perSecond - a.perSecond)[0];
 }
 
 export function rowOf(rows: readonly Row[], subject: string, work: string, clients: number): Row | undefined {

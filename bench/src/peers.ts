@@ -1,6 +1,7 @@
 /** OpenBao and HashiCorp Vault, the programs that tests and benchmarks run beside Strongroom. */
 import { execFileSync } from "node:child_process";
 import { join, resolve } from "node:path";
+import { isInLoopback } from "./loopback-only.ts";
 
 const SERVICES = resolve(import.meta.dirname, "../../test/services");
 
@@ -29,18 +30,20 @@ export interface PeerPorts {
 
 /**
  * Returns the program and the first arguments that run a peer, which it installs if it is missing. Append the arguments
- * of `bao` or `vault`. Each process of Vault runs in a network of its own, which has only loopback. The variable
- * `BAO` names another program in place of the installed OpenBao.
+ * of `bao` or `vault`. Each process of Vault runs in a network of its own, which has only loopback, unless the
+ * whole benchmark is in such a network. The variable `BAO` names another program in place of the installed OpenBao.
  */
 export function peerCommand(peer: Peer, { serves = [], reaches = [] }: PeerPorts = {}): readonly [string, ...string[]] {
   if (peer === "OpenBao") return [process.env["BAO"] ?? install("openbao")];
+  const program = install("vault", peer.slice("Vault ".length));
+  if (isInLoopback()) return [program];
   return [
     process.execPath,
     join(SERVICES, "loopback-only.ts"),
     ...serves.map((port) => `--serves=${port}`),
     ...reaches.map((port) => `--reaches=${port}`),
     "--",
-    install("vault", peer.slice("Vault ".length)),
+    program,
   ];
 }
 

@@ -8,9 +8,11 @@ export function processCpuUs(pid: number): number {
   return (Number(fields[11]) + Number(fields[12])) * TICK_US;
 }
 
-/** The same for the threads that still run, to the microsecond: for short measurements of an idle process. */
-export function threadsCpuUs(pid: number): number {
-  const threads = readdirSync(`/proc/${pid}/task`);
+/** The same for the threads that still run, or those with a name, to the microsecond: for an idle process. */
+export function threadsCpuUs(pid: number, name?: string): number {
+  const threads = readdirSync(`/proc/${pid}/task`).filter(
+    (thread) => name === undefined || readFileSync(`/proc/${pid}/task/${thread}/comm`, "utf8").trim() === name,
+  );
   const ns = threads.map((thread) =>
     Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), 10),
   );

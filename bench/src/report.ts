@@ -4,11 +4,11 @@
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
-import { type Multiple, multiples, type Row, rowOf } from "./contest.ts";
+import { type Multiple, multiples, PEER_TITLES, type Row, rowOf } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
 import { type LoadRow, leaseTable } from "./distance/lease-table.ts";
+import { type FleetRun, summaryOf } from "./fleet/run.ts";
 import type { Machine } from "./machine.ts";
-import { median } from "./median.ts";
 
 type Cell = string | number;
 type Figures<K extends string> = Readonly<Record<K, number>>;
@@ -27,11 +27,14 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
     const { rows } = result<{ rows: readonly Row[] }>("vault");
     const range = (ratio: Multiple["throughput"]): string =>
       `${ratio.median.toFixed(1)} × (${ratio.min.toFixed(1)}–${ratio.max.toFixed(1)})`;
+    const peers = Object.entries(PEER_TITLES).filter(([peer]) => rows.some(({ subject }) => subject === peer));
+    const rates = ["a second", ...peers.map(([, title]) => `${title}'s`)];
     return table(
-      ["work", "clients", "a second", "median ms", "p99 ms", "throughput of OpenBao's", "for a second of server CPU"],
+      ["work", "clients", "median ms", "p99 ms", ...rates, "multiple of the faster peer", "for a second of server CPU"],
       multiples(rows).map(({ work, clients, throughput, efficiency }) => {
         const { perSecond = 0, p50Ms = 0, p99Ms = 0 } = rowOf(rows, "strongroom", work, clients) ?? {};
-        return [work, clients, perSecond, p50Ms.toFixed(1), p99Ms, range(throughput), range(efficiency)];
+        const others = peers.map(([peer]) => rowOf(rows, peer, work, clients)?.perSecond ?? "");
+        return [work, clients, p50Ms.toFixed(1), p99Ms, perSecond, ...others, range(throughput), range(efficiency)];
       }),
     );
   },
@@ -96,16 +99,15 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
     );
   },
   fleet() {
-    type Change = Figures<"lastMs"> & { readonly killed: string };
-    const { memory, changes } = result<{ memory: Figures<"kibPerClient">; changes: readonly Change[] }>("fleet");
-    const last = (killed: string): string =>
-      seconds(median(changes.filter((each) => each.killed === killed).map(({ lastMs }) => lastMs)));
-    const head = [
-      "server KiB for a client",
-      "until the last client has a change",
-      "the same after the leader is killed",
-    ];
-    return table(head, [[memory.kibPerClient, last("none"), last("leader")]]);
+    const { runs } = result<{ runs?: readonly (FleetRun & { name: string })[] }>("fleet");
+    const [own, baseline] = ["strongroom", "baseline"].map((name) => runs?.find((run) => run.name === name));
+    if (own === undefined || baseline === undefined) return "No figures are recorded yet.";
+    const earlier = summaryOf(baseline);
+    const text = (value: number): Cell => (value < 100 ? value.toPrecision(3) : value);
+    return table(
+      ["figure", "this release", "the baseline"],
+      Object.entries(summaryOf(own)).map(([figure, value]) => [figure, text(value), text(Number(earlier[figure]))]),
+    );
   },
   backup() {
     type Figure =
@@ -169,8 +171,4 @@ function table(head: readonly string[], rows: readonly (readonly Cell[])[]): str
   const text = (cell: Cell): string => (typeof cell === "string" ? cell : Math.round(cell).toLocaleString("en"));
   const line = (cells: readonly Cell[]): string => `| ${cells.map(text).join(" | ")} |`;
   return [line(head), `|${"---|".repeat(head.length)}`, ...rows.map(line)].join("\n");
-}
-
-function seconds(ms: number): string {
-  return `${(ms / 1000).toFixed(1)} s`;
 }

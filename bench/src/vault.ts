@@ -1,20 +1,23 @@
 /**
  * `npm run bench -- vault`: typical application load, with every access written to a file by an audit device: KV reads
- * and durable KV writes, AppRole logins, new tokens. The same load goes to Strongroom and its peer, each as three nodes
- * over TLS on the same machine, and to a bare `node:https` server as the limit. The rows "library" use our client library
- * for Strongroom and node-vault for the peer. All take turns, so that a slow minute of the machine affects all of them.
+ * and durable KV writes, AppRole logins, new tokens. The same load goes to Strongroom, OpenBao and Vault, each as three
+ * nodes over TLS, and to a bare `node:https` server as the limit. The rows "library" use our client library for Strongroom
+ * and node-vault for the peers. All take turns, so that a slow minute of the machine affects all of them. With Vault, all
+ * servers and loads share one network that has nothing but loopback.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { startBao } from "./bao.ts";
+import { startBao, startVault } from "./bao.ts";
 import { startBareServer } from "./bare-server.ts";
 import { chartOf } from "./chart.ts";
-import { comparison, contest, type Entrant, HEADER, multiples, type Row, rowOf } from "./contest.ts";
+import { comparison, contest, type Entrant, HEADER, multiples, PEER_TITLES, type Row, rowOf } from "./contest.ts";
 import { inParallel } from "./in-parallel.ts";
 import { libraryLoad, nodeVaultLoad } from "./library-load.ts";
+import { isInLoopback, rerunInLoopback } from "./loopback-only.ts";
 import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
+import { peerCommand, VAULTS } from "./peers.ts";
 import { startStrongroom } from "./strongroom.ts";
 import type { Servers, Subject } from "./subject.ts";
 import { KEYS, kvBody, type Recipe, requireWrk } from "./wrk.ts";
@@ -25,7 +28,7 @@ type Work = (typeof WORKS)[number];
 
 export async function vaultBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
-    peer: ["bao", "what runs beside: bao, or none"],
+    peer: ["bao,vault", "what runs beside: bao, vault, both with a comma, or none"],
     baseline: ["", "the launcher of another release, which then runs beside too"],
     clients: ["1,64", "the numbers of requests in flight"],
     seconds: [3, "of load in each round"],
@@ -35,9 +38,17 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
     json: ["bench/results/vault.json", "where the figures are written"],
     chart: ["docs/reference/performance.svg", "where the chart is written"],
   });
-  if (values.peer !== "bao" && values.peer !== "none") throw new UsageError("--peer is bao or none");
+  const names = new Set(values.peer === "none" ? [] : values.peer.split(","));
+  if ([...names].some((name) => name !== "bao" && name !== "vault"))
+    throw new UsageError("--peer is bao, vault, bao,vault or none");
   if (!/^[1-9]\d*(?:,[1-9]\d*)*$/.test(values.clients)) throw new UsageError("--clients is a list such as 1,16,64");
   requireWrk();
+  if (names.has("vault") && !isInLoopback()) {
+    // These install the programs.
+    if (names.has("bao")) peerCommand("OpenBao");
+    peerCommand(VAULTS[0]);
+    return rerunInLoopback();
+  }
   const directory = mkdtempSync(join(tmpdir(), "strongroom-bench-"));
   const place = (name: string, offset: number) => ({
     directory: join(directory, name),
@@ -54,8 +65,10 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
   try {
     const bare = await started(startBareServer({ directory, port: values["base-port"] + 90 }));
     const own = await started(startStrongroom(place("strongroom", 0)));
-    const bao = values.peer === "bao" ? [await started(startBao(place("bao", 40)))] : [];
-    const subjects: Subject[] = [own, ...bao];
+    const peers: Subject[] = [];
+    if (names.has("bao")) peers.push(await started(startBao(place("bao", 40))));
+    if (names.has("vault")) peers.push(await started(startVault(place("vault", 140))));
+    const subjects: Subject[] = [own, ...peers];
     if (values.baseline !== "") {
       const baseline = await started(
         startStrongroom({ ...place("baseline", 100), launcher: resolve(values.baseline) }),
@@ -67,7 +80,7 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
     }
     const libraries = (operation: "read" | "write"): Entrant[] => [
       { subject: own, work: `library ${operation}`, recipe: libraryLoad(own, operation) },
-      ...bao.map((subject) => ({ subject, work: `library ${operation}`, recipe: nodeVaultLoad(subject, operation) })),
+      ...peers.map((subject) => ({ subject, work: `library ${operation}`, recipe: nodeVaultLoad(subject, operation) })),
     ];
     const others: Partial<Record<Work, readonly Entrant[]>> = {
       "KV write": libraries("write"),
@@ -91,10 +104,12 @@ export async function vaultBench(args: readonly string[]): Promise<void> {
 function report(rows: readonly Row[], { json, chart }: { readonly json: string; readonly chart: string }): void {
   const overHttps = ({ work, clients }: Row): Row | undefined =>
     work.startsWith("library") ? rowOf(rows, "strongroom", work.replace("library", "KV"), clients) : undefined;
+  const beside = (subject: string): string =>
+    comparison(rows, ({ work, clients }) => rowOf(rows, subject, work, clients));
   const tables = {
-    "OpenBao's": comparison(rows),
+    ...Object.fromEntries(Object.entries(PEER_TITLES).map(([peer, title]) => [`${title}'s`, beside(peer)])),
     "its own over HTTPS": comparison(rows, overHttps),
-    "the baseline's": comparison(rows, ({ work, clients }) => rowOf(rows, "baseline", work, clients)),
+    "the baseline's": beside("baseline"),
   };
   for (const [other, table] of Object.entries(tables)) {
     if (table !== "")
@@ -106,6 +121,8 @@ function report(rows: readonly Row[], { json, chart }: { readonly json: string; 
     process.stdout.write(`Written to ${file}\n`);
   };
   process.stdout.write(`${aboveBare(rows)}\n`);
+  const failures = rows.reduce((sum, row) => sum + row.failures, 0);
+  if (failures > 0) process.stdout.write(`${failures} requests failed, and wrk counts them in its rates.\n`);
   write(json, `${JSON.stringify({ machine, rows }, undefined, 2)}\n`);
   const bars = multiples(rows).sort((a, b) => b.clients - a.clients || b.throughput.median - a.throughput.median);
   if (bars.length > 0) write(chart, chartOf(bars));

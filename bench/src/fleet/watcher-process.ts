@@ -1,6 +1,7 @@
 /** A process with many instances of the client library, each with its own token and connection, that watch one secret. */
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
-import { StrongroomClient } from "@strongroom/client";
+import tls from "node:tls";
+import type { StrongroomClient } from "@strongroom/client";
 import type { Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { inParallel } from "../in-parallel.ts";
@@ -11,6 +12,15 @@ const POLL_MS = 50;
 /** The times at which the clients saw each version. */
 const seenMs = new Map<number, number[]>();
 const faults: Record<string, number> = {};
+
+let handshakes = 0;
+tls.connect = new Proxy(tls.connect, {
+  apply(connect, self, args) {
+    handshakes++;
+    return Reflect.apply(connect, self, args) as unknown;
+  },
+});
+const library = import(String(process.argv[2])) as Promise<{ readonly StrongroomClient: typeof StrongroomClient }>;
 
 let turn: Promise<void> = Promise.resolve();
 /**
@@ -37,15 +47,16 @@ process.on("disconnect", () => process.exit());
 async function obey(command: Command): Promise<Report> {
   if (command.type === "connect") {
     const { tokens, addresses, caCert } = command;
+    const { StrongroomClient: Client } = await library;
     await inParallel(tokens.length, async (index) => {
-      const client = await StrongroomClient.connect({ addresses, caCert, token: tokens[index] }, { timers });
+      const client = await Client.connect({ addresses, caCert, token: tokens[index] }, { timers });
       await new Promise<void>((connected) => void watch(client, connected));
     });
-    return { seenMs: [], faults };
   }
+  if (command.type !== "await") return { seenMs: [], faults, handshakes };
   const { version, clients, untilMs } = command;
   while ((seenMs.get(version)?.length ?? 0) < clients && sharedClockMs() < untilMs) await sleep(POLL_MS);
-  return { seenMs: seenMs.get(version) ?? [], faults };
+  return { seenMs: seenMs.get(version) ?? [], faults, handshakes };
 }
 
 /** Calls `connected` at the first message, or if the watch fails before that. */

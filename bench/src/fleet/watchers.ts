@@ -14,6 +14,7 @@ interface Connect {
 
 export type Command =
   | ({ readonly type: "connect" } & Connect)
+  | { readonly type: "report" }
   | { readonly type: "await"; readonly version: number; readonly clients: number; readonly untilMs: number };
 
 export interface Report {
@@ -21,6 +22,8 @@ export interface Report {
   readonly seenMs: readonly number[];
   /** Counts since the start, by kind. */
   readonly faults: Readonly<Record<string, number>>;
+  /** The TLS handshakes that were begun since the start. */
+  readonly handshakes: number;
 }
 
 /** The machine's monotonic clock, which is the same in all processes. */
@@ -31,9 +34,10 @@ export function sharedClockMs(): number {
 export class Watchers {
   readonly #processes: { readonly child: ChildProcess; readonly exited: Promise<unknown>; clients: number }[];
 
-  constructor(processes: number) {
+  /** `library` is the specifier of the client library's module. */
+  constructor(processes: number, library: string) {
     this.#processes = Array.from({ length: processes }, () => {
-      const child = fork(new URL("./watcher-process.ts", import.meta.url));
+      const child = fork(new URL("./watcher-process.ts", import.meta.url), [library]);
       return { child, exited: once(child, "exit"), clients: 0 };
     });
   }
@@ -54,7 +58,7 @@ export class Watchers {
   }
 
   /** Resolves when all clients have seen the version, or after the timeout. */
-  async awaitVersion(version: number, timeoutMs: number): Promise<Report> {
+  async awaitVersion(version: number, timeoutMs: number): Promise<Omit<Report, "handshakes">> {
     const untilMs = sharedClockMs() + timeoutMs;
     const reports = await Promise.all(
       this.#processes.map((watcher) => ask(watcher, { type: "await", version, clients: watcher.clients, untilMs })),
@@ -64,6 +68,11 @@ export class Watchers {
       faults[kind] = (faults[kind] ?? 0) + count;
     }
     return { seenMs: reports.flatMap(({ seenMs }) => seenMs), faults };
+  }
+
+  async handshakes(): Promise<number> {
+    const reports = await Promise.all(this.#processes.map((watcher) => ask(watcher, { type: "report" })));
+    return reports.reduce((sum, { handshakes }) => sum + handshakes, 0);
   }
 
   async close(): Promise<void> {
