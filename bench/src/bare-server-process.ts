@@ -1,7 +1,7 @@
-/** `node bare-server-process.ts PORT [CERT KEY]`: answers every request with the same 900 bytes; in clear without a certificate. */
+/** `node bare-server-process.ts PORT CERT KEY`: answers every request with the same 900 bytes. */
 import { readFileSync } from "node:fs";
-import { createServer, type RequestListener } from "node:http";
-import { createServer as createTlsServer } from "node:https";
+import type { RequestListener } from "node:http";
+import { createServer } from "node:https";
 
 const [port = "", certFile = "", keyFile = ""] = process.argv.slice(2);
 const body = Buffer.from(JSON.stringify({ data: { data: { value: "v".repeat(512) } }, pad: "p".repeat(340) }));
@@ -12,8 +12,5 @@ const answer: RequestListener = (request, response) => {
   response.writeHead(200, headers);
   response.end(body);
 };
-const server =
-  certFile === ""
-    ? createServer(answer)
-    : createTlsServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) }, answer);
+const server = createServer({ cert: readFileSync(certFile), key: readFileSync(keyFile) }, answer);
 server.listen(Number(port), "127.0.0.1", () => process.stdout.write("ready\n"));

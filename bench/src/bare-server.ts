@@ -1,5 +1,5 @@
 /**
- * A bare `node:https` or `node:http` server in its own process. It sends as many bytes as a KV read and does nothing
+ * A bare `node:https` server in its own process. It sends as many bytes as a KV read and does nothing
  * else, so it is the upper limit.
  */
 import { type ChildProcess, spawn } from "node:child_process";
@@ -14,10 +14,9 @@ const SCRIPT = fileURLToPath(new URL("./bare-server-process.ts", import.meta.url
 export async function startBareServer(options: {
   readonly directory: string;
   readonly port: number;
-  readonly clear?: boolean;
 }): Promise<Servers> {
-  const { directory, port, clear = false } = options;
-  const child = spawn(process.execPath, [SCRIPT, String(port), ...(clear ? [] : certificateFiles(directory))], {
+  const { directory, port } = options;
+  const child = spawn(process.execPath, [SCRIPT, String(port), ...certificateFiles(directory)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   await new Promise<void>((resolve, reject) => {
@@ -26,7 +25,7 @@ export async function startBareServer(options: {
   });
   return {
     name: "bare",
-    targets: [`${clear ? "http" : "https"}://127.0.0.1:${port}`],
+    targets: [`https://127.0.0.1:${port}`],
     pids: () => (child.pid === undefined ? [] : [child.pid]),
     close: () => ended(child),
   };

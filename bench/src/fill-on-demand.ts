@@ -2,23 +2,12 @@
  * Preloaded only into servers of benchmarks that need many rows: the leading worker does what the file `FILL_FILE`
  * requests as soon as it appears. Creating a million leases by requests would take longer than the measurement.
  */
-import { randomBytes, randomInt } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { Core, type CoreDependencies } from "@strongroom/core";
-import {
-  type CopyOptions,
-  fillCopies,
-  fillIdentities,
-  fillLeases,
-  fillLog,
-  type IdentityFillOptions,
-} from "@strongroom/system/testing";
-import { certificateRowPath } from "./pki/mount.ts";
+import { type CopyOptions, fillCopies, fillLeases, fillLog } from "@strongroom/system/testing";
 
 export interface FillRequest {
   readonly leases?: { readonly mountUuid: string; readonly count: number };
-  readonly identities?: IdentityFillOptions;
-  readonly certificates?: CopyOptions;
   /** Copies of the first version of a KV secret, named `filled/THOUSAND/NUMBER`. */
   readonly secrets?: CopyOptions;
   /** Bytes to write to the log. */
@@ -54,22 +43,13 @@ function watch(dependencies: CoreDependencies): void {
   }, LOOK_MS);
 }
 
-async function serve(
-  dependencies: CoreDependencies,
-  { leases, identities, certificates, secrets, logBytes }: FillRequest,
-): Promise<void> {
+async function serve(dependencies: CoreDependencies, { leases, secrets, logBytes }: FillRequest): Promise<void> {
   const onProgress = (made: number): void => {
     if (made % 10_000 === 0) writeFileSync(`${file}.progress`, String(made));
   };
   if (leases !== undefined) await fillLeases(dependencies, { ...leases, onProgress });
-  if (identities !== undefined) await fillIdentities(dependencies, identities);
-  if (certificates !== undefined) await fillCopies(dependencies, certificates, newCertificatePath);
   if (secrets !== undefined) await fillSecrets(dependencies, secrets);
   if (logBytes !== undefined) await fillLog(dependencies.store, logBytes);
-}
-
-function newCertificatePath(): string {
-  return certificateRowPath(randomInt(0x40, 0x80).toString(16) + randomBytes(19).toString("hex"));
 }
 
 async function fillSecrets(dependencies: CoreDependencies, options: CopyOptions): Promise<void> {

@@ -32,12 +32,11 @@ export interface Subject extends Servers {
 
 /** The policy of the benchmark's token and role. */
 const POLICY = `path "secret/data/*" { capabilities = ["create", "read", "update"] }
-path "auth/token/create" { capabilities = ["update"] }
-path "transit/encrypt/bench" { capabilities = ["update"] }`;
+path "auth/token/create" { capabilities = ["update"] }`;
 
 export type Call = (method: "GET" | "POST", path: string, body?: object) => Promise<Readonly<Record<string, unknown>>>;
 
-/** Sets up a transit key, an audit file, a policy, a token and a role with that policy, by the same requests for every subject. */
+/** Sets up an audit file, a policy, a token and a role with that policy, by the same requests for every subject. */
 export async function prepare(
   call: Call,
   auditFile: string | undefined,
@@ -45,8 +44,6 @@ export async function prepare(
   if (auditFile !== undefined) {
     await call("POST", "sys/audit/file", { type: "file", options: { file_path: auditFile } });
   }
-  await call("POST", "sys/mounts/transit", { type: "transit" });
-  await call("POST", "transit/keys/bench", {});
   await call("POST", "sys/policies/acl/bench", { policy: POLICY });
   await call("POST", "sys/auth/approle", { type: "approle" });
   await call("POST", "auth/approle/role/bench", { token_policies: ["bench"], token_ttl: "1h" });

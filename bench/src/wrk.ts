@@ -21,8 +21,6 @@ export interface Recipe {
   readonly path: string;
   readonly body?: string;
   readonly token?: string;
-  /** How many different numbers `%d` has (default 1,000). */
-  readonly numbers?: number;
 }
 
 export interface LoadResult {
@@ -64,13 +62,12 @@ export function kvBody(): string {
 }
 
 /**
- * Clients are spread evenly over the targets. `core`: pins the client to this core. `leadInSeconds`: the rate leaves
- * out so many of the first `seconds`, in which the clients connect.
+ * Clients are spread evenly over the targets. `leadInSeconds`: the rate leaves out so many of the first `seconds`, in
+ * which the clients connect.
  */
 export async function wrkRecipe(
   load: Omit<Load, "operation" | "token"> & {
     readonly recipe: Recipe;
-    readonly core?: number;
     readonly leadInSeconds?: number;
   },
 ): Promise<LoadResult> {
@@ -91,10 +88,10 @@ export async function wrkRecipe(
   }
 }
 
-function luaScript({ method, path, body, token, numbers = KEYS }: Recipe, leadInSeconds: number): string {
+function luaScript({ method, path, body, token }: Recipe, leadInSeconds: number): string {
   const filled = (text: string): string => {
     const [before = "", after] = text.split("%d");
-    return after === undefined ? quoted(before) : `${quoted(before)} .. (counter % ${numbers}) .. ${quoted(after)}`;
+    return after === undefined ? quoted(before) : `${quoted(before)} .. (counter % ${KEYS}) .. ${quoted(after)}`;
   };
   const headers = [
     `["Content-Type"] = "application/json"`,
@@ -138,11 +135,10 @@ function quoted(text: string): string {
 
 function runWrk(
   target: string,
-  { clients, seconds, core }: { readonly clients: number; readonly seconds: number; readonly core?: number },
+  { clients, seconds }: { readonly clients: number; readonly seconds: number },
   script: string,
 ): Promise<string> {
-  const wrk = [
-    "wrk",
+  const args = [
     "-t1",
     `-c${clients}`,
     `-d${seconds}s`,
@@ -154,9 +150,8 @@ function runWrk(
     "--",
     String(clients),
   ];
-  const [program = "", ...args] = core === undefined ? wrk : ["taskset", "-c", String(core), ...wrk];
   return new Promise((resolve, reject) => {
-    execFile(program, args, { maxBuffer: 1 << 24 }, (error, stdout) =>
+    execFile("wrk", args, { maxBuffer: 1 << 24 }, (error, stdout) =>
       error === null ? resolve(stdout) : reject(error),
     );
   });

@@ -1,9 +1,9 @@
 /** Chromium for a whole test file, with pages that fail a test if the console misbehaves in them. */
 import { join } from "node:path";
-import { launchChromium } from "@strongroom/bench/chromium";
 import axe from "axe-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished } from "vitest";
+import { launchChromium } from "./chromium.ts";
 
 /** Only ends a test that hangs. */
 const WAIT_MS = 45_000;

@@ -3,12 +3,12 @@ import { readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { pipeline } from "node:stream";
 import { connect } from "node:tls";
-import { PLAIN_HOST } from "@strongroom/bench/chromium";
 import type { Page } from "playwright-core";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { PASSWORD, Slapd } from "../engines/directory/slapd.ts";
 import { startProvider } from "../logins/oidc-provider.ts";
 import { browsers, button, confirm, inspect, link, logIn, logInAs, sees } from "./browser.ts";
+import { PLAIN_HOST } from "./chromium.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const MINUTE = 60_000;

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { launchChromium } from "@strongroom/bench/chromium";
 import { LocalCluster } from "@strongroom/cli";
+import { launchChromium } from "./chromium.ts";
 
 const PICTURE = join(import.meta.dirname, "../../docs/guides/console/console.png");
 /** The charts then show a minute. */

@@ -7,7 +7,6 @@ export { withoutMount } from "../mounts/mount-change.ts";
 export { setClusterVersion } from "./cluster-version.ts";
 export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
-export { fillIdentities, type IdentityFillOptions } from "./fill-identities.ts";
 export type { FillOptions } from "./fill-leases.ts";
 export { fillLeases, fillLog } from "./fill-leases.ts";
 export { IdentityWorld, PLAIN_KDF } from "./identity-world.ts";
