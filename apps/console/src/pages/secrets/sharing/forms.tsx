@@ -126,7 +126,7 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
       mount,
       environment,
     });
-    return { ...made, name, end: made.ttlSeconds && new Date(Date.now() + 1000 * made.ttlSeconds).toISOString() };
+    return { ...made, name, end: made.ttlSeconds && new Date(api.nowMs() + 1000 * made.ttlSeconds).toISOString() };
   });
   const options = [
     `-app=${method}`,
