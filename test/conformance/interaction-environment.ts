@@ -20,7 +20,6 @@ import {
   type MessageType,
   type MsgStorageAppend,
   type MsgStorageApply,
-  type NodeId,
   type RaftConfig,
   RawNode,
   type Snapshot,
@@ -287,9 +286,4 @@ function apply({ raw, storage }: InteractionNode, entries: readonly Entry[]): vo
     data.set(update, before.data.length);
     storage.history.push({ metadata: { index: entry.index, term: entry.term, confState }, data });
   }
-}
-
-/** The ids that a directive names, or those of all nodes. */
-export function idsOrAll(environment: InteractionEnvironment, ids: readonly number[]): readonly NodeId[] {
-  return (ids.length > 0 ? ids : environment.nodes.map((_, i) => i + 1)).map(toNodeId);
 }
