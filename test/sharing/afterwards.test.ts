@@ -15,9 +15,8 @@ import {
 } from "@strongroom/sharing";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
+import { DB, SHOP } from "./shop.ts";
 
-const SHOP = folder("secret/shop");
-const DB = "secret/data/shop/db";
 const ANN = { folder: SHOP, name: "ann", role: "editor" } as const;
 const WEB = { folder: SHOP, name: "web", role: "viewer", method: "token", environment: {} } as const;
 

@@ -1,0 +1,103 @@
+/** The gate of a shared folder and its move, against a whole core. */
+import {
+  accessTo,
+  endApproval,
+  moveShares,
+  planMove,
+  requireApproval,
+  share,
+  shareWithApplication,
+} from "@strongroom/sharing";
+import { wrapOf } from "@strongroom/system/testing";
+import { describe, expect, it } from "vitest";
+import { ALL, folder, rule } from "./office.ts";
+import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, withAnn } from "./shop.ts";
+
+describe("requiring approval", () => {
+  it("gates the editors of the folder, of its subfolders and around it, and names those who can still write", async () => {
+    const office = await withAnn();
+    await office.policy("admin", rule("*", ALL));
+    for (const name of ["ada", "bob", "carl"]) await office.person(name);
+    await office.group("admins", ["admin"], "ada");
+    await share(office.api, editor("ann"));
+    await share(office.api, editor("bob", folder("secret/")));
+    await expect(requireApproval(office.api, { folder: SHOP, approvers: [] })).rejects.toThrow("Name an approver");
+    await requireApproval(office.as("ada"), { folder: SHOP, approvers: [] });
+    await share(office.api, editor("carl", PROD));
+    for (const who of ["ann", "bob", "carl"]) {
+      expect(await office.tries(who, "update", PROD_DB), who).toBe("gated");
+      expect(await office.tries(who, "update", "secret/destroy/shop/prod/db", { versions: [1] }), who).toBe("gated");
+      expect(await office.tries(who, "read", PROD_DB), who).toBe("allowed");
+    }
+    expect(await office.tries("bob", "update", "secret/data/payroll")).toBe("allowed");
+    const { ungated, approvers } = await accessTo(office.api, SHOP);
+    expect([approvers, ungated].map((list) => list?.map(({ name }) => name))).toEqual([
+      ["userpass-ada"],
+      ["userpass-ada", "admins", "root"],
+    ]);
+    await endApproval(office.api, { folder: SHOP });
+    for (const who of ["ann", "bob", "carl"]) expect(await office.tries(who, "update", PROD_DB), who).toBe("allowed");
+  });
+
+  it("lets an approver without other rights approve a change", async () => {
+    const office = await withAnn();
+    await office.person("bob");
+    await share(office.api, editor("ann"));
+    await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] });
+    const [node] = office.cluster.nodes;
+    const held = wrapOf(
+      await node.call("update", DB, { token: office.tokenOf("ann"), body: { data: { password: "second" } } }),
+    );
+    expect(await office.tries("ann", "update", "sys/control-group/authorize", { accessor: held.accessor })).toBe(
+      "denied",
+    );
+    expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor: held.accessor })).toBe(
+      "allowed",
+    );
+    await node.call("update", "sys/wrapping/unwrap", { token: held.token, body: {} });
+    expect(await office.read(DB)).toMatchObject({ data: { password: "second" } });
+  });
+});
+
+describe("a moved folder", () => {
+  const move = { from: SHOP, to: folder("secret/store") };
+
+  it("takes along its shares with their ends, its applications and its gate", async () => {
+    const office = await withAnn();
+    await office.person("bob");
+    await share(office.api, { ...editor("ann"), ttlSeconds: 3600 });
+    await requireApproval(office.api, { folder: PROD, approvers: ["bob"] });
+    const { token = "" } = (await shareWithApplication(office.api, application("web"))).credential;
+    expect(await planMove(office.api, move)).toMatchObject({ obstacles: [], carried: { length: 3 } });
+    await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
+    await moveShares(office.api, move);
+    expect(await office.tries(token, "read", "secret/data/store/db")).toBe("allowed");
+    expect(await office.tries("ann", "update", "secret/data/store/db")).toBe("allowed");
+    expect(await office.tries("ann", "update", "secret/data/store/prod/db")).toBe("gated");
+    expect(await office.tries("ann", "update", DB)).toBe("denied");
+    await share(office.api, editor("ann"));
+    office.cluster.time.advance(HOUR_MS + 1000);
+    expect([await office.tries("ann", "read", "secret/data/store/db"), await office.tries("ann", "read", DB)]).toEqual([
+      "denied",
+      "allowed",
+    ]);
+  });
+
+  it("names each gate and share that it would shed", async () => {
+    const office = await withAnn();
+    await share(office.api, editor("ann"));
+    await requireApproval(office.api, { folder: SHOP, approvers: ["ann"] });
+    expect(await planMove(office.api, { from: PROD, to: folder("secret/prod") })).toEqual({
+      carried: [],
+      obstacles: ["Changes in secret/shop/ need approval, and those of secret/prod/ would not."],
+      notes: ["The share of secret/shop/ with userpass-ann does not reach secret/prod/."],
+    });
+    expect((await planMove(office.api, { from: SHOP, to: folder("secret/team") })).obstacles).toEqual([
+      expect.stringContaining("has other secrets"),
+    ]);
+    expect((await planMove(office.api, { from: SHOP, to: folder("secret/a*") })).obstacles).toEqual([
+      expect.stringContaining("wildcards"),
+    ]);
+    expect((await planMove(office.as("ann"), move)).notes).toEqual([expect.stringContaining("may not read policies")]);
+  });
+});
