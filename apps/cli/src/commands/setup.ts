@@ -88,7 +88,7 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
       async askPlan(hasShares) {
         const defaults = { auditFile: join(layout.logs, "audit.log"), backups: layout.backups, hasShares };
         const plan = await askSetupPlan(context, flags, defaults);
-        return { plan, rows: setupPlanRows(plan).filter(([name]) => !hasShares || name !== "Shares") };
+        return { plan, rows: setupPlanRows(plan, defaults) };
       },
     };
     return alone(layout, () => foundCluster(machine, founding));

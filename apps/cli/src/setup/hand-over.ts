@@ -17,7 +17,9 @@ export function checkHandOver(terminal: Terminal, { pgpKeys, isConfirmed }: Plan
     );
   }
   if (!isConfirmed && terminal.ask === undefined) {
-    throw new LocalError("Without a terminal nobody can confirm that the custodians have their shares. Give -yes.");
+    throw new LocalError(
+      "Standard input is not a terminal, so this command cannot ask whether the custodians have their shares. Give -yes to count them as handed over once they are printed.",
+    );
   }
 }
 

@@ -93,7 +93,9 @@ export async function askNodeChoices(
     throw new LocalError(`Give this machine's address with -address. It has: ${own.join(", ") || "none"}.`);
   const address = parseAddress("-address", text, DEFAULT_PORT);
   if (isWildcardHost(address.host))
-    throw new LocalError("-address names all interfaces, so nobody could reach it. Use -listen for that.");
+    throw new LocalError(
+      "-address names all interfaces, but clients and other nodes need one address to connect to. To listen on all of them, use -listen.",
+    );
   const before = earlier !== undefined && sameAddress(address, earlier) ? earlier : undefined;
   const name = (flags.name ?? (hasData ? earlier : before)?.name ?? nameFor(address)).toLowerCase();
   if (!isNodeName(name)) throw new LocalError(`Invalid -name: ${NODE_NAME_RULE}.`);

@@ -2,7 +2,8 @@
  * The steps from a running node to a cluster that is fit for production, for `setup` and `kubernetes init`. Each looks at the
  * state and does what is missing, so a second run resumes.
  */
-import type { ConditionReport } from "@strongroom/runtime";
+import { type ConditionReport, sleep, type Timers } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import { EXIT, LocalError } from "../errors.ts";
 import { conditionsOf } from "../http/conditions.ts";
 import { type Connection, refuseUnverified } from "../http/connection.ts";
@@ -11,7 +12,6 @@ import type { Terminal } from "../input/terminal.ts";
 import { conditionsText } from "../output/conditions.ts";
 import { Steps } from "../output/steps.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
-import { pause } from "../wait.ts";
 import { createAdministrator } from "./administrator.ts";
 import { regainAuthority, revokeRootTokens, untilUnsealed } from "./authority.ts";
 import { initialize, mountKv, sealStateOf, unsealWith, untilServing, write } from "./cluster-calls.ts";
@@ -72,11 +72,14 @@ export async function setUpCluster(
 }
 
 /** A node that has just started or changed its certificate may miss a request, so this asks again for a while. */
-export async function finalConditions(connection: Connection): Promise<ConditionReport | undefined> {
+export async function finalConditions(
+  connection: Connection,
+  timers: Pick<Timers, "after"> = nodeTimers,
+): Promise<ConditionReport | undefined> {
   for (let attempt = 1; ; attempt++) {
     const report = await conditionsOf(connection);
     if (report !== undefined || attempt === CONDITION_ATTEMPTS) return report;
-    await pause(CONDITION_PAUSE_MS);
+    await sleep(timers, CONDITION_PAUSE_MS);
   }
 }
 
@@ -138,7 +141,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   return failure === undefined ? code : EXIT_INCOMPLETE;
 }
 
-/** False if the node does not say so. Somebody may have used the shares that an interrupted run has printed. */
+/** False if the node does not say so. An operator may have used the shares that an interrupted run has printed. */
 async function isUnused(connection: Connection, host: SetupHost): Promise<boolean> {
   const { json } = await anonymous(connection).call({ method: "GET", path: "sys/setup-status" }, [403, 404, 503]);
   return json?.[host.discardsAllNodes ? "empty" : "unused"] === true;

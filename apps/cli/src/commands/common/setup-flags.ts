@@ -1,12 +1,13 @@
 /** The flags that `setup` and `kubernetes init` share, and the questions that a terminal asks in their place. */
 import { isAbsolute } from "node:path";
-import { parseDuration } from "@strongroom/runtime";
+import { asError, parseDuration } from "@strongroom/runtime";
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
 import { answerOf } from "../../input/question.ts";
 import { readPem, readText } from "../../input/text-input.ts";
 import type { Administrator, SetupPlan, SharePlan } from "../../setup/plan.ts";
+import { folderStore } from "../operator/raft/snapshot-source.ts";
 import { readPgpKeys } from "./read-share.ts";
 import { CUSTODIAN_FLAGS, DEFAULT_SHARES, DEFAULT_THRESHOLD, SHARE_FLAGS } from "./share-flags.ts";
 
@@ -91,11 +92,12 @@ export async function askSetupPlan(context: Context, flags: SetupFlags, defaults
 }
 
 /** Returns the lines of a plan for the operator, as pairs of a name and a value. They have no secret. */
-export function setupPlanRows(plan: SetupPlan): readonly (readonly [string, string])[] {
+export function setupPlanRows(plan: SetupPlan, { hasShares }: SetupDefaults): readonly (readonly [string, string])[] {
   const { shares, threshold, pgpKeys, backups, administrator } = plan;
   const bucket = backups["aws_s3_bucket"] === undefined ? "" : `${BUCKET}${backups["aws_s3_bucket"]}/`;
+  const split = `${threshold} of ${shares}${pgpKeys.length > 0 ? ", each encrypted to its custodian" : ""}`;
   return [
-    ["Shares", `${threshold} of ${shares}${pgpKeys.length > 0 ? ", each encrypted to its custodian" : ""}`],
+    ...(hasShares ? [] : [["Shares", split] as const]),
     ["Audit records", plan.auditFile],
     ["Backups", `${bucket}${backups["path_prefix"]}, every ${backups["interval"]}, the last ${backups["retain"]}`],
     ["Administrator", administrator.name],
@@ -160,7 +162,12 @@ async function askBackups(
     throw new LocalError(
       "The place for backups (-backups) must be an absolute path without .., or s3://BUCKET/FOLDER.",
     );
-  if (!isBucket) return { interval, retain, storage_type: "local", path_prefix: place };
+  if (!isBucket) {
+    const [stray] = Object.entries(flags).find(([name, value]) => name.startsWith("s3-") && value) ?? [];
+    if (stray !== undefined) throw new LocalError(`-${stray} needs -backups=s3://BUCKET/FOLDER.`);
+    return { interval, retain, storage_type: "local", path_prefix: place };
+  }
+  await checkBucket(context, place, flags);
   const { "s3-endpoint": endpoint, "s3-region": region, "s3-ca-cert": ca, "s3-key-id": keyId } = flags;
   return {
     interval,
@@ -177,6 +184,17 @@ async function askBackups(
       aws_secret_access_key: await readSecret(context, flags["s3-secret-key-file"], "Secret of the access key"),
     }),
   };
+}
+
+/** Checks only the form of the address, since the nodes may reach a store that this machine does not. */
+async function checkBucket(context: Context, place: string, flags: SetupFlags): Promise<void> {
+  if (flags["s3-secret-key-file"] !== undefined && !flags["s3-key-id"])
+    throw new LocalError("-s3-secret-key-file needs -s3-key-id.");
+  try {
+    (await folderStore({ ...context, environment: {} }, place, flags)).url("");
+  } catch (cause) {
+    throw new LocalError(`Invalid bucket for backups: ${asError(cause).message}`, { cause });
+  }
 }
 
 async function askAdministrator(context: Context, flags: SetupFlags): Promise<Administrator> {
