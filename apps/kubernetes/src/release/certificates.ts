@@ -48,6 +48,7 @@ const CA_DAYS_MIN = 7300;
 
 /** Looks at the release, and changes nothing. Throws `SetupError` if the options do not fit it. */
 export async function planRenewal(release: Release, options: RenewalOptions): Promise<Renewal> {
+  const wanted = options.trust === undefined ? undefined : authoritiesIn(options.trust);
   const secret = release.secretOf("tls");
   if (secret === undefined) throw new SetupError("This release serves plain HTTP, so it has no certificate.");
   const { texts = {}, metadata } = (await release.secret(secret)) ?? {};
@@ -59,11 +60,8 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
       `cert-manager keeps the secret ${secret}. Run: cmctl renew -n ${release.namespace} ${release.name}`,
     );
   const served = { release, options, secret, certificate, cas: certificatesOf(texts["ca.crt"] ?? "") };
-  if (options.trust !== undefined) {
-    const wanted = certificatesOf(options.trust);
-    if (wanted.length === 0) throw new SetupError("The file of -trust has no certificate in PEM.");
+  if (wanted !== undefined)
     return changing(served, [{ title: "Let all pods trust the given CA too", run: () => trustToo(served, wanted) }]);
-  }
   if (metadata?.labels?.[INSTANCE_LABEL] !== release.instance || secret !== `${release.name}-tls`)
     throw new SetupError(
       `The secret ${secret} is not the chart's, so renew it yourself. For a new CA, begin with -trust.`,
@@ -79,6 +77,14 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
     throw new SetupError(`The CA would end before a certificate of ${daysOf(served)} days. ${way}`);
   const title = `Serve a new certificate of ${daysOf(served)} days, under the same CA`;
   return { steps: [{ title, run: () => serve(served, present) }], fixedPods: [], changesTrust: false };
+}
+
+/** Clients that trust only a server's certificate would be cut off by the next one of its issuer. */
+function authoritiesIn(pem: string): readonly X509Certificate[] {
+  const cas = certificatesOf(pem).filter((one) => one.ca || one.verify(one.publicKey));
+  if (cas.length === 0)
+    throw new SetupError("The file of -trust has no CA in PEM. Give the CA that issues the servers' next certificate.");
+  return cas;
 }
 
 function changeOfCa(served: Served, begun: Identity | undefined): Promise<Renewal> {
