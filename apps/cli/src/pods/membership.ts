@@ -1,13 +1,24 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
-import { isReady } from "@strongroom/kubernetes/release";
+import { isReady, type Release } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
+import { isIgnored } from "../ignored-signals.ts";
 import { joinToken, read, write } from "../setup/cluster-calls.ts";
 import type { PodCluster } from "./pod-cluster.ts";
 
 type Caller = Pick<ServerApi, "call">;
 
-const INTERRUPTS = ["SIGINT", "SIGTERM"] as const;
+const INTERRUPTS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
+
+/** The capabilities that each path below `sys/storage/raft/` requires. */
+const CAPABILITIES = {
+  "autopilot/state": ["read"],
+  "join-token": ["update", "sudo"],
+  "remove-peer": ["update", "sudo"],
+  "transfer-leader": ["update", "sudo"],
+  demote: ["update", "sudo"],
+  promote: ["update", "sudo"],
+} as const;
 
 export interface PodMember {
   readonly name: string;
@@ -29,6 +40,30 @@ export async function membersIn(api: Caller): Promise<PodMember[]> {
     isLeader: server["leader"] === true,
     isOnline: server["online"] === true,
   }));
+}
+
+/**
+ * Throws `LocalError` if the token lacks a capability on the paths that are true. A refusal halfway would leave a pod sealed, or
+ * the cluster a member short. A token that may not ask for its capabilities is tried as it is.
+ */
+export async function requireCapabilities(
+  api: Caller,
+  used: Readonly<Partial<Record<keyof typeof CAPABILITIES, boolean>>>,
+): Promise<void> {
+  const needs = Object.entries(CAPABILITIES)
+    .filter(([name]) => used[name as keyof typeof CAPABILITIES])
+    .map(([name, capabilities]) => ({ path: `sys/storage/raft/${name}`, capabilities }));
+  if (needs.length === 0) return;
+  const body = JSON.stringify({ paths: needs.map(({ path }) => path) });
+  const { status, json } = await api.call({ method: "POST", path: "sys/capabilities-self", body }, [403]);
+  if (status === 403) return;
+  const rules = needs.flatMap(({ path, capabilities }) => {
+    const granted = [json?.data?.[path]].flat();
+    if (granted.includes("root") || capabilities.every((one) => granted.includes(one))) return [];
+    return `\n  path "${path}" { capabilities = ["${capabilities.join('", "')}"] }`;
+  });
+  if (rules.length > 0)
+    throw new LocalError(`Nothing was changed, because the token's policies lack these rules:${rules.join("")}`);
 }
 
 /** Sends a change of a member until `isDone` holds for it. A response may be lost, so the members decide. */
@@ -69,16 +104,28 @@ export async function untilOthersHoldData(cluster: PodCluster, gone: readonly st
   });
 }
 
+/** Returns how the chart lets new pods join. */
+export async function joiningOf(release: Release): Promise<{ readonly needsTokens: boolean; readonly votes: boolean }> {
+  const config = (await release.podConfig(`${release.name}-0`)) ?? "";
+  return { needsTokens: config.includes("join_file"), votes: !config.includes("retry_join_as_non_voter") };
+}
+
 /**
  * Resolves when the pods are ready, and vote unless the release is a second site. With key shares each gets a join token
  * that also unseals it. The token is for one use and one name, and leaves the Secret again.
  */
 export async function joinPods(cluster: PodCluster, pods: readonly string[], api: Caller = cluster): Promise<void> {
   const { release } = cluster;
-  const config = (await release.podConfig(`${release.name}-0`)) ?? "";
-  const [needsTokens, votes] = [config.includes("join_file"), !config.includes("retry_join_as_non_voter")];
+  const { needsTokens, votes } = await joiningOf(release);
   const invited = new Set<string>();
   let isStopping = false;
+  let storing = Promise.resolve();
+  const invite = async (pod: string): Promise<void> => {
+    const { token } = await joinToken(api, { open: true, name: pod });
+    if (!isStopping) storing = release.setJoinToken(pod, token);
+    await storing;
+    invited.add(pod);
+  };
   const pendingOf = async (pod: string, members: readonly PodMember[]): Promise<string | undefined> => {
     const { state, text } = await cluster.look(pod);
     const member = members.find(({ name }) => name === pod);
@@ -87,8 +134,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     if (state === "empty" && member !== undefined && !invited.has(pod))
       return `${pod}, whose name a member still has. If that has lost its volume: ${replace}`;
     if (state === "empty" && needsTokens && !isStopping) {
-      if (!invited.has(pod)) await release.setJoinToken(pod, (await joinToken(api, { open: true, name: pod })).token);
-      invited.add(pod);
+      if (!invited.has(pod)) await invite(pod);
       await release.nudge(release.named(pod));
     }
     if (state === "sealed" && !invited.has(pod)) return `${pod}, which is sealed. Run: ${release.command("unseal")}`;
@@ -97,6 +143,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     return isReady(await release.pod(pod)) ? undefined : `${pod} to be ready`;
   };
   const withdraw = async (): Promise<void> => {
+    await Promise.allSettled([storing]);
     if (needsTokens) for (const pod of pods) await release.setJoinToken(pod, null);
   };
   // A token that an interrupted command left behind would unseal a node until it expires.
@@ -104,7 +151,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
     isStopping = true;
     void Promise.allSettled([withdraw()]).then(() => process.kill(process.pid, signal));
   };
-  for (const signal of INTERRUPTS) process.once(signal, stop);
+  for (const signal of INTERRUPTS) if (!isIgnored(signal)) process.once(signal, stop);
   const waiting = new Set(pods);
   try {
     await release.until(async () => {
@@ -112,7 +159,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
       const reasons: string[] = [];
       for (const pod of waiting) {
         const reason = await pendingOf(pod, members);
-        if (reason === undefined) waiting.delete(pod);
+        if (reason === undefined) await release.markClaim(pod).then(() => waiting.delete(pod));
         else reasons.push(reason);
       }
       return reasons.join("; and for ") || undefined;

@@ -1,5 +1,5 @@
 /** What a command is about to do to a release. */
-import { LocalError } from "../errors.ts";
+import { LocalError, RemoteError } from "../errors.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { Steps } from "../output/steps.ts";
 
@@ -15,20 +15,28 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Text for the operator before the question. */
   readonly notice?: string;
+  /** Throws if the operator may not carry out all steps. */
+  readonly authorize?: () => Promise<void>;
 }
 
 /** Prints the plan, asks on a terminal, and runs it. Returns false if it was only printed. Throws `LocalError` for a no. */
 export async function carryOut(
   terminal: Terminal,
-  { steps, notice = "" }: Plan,
+  { steps, notice = "", authorize }: Plan,
   flags: { readonly plan: boolean; readonly yes: boolean },
 ): Promise<boolean> {
   const lines = steps.map(({ title }, i) => `  ${i + 1}. ${title}\n`).join("");
   terminal.out(`${lines || "Nothing is left to do.\n"}${notice && `\n${notice}\n`}\n`);
   if (flags.plan) return false;
+  if (steps.length > 0) await authorize?.();
   if (steps.length > 0 && !flags.yes) await confirm(terminal, "Nothing was changed.");
   const printer = new Steps(terminal);
-  for (const step of steps) await (step.talks ? step.run() : printer.run(step.title, () => step.run()));
+  try {
+    for (const step of steps) await (step.talks ? step.run() : printer.run(step.title, () => step.run()));
+  } catch (error) {
+    if (error instanceof RemoteError) error.message += "\n\nRemove the cause, and run the command again to resume.";
+    throw error;
+  }
   return true;
 }
 

@@ -5,7 +5,14 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
-import { DATA_DIRECTORY, deletePod, discardClaim, isReady, OfflinePod } from "@strongroom/kubernetes/release";
+import {
+  DATA_DIRECTORY,
+  deletePod,
+  discardClaim,
+  isReady,
+  OfflinePod,
+  requirePermissions,
+} from "@strongroom/kubernetes/release";
 import { asError, present } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import { joinPods, untilOthersHoldData } from "./membership.ts";
@@ -34,6 +41,8 @@ interface Progress {
   /** The pods that had no cluster, or that the operator has given up. */
   readonly empty: readonly string[];
   readonly lost: readonly string[];
+  /** The new cluster starts on hold. A run that resumes need not repeat the flag. */
+  readonly hold?: boolean;
   /** The first node of the new cluster. From here on, the old cluster cannot start again. */
   readonly first?: string;
   /** The ID of the backup that the first node has. */
@@ -59,7 +68,7 @@ export class Recovery {
   }
 
   /** Looks at the release, and changes nothing. Throws `LocalError` if it needs no recovery. */
-  static async plan(cluster: PodCluster, options: RecoveryOptions): Promise<Plan> {
+  static async plan(cluster: PodCluster, options: RecoveryOptions): Promise<Plan & { readonly hold: boolean }> {
     const { release } = cluster;
     const noted = await progressOf(cluster);
     const progress = noted ?? (await firstProgress(cluster, options));
@@ -73,15 +82,22 @@ export class Recovery {
     const again = options.snapshot !== undefined && options.snapshot.id !== progress.backup;
     // Once the others join, a pod that was given up is a new member.
     const lost = progress.isJoining && !again ? progress.lost : [...new Set([...progress.lost, ...options.lost])];
+    const hold = progress.hold === true || (options.hold && (again || !progress.isPrepared));
     const recovery = new Recovery(cluster, options, {
       ...progress,
       lost,
+      hold,
       ...(again && { isPrepared: false, isJoining: false }),
     });
     const notice = noted
       ? "This resumes an interrupted recovery."
       : "No client is served until the new cluster is unsealed. Each volume keeps its old data directory.";
-    return { steps: recovery.#steps(), notice };
+    return {
+      steps: recovery.#steps(),
+      notice,
+      hold,
+      authorize: () => requirePermissions(release, { isOffline: true }),
+    };
   }
 
   /** Plans the start of the old cluster. Throws `LocalError` if a volume may have been changed. */
@@ -96,12 +112,13 @@ export class Recovery {
       await release.resize(progress.replicas);
       await release.setNote(NOTE, null);
     };
-    return { steps: [{ title: `Start the ${progress.replicas} pods of the old cluster again`, run }] };
+    const notice = `With key shares, they start sealed. Then run: ${release.command("unseal")}`;
+    return { steps: [{ title: `Start the ${progress.replicas} pods of the old cluster again`, run }], notice };
   }
 
   #steps(): Step[] {
-    const { snapshot, folder, hold } = this.#options;
-    const { first, isPrepared, isJoining, lost } = this.#progress;
+    const { snapshot, folder } = this.#options;
+    const { first, isPrepared, isJoining, lost, hold = false } = this.#progress;
     const source = snapshot?.file ?? "the best survivor";
     const offline: (Step | false)[] = [
       { title: "Stop all servers", run: () => this.#stop() },
@@ -183,7 +200,8 @@ export class Recovery {
       const remedy = `${pod} may be the best survivor. Remove the cause, or give it up with -lost=${pod}.`;
       throw new LocalError(`${asError(cause).message}\n${remedy} ${this.#abortHint()}`, { cause });
     });
-    if (files.size === 0) throw new LocalError(`No volume has data. Restore a backup: ${restore}`);
+    if (files.size === 0)
+      throw new LocalError(`No volume has data. Restore a backup: ${restore}\n${this.#abortHint()}`);
     const best = await this.#options.choose([...files.keys()]).catch((cause: unknown) => {
       throw new LocalError(`${asError(cause).message} ${this.#abortHint()}`, { cause });
     });
@@ -197,14 +215,14 @@ export class Recovery {
 
   /** The old nodes must never start again: two of them could elect a leader. */
   async #prepare(): Promise<void> {
-    const { snapshot, hold } = this.#options;
+    const { snapshot } = this.#options;
     const first = this.#offline.find(({ server }) => server === this.#progress.first) ?? this.#offline[0];
     if (first === undefined || (snapshot === undefined && first.server !== this.#progress.first))
       throw new LocalError(
         `The claim of ${this.#progress.first} is gone. Restore its saved state with -snapshot=FILE.`,
       );
     const raft = (...args: readonly string[]): Promise<string> => text(first.strongroom("operator", "raft", ...args));
-    const holding = hold ? ["-hold"] : [];
+    const holding = this.#progress.hold ? ["-hold"] : [];
     if (snapshot === undefined) await raft("recover", "-in-place", ...holding, DATA_DIRECTORY);
     else {
       await first.withFile(snapshot.file, async (path) => {

@@ -1,7 +1,15 @@
 /** Replaces the node of one pod by a new one with an empty volume. */
-import { deletePod, discardClaim } from "@strongroom/kubernetes/release";
+import { deletePod, discardClaim, requirePermissions } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
-import { changeMember, joinPods, membersIn, type PodMember, untilOthersHoldData } from "./membership.ts";
+import {
+  changeMember,
+  joiningOf,
+  joinPods,
+  membersIn,
+  type PodMember,
+  requireCapabilities,
+  untilOthersHoldData,
+} from "./membership.ts";
 import type { Plan, Step } from "./plan.ts";
 import { type PodCluster, type PodView, requireServing } from "./pod-cluster.ts";
 
@@ -34,7 +42,15 @@ export async function planReplacement(cluster: PodCluster, pod: string): Promise
     },
     { title: `Let ${pod} join`, run: () => joinPods(cluster, [pod]) },
   ];
-  return { steps: steps.filter((step) => step !== false) };
+  const authorize = async (): Promise<void> => {
+    await requirePermissions(release, { pod });
+    await requireCapabilities(cluster, {
+      "remove-peer": member !== undefined,
+      "autopilot/state": own.state !== "empty",
+      "join-token": (await joiningOf(release)).needsTokens,
+    });
+  };
+  return { steps: steps.filter((step) => step !== false), authorize };
 }
 
 /** A node that has failed may go while a majority of the others is sound. A sound one only while all of them are. */

@@ -1,7 +1,15 @@
 /** Changes the number of pods together with the members. */
-import { discardClaim } from "@strongroom/kubernetes/release";
+import { discardClaim, requirePermissions } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
-import { changeMember, joinPods, membersIn, type PodMember, untilOthersHoldData } from "./membership.ts";
+import {
+  changeMember,
+  joiningOf,
+  joinPods,
+  membersIn,
+  type PodMember,
+  requireCapabilities,
+  untilOthersHoldData,
+} from "./membership.ts";
 import type { Plan, Step } from "./plan.ts";
 import { describe, type PodCluster, requireServing } from "./pod-cluster.ts";
 import { setupPhaseOf } from "./release-host.ts";
@@ -10,8 +18,7 @@ import { setupPhaseOf } from "./release-host.ts";
 export async function planScale(cluster: PodCluster, replicas: number): Promise<Plan> {
   const { release } = cluster;
   const wanted = release.podNames(replicas);
-  const config = await release.podConfig(`${release.name}-${replicas - 1}`);
-  if (config === undefined) {
+  if ((await release.podConfig(`${release.name}-${replicas - 1}`)) === undefined) {
     throw new LocalError(
       `The chart has not prepared ${replicas} pods. Upgrade the release with server.ha.replicas=${replicas}, and run this command again.`,
     );
@@ -32,9 +39,10 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
   const staying = members.filter(({ name }) => wanted.includes(name));
   const unwell = views.filter(({ pod, state }) => state !== "serving" && staying.some(({ name }) => name === pod));
   if (unwell.length > 0) {
-    throw new LocalError(
-      `The members that stay must serve: ${describe(unwell)}.\nUnseal them, or run: ${release.command("replace", "POD")}`,
-    );
+    const remedy = unwell.some(({ state }) => state === "sealed")
+      ? `Unseal them: ${release.command("unseal")}`
+      : `Start them. If one has failed for good: ${release.command("replace", "POD")}`;
+    throw new LocalError(`The members that stay must serve: ${describe(unwell)}.\n${remedy}`);
   }
   const joining = wanted.filter((pod) => !staying.some(({ name }) => name === pod));
   const claims = await release.podsWithClaims();
@@ -44,8 +52,9 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
     return claims.includes(pod) && state !== "empty" && state !== "silent" && state !== "serving";
   });
   const surplus = claims.filter(isBeyond);
+  const { needsTokens, votes } = await joiningOf(release);
   // An interrupted shrink has demoted these.
-  const demoted = config.includes("retry_join_as_non_voter") ? [] : staying.filter(({ isVoter }) => !isVoter);
+  const demoted = votes ? staying.filter(({ isVoter }) => !isVoter) : [];
   const awaited = wanted.filter((pod) => joining.includes(pod) || !views.some((view) => view.pod === pod));
 
   const steps: (Step | false)[] = [
@@ -71,7 +80,18 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
     surplus.length > 0 && discarding(cluster, surplus),
   ];
   const notice = replicas % 2 === 0 ? `${replicas} nodes survive no more failures than ${replicas - 1}.` : "";
-  return { steps: steps.filter((step) => step !== false), notice };
+  const authorize = async (): Promise<void> => {
+    await requirePermissions(release, { pod: surplus[0] ?? wanted.at(-1) });
+    await requireCapabilities(cluster, {
+      "autopilot/state": stale.length + leaving.length + surplus.length > 0,
+      "join-token": needsTokens && awaited.length > 0,
+      promote: demoted.length > 0,
+      "transfer-leader": leaving.some(({ isLeader }) => isLeader),
+      demote: leaving.some(({ isVoter }) => isVoter),
+      "remove-peer": leaving.length > 0,
+    });
+  };
+  return { steps: steps.filter((step) => step !== false), notice, authorize };
 }
 
 function discarding(cluster: PodCluster, pods: readonly string[]): Step {

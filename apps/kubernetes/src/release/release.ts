@@ -35,7 +35,11 @@ interface Managed extends KubeObject {
 export const API_PORT = 8200;
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
 const CONFIG_MAPS: Resource = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
-const BUDGETS: Resource = { apiVersion: "policy/v1", kind: "PodDisruptionBudget", plural: "poddisruptionbudgets" };
+export const BUDGETS: Resource = {
+  apiVersion: "policy/v1",
+  kind: "PodDisruptionBudget",
+  plural: "poddisruptionbudgets",
+};
 const MANAGER = "strongroom-operator";
 const POLL_MS = 1000;
 /** A wait is reported once its reason has lasted this long. */
@@ -68,9 +72,9 @@ export class Release {
   static async find(
     wanted: { readonly namespace?: string | undefined; readonly instance?: string | undefined },
     parts: ReleaseParts,
+    api: KubeApi = new KubeApi(parts.access),
   ): Promise<Release> {
     const { namespace = parts.access.namespace, instance } = wanted;
-    const api = new KubeApi(parts.access);
     const labelSelector = "app.kubernetes.io/name=strongroom";
     const all = await api.list<StatefulSet>(STATEFUL_SETS, { namespace, labelSelector });
     const releases = all.map((statefulSet) => new Release(parts, api, statefulSet));
@@ -147,6 +151,12 @@ export class Release {
 
   claim(pod: string, volume: "data" | "audit" = "data"): Promise<Claim | undefined> {
     return this.api.get<Claim>(CLAIMS, this.named(`${volume}-${pod}`));
+  }
+
+  /** Marks the claim of a member. The notes end with `helm uninstall`, and the next installation reads this in their place. */
+  async markClaim(pod: string): Promise<void> {
+    const annotations = { "strongroom.io/was-ready": "true" };
+    await this.api.patch(CLAIMS, this.named(`data-${pod}`), { metadata: { annotations } });
   }
 
   /** Returns the pods that have a data claim, in their order. */

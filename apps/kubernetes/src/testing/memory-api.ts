@@ -43,6 +43,10 @@ export class MemoryApi extends KubeApi {
     const isNamespaced = rest[0] === "namespaces" && rest.length > 2;
     const [namespace, plural = "", name, subresource] = isNamespaced ? rest.slice(1) : [undefined, ...rest];
     if (this.forbidden.includes(plural)) throw new KubernetesError(403, "forbidden");
+    if (plural === "selfsubjectaccessreviews") {
+      const { resource } = (body as { spec: { resourceAttributes: { resource: string } } }).spec.resourceAttributes;
+      return { status: { allowed: !this.forbidden.includes(resource) } } as Answer;
+    }
     if (subresource === "token") return { status: { token: tokenOf(namespace ?? "", name ?? "", 1) } } as Answer;
     const labelSelector = query?.["labelSelector"];
     const items = this.objects.filter((object) => isSelected(object, plural, { namespace, labelSelector }));

@@ -1,3 +1,4 @@
+import { requirePermissions } from "@strongroom/kubernetes/release";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { table } from "../../output/output.ts";
@@ -41,6 +42,7 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
       const { release } = cluster;
       const options = { publicAddress, token: operatorToken(context), memberUnseal: flags["member-unseal"] };
       return setUpCluster(terminal, releaseHost(cluster, { ...options, steps: new Steps(terminal) }), async () => {
+        await requirePermissions(release);
         const audit = release.folderOf("audit");
         const defaults = {
           auditFile: audit === undefined ? "stdout" : `${audit}/audit.log`,
@@ -48,7 +50,7 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
           hasShares: (await setupPhaseOf(release)) === "handed-over",
         };
         const plan = await askSetupPlan(context, { ...flags, n: undefined, t: undefined }, defaults);
-        terminal.out(`${table(["Setting", "Value"], setupPlanRows(plan))}\n`);
+        terminal.out(`${table(["Setting", "Value"], setupPlanRows(plan, defaults))}\n`);
         return plan;
       });
     });

@@ -47,7 +47,7 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
   async run(context, { flags }) {
     const { terminal } = context;
     const { snapshot: file, lost } = flags;
-    if (!flags.yes && !flags.plan && terminal.ask === undefined)
+    if (!flags.yes && !flags.plan && !flags.abort && terminal.ask === undefined)
       throw new LocalError("A recovery stops all servers, and may lose writes. Without a terminal, add -yes.");
     const snapshot = file === undefined ? undefined : { file, id: await backupId(file, flags["accept-unsigned"]) };
     const [folder, hold] = [flags.folder || "strongroom-recovery", flags.hold || snapshot !== undefined];
@@ -65,7 +65,7 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
       });
       if (!(await carryOut(terminal, plan, flags))) return EXIT.ok;
       const reconcile = `strongroom operator raft hold reconcile ${join(folder, "audit", "*")}`;
-      terminal.out(`\nThe new cluster serves.${hold ? ` It is on hold. Next: ${reconcile}` : ""}\n`);
+      terminal.out(`\nThe new cluster serves.${plan.hold ? ` It is on hold. Next: ${reconcile}` : ""}\n`);
       return EXIT.ok;
     });
   },

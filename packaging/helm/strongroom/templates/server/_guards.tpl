@@ -26,6 +26,18 @@
 {{- end }}
 {{- end -}}
 
+{{/* Not empty if the release has had a ready pod. After "helm uninstall", only the marks on its claims say so. */}}
+{{- define "strongroom.wasReady" -}}
+{{- $running := include "strongroom.running" . | fromJson }}
+{{- if or (dig "status" "readyReplicas" 0 $running) (dig "metadata" "annotations" "strongroom.io/was-ready" "" $running) }}yes{{ end }}
+{{- if not $running }}
+{{- range $i := until (int (include "strongroom.podsMax" .)) }}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "strongroom.fullname" $) $i) }}
+{{- if and (dig "metadata" "annotations" "strongroom.io/was-ready" "" $claim) (not (dig "metadata" "deletionTimestamp" "" $claim)) }}yes{{ end }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
 {{/* The certificates in the ca.crt of a secret, sorted and without white space, as a JSON list. */}}
 {{- define "strongroom.trusted" -}}
 {{- $text := dig "data" "ca.crt" "" . | b64dec | nospace }}

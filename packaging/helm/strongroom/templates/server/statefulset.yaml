@@ -1,6 +1,5 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
-{{- $running := include "strongroom.running" . | fromJson }}
 {{- include "strongroom.guardMembers" . }}
 {{- include "strongroom.guardTrust" . }}
 apiVersion: apps/v1
@@ -9,7 +8,7 @@ metadata:
   name: {{ include "strongroom.fullname" . | quote }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
   {{- /* "kubernetes init" then takes empty volumes for lost data, also if the cluster was initialized by hand. */}}
-  {{- if or (dig "status" "readyReplicas" 0 $running) (dig "metadata" "annotations" "strongroom.io/was-ready" "" $running) }}
+  {{- if include "strongroom.wasReady" . }}
   annotations: { strongroom.io/was-ready: "true" }
   {{- end }}
 spec:

@@ -1,0 +1,58 @@
+import { describe, expect, it } from "vitest";
+import { EMPTY, SEALED, scriptedRelease } from "../testing/scripted-release.ts";
+import { Recovery, type RecoveryOptions } from "./recovery.ts";
+
+const DISCARD = "Delete the data claim of s-1";
+
+async function interrupted(progress: object) {
+  const scripted = await scriptedRelease([SEALED, EMPTY, EMPTY]);
+  await scripted.release.setNote("recovery", JSON.stringify({ replicas: 3, empty: [], lost: [], ...progress }));
+  return scripted;
+}
+
+async function stepsAfter(progress: object, options: Partial<RecoveryOptions>) {
+  const { cluster } = await interrupted(progress);
+  const { steps } = await Recovery.plan(cluster, { lost: [], ...options } as RecoveryOptions);
+  return steps.map(({ title }) => title);
+}
+
+describe("a repeated recovery", () => {
+  const prepared = { first: "s-0", isPrepared: true };
+
+  it("gives up a pod that this run or an earlier one has named", async () => {
+    expect(await stepsAfter(prepared, { lost: ["s-1"] })).toContain(DISCARD);
+    expect(await stepsAfter({ ...prepared, lost: ["s-1"] }, {})).toContain(DISCARD);
+  });
+
+  it("keeps the new claim of a pod that was given up, once the others join", async () => {
+    expect(await stepsAfter({ ...prepared, isJoining: true }, { lost: ["s-1"] })).toEqual([
+      "Unseal the first node",
+      "Start the other pods, and let them join",
+    ]);
+  });
+
+  it("gives that pod up again when it begins anew with another backup", async () => {
+    const options = { lost: ["s-1"], snapshot: { file: "b.snap", id: "b" } };
+    expect(await stepsAfter({ ...prepared, isJoining: true, backup: "a" }, options)).toContain(DISCARD);
+  });
+
+  it("keeps the hold of the first run, and claims none that the first node lacks", async () => {
+    const holds = async (progress: object, hold: boolean) =>
+      (
+        await Recovery.plan((await interrupted(progress)).cluster, {
+          lost: [] as readonly string[],
+          hold,
+        } as RecoveryOptions)
+      ).hold;
+    expect([await holds({ hold: true }, false), await holds({}, true), await holds(prepared, true)]).toEqual([
+      true,
+      true,
+      false,
+    ]);
+  });
+
+  it("never gives up the first node, and cannot be aborted once there is one", async () => {
+    await expect(stepsAfter(prepared, { lost: ["s-0"] })).rejects.toThrow("s-0 is the first node");
+    await expect(Recovery.planAbort((await interrupted(prepared)).cluster)).rejects.toThrow("changed the volumes");
+  });
+});
