@@ -12,7 +12,7 @@ export interface Answer {
 }
 
 export interface Call {
-  readonly method: "GET" | "PUT" | "POST";
+  readonly method: "GET" | "PUT" | "POST" | "DELETE";
   /** Below `/v1/`. */
   readonly path: string;
   readonly body?: unknown;

@@ -39,7 +39,7 @@ async function main(args: readonly string[]): Promise<number> {
 
 function report(options: ChaosOptions, result: RunResult): void {
   const { load, findings, violations } = result;
-  const row = (name: string, value: string | number): void => print(`  ${name.padEnd(34)} ${value}`);
+  const row = (name: string, value: string | number): void => print(`  ${name.padEnd(38)} ${value}`);
   print("");
   row("nodes, seed", `${options.nodes}, ${options.seed}`);
   row("time under faults", `${result.seconds.toFixed(0)} s`);
@@ -50,6 +50,7 @@ function report(options: ChaosOptions, result: RunResult): void {
   row("writes refused, by cas mismatch", `${load.refused.size}, ${load.mismatches}`);
   row("writes of unknown outcome", load.unknown);
   row("reads", load.reads);
+  for (const [kind, reads] of result.changes.checkedReads) row(`reads after a ${kind}`, reads);
   if (options.readLeases !== "off") row("holders of read leases, at most", result.leaseHolders);
   const recoveries = [...result.recoveriesMs].sort((a, b) => a - b);
   const at = (part: number): string =>

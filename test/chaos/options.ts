@@ -10,14 +10,19 @@ export interface ChaosOptions {
   readonly network: "proxy" | "netns";
   readonly seed: number;
   readonly readLeases: "off" | "on" | "switching";
+  /** The steady delay between two nodes, each way. */
+  readonly delayMs: number;
   /** Disks lie about syncs: the run must end in violations, or it could not find any. */
   readonly lyingDisks: boolean;
   /** The parent of the data directories. */
   readonly directory: string | undefined;
 }
 
-export const USAGE = `Usage: npm run chaos -- [--minutes M] [--nemesis LIST] [--nodes 3|5] [--network proxy|netns] [--seed N]
-                       [--read-leases off|on|switching] [--directory DIR] [--lying-disks]
+/** The reach of the default timing profile, which the nodes have. */
+const MAX_DELAY_MS = 100;
+
+export const USAGE: string = `Usage: npm run chaos -- [--minutes M] [--nemesis LIST] [--nodes 3|5] [--network proxy|netns] [--seed N]
+                       [--read-leases off|on|switching] [--delay MS] [--directory DIR] [--lying-disks]
 
 Real server processes under faults of every kind; ends with what became of what clients were told.
   --minutes M        how long faults go on (default 2)
@@ -26,6 +31,7 @@ Real server processes under faults of every kind; ends with what became of what 
   --network KIND     proxy (default): a TCP proxy before each node's cluster port; netns: a network namespace for each node
   --seed N           the choice of faults; what the processes make of them is theirs
   --read-leases MODE off (default), on, or switching: on at first, and changed during each later round of faults
+  --delay MS         a steady delay between all nodes, each way, from 0 (default) to ${MAX_DELAY_MS}; needs --network proxy
   --directory DIR    where to put the nodes' data (default: a new directory in the system's temporary one)
   --lying-disks      all disks forget what they said was synced: this run must end in violations
 `;
@@ -41,6 +47,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
       network: { type: "string", default: "proxy" },
       seed: { type: "string" },
       "read-leases": { type: "string", default: "off" },
+      delay: { type: "string", default: "0" },
       directory: { type: "string" },
       "lying-disks": { type: "boolean", default: false },
     },
@@ -63,6 +70,10 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
   const readLeases = values["read-leases"];
   if (readLeases !== "off" && readLeases !== "on" && readLeases !== "switching")
     throw new Error(`--read-leases must be off, on or switching, not ${readLeases}`);
+  const delayMs = Number(values.delay);
+  if (!Number.isInteger(delayMs) || delayMs < 0 || delayMs > MAX_DELAY_MS)
+    throw new Error(`--delay must be 0 to ${MAX_DELAY_MS} milliseconds, not ${values.delay}`);
+  if (delayMs > 0 && network !== "proxy") throw new Error("--delay needs --network proxy");
   return {
     minutes,
     nodes,
@@ -70,6 +81,7 @@ export function parseOptions(args: readonly string[]): ChaosOptions {
     network,
     seed,
     readLeases,
+    delayMs,
     lyingDisks: values["lying-disks"],
     directory: values.directory,
   };

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ProxyNetwork } from "@strongroom/bench/proxy-network";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { Changes } from "./changes.ts";
 import { Load } from "./clients.ts";
 import { ChaosCluster, Violation } from "./cluster.ts";
 import { ConditionWatch } from "./condition-watch.ts";
@@ -42,6 +43,7 @@ export interface RunResult {
   readonly struck: ReadonlyMap<NemesisName, number>;
   readonly recoveriesMs: readonly number[];
   readonly load: Load;
+  readonly changes: Changes;
   /** The causes of each outage of ten seconds or more at one node. */
   readonly longOutages: readonly string[];
   /** The most nodes that were seen to hold a read lease at one time. */
@@ -134,7 +136,7 @@ class Run {
     const network =
       options.network === "netns"
         ? new NamespaceNetwork({ nodes, basePort: BASE_PORT })
-        : await ProxyNetwork.open({ nodes, basePort: BASE_PORT }, pidOf, random);
+        : await ProxyNetwork.open({ nodes, basePort: BASE_PORT, distanceMs: options.delayMs }, pidOf, random);
     const smallDisks: SmallDisk[] = [];
     for (let place = 0; place < nodes; place++) {
       const dataRoot = join(directory, `disk-${place}`);
@@ -165,10 +167,12 @@ class Run {
     );
     const beganMs = performance.now();
     const load = new Load(this.#cluster, this.#options.seed);
+    const changes = new Changes(this.#cluster, this.#options.seed);
     const watch = new ConditionWatch(this.#cluster);
     try {
       const endMs = beganMs + this.#options.minutes * 60_000;
       await this.#recovered();
+      await changes.untilEachChecked(RECOVERY_MAX_MS);
       while (performance.now() < endMs) {
         await this.#round();
         await watch.untilClear(RECOVERY_MAX_MS);
@@ -179,7 +183,7 @@ class Run {
       this.#say(`VIOLATION: ${error.message}`);
     }
     const seconds = (performance.now() - beganMs) / 1000;
-    await Promise.all([load.stop(), watch.stop()]);
+    await Promise.all([load.stop(), changes.stop(), watch.stop()]);
     if (violations.length === 0) {
       this.#say(`reading back what ${load.acknowledged} acknowledged writes left`);
       try {
@@ -196,13 +200,14 @@ class Run {
           `only ${load.acknowledged} writes were acknowledged in ${seconds.toFixed(0)} s: the run is too short to prove anything`,
         );
     }
-    violations.push(...watch.violations);
+    violations.push(...changes.violations, ...watch.violations);
     const kept = violations.length > 0 ? this.#keep() : undefined;
     return {
       seconds,
       struck: this.#struck,
       recoveriesMs: this.#recoveriesMs,
       load,
+      changes,
       longOutages: watch.longOutages,
       leaseHolders: this.#leaseHolders,
       findings,

@@ -37,6 +37,7 @@ export class ProxyNetwork implements Network {
   readonly #links = new Set<Link>();
   readonly #directions = new Map<string, Direction>();
   #commonDelayMs = 0;
+  #distanceMs = 0;
   #delayed = { chunks: 0, totalMs: 0 };
 
   private constructor(ports: readonly Ports[], pidOf: (node: number) => number | undefined, random: SeededRandom) {
@@ -45,14 +46,15 @@ export class ProxyNetwork implements Network {
     this.#random = random;
   }
 
-  /** `pidOf` returns the running process of a node. */
+  /** `pidOf` returns the running process of a node. `distanceMs` adds to every delay, and outlasts `heal`. */
   static async open(
-    options: { readonly nodes: number; readonly basePort: number },
+    options: { readonly nodes: number; readonly basePort: number; readonly distanceMs?: number },
     pidOf: (node: number) => number | undefined,
     random: SeededRandom,
   ): Promise<ProxyNetwork> {
     const ports = Array.from({ length: options.nodes }, (_, node) => portsOf(options.basePort, node));
     const network = new ProxyNetwork(ports, pidOf, random);
+    network.#distanceMs = options.distanceMs ?? 0;
     for (const [node, { proxy }] of ports.entries()) {
       const server = createServer({ pauseOnConnect: true }, (socket) => network.#accept(node, socket));
       network.#servers.push(server);
@@ -176,7 +178,8 @@ export class ProxyNetwork implements Network {
     };
     source.on("data", (chunk: Buffer) => {
       if (link.isClosing) return;
-      const { mode, delayMs } = direction();
+      const { mode, delayMs: ownMs } = direction();
+      const delayMs = ownMs + this.#distanceMs;
       if (mode === "lose") {
         link.holed = true;
         return;
