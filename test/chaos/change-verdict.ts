@@ -14,7 +14,7 @@ export interface ChangeRead extends Interval {
 }
 
 /** `returnAt` is infinity if the change was never acknowledged. */
-export interface ChangeHistory extends Interval {
+interface ChangeHistory extends Interval {
   readonly reads: readonly ChangeRead[];
 }
 

@@ -16,6 +16,7 @@ import { MUTANT_VARIABLE, type Mutant } from "./mutant.ts";
 import { ORIGIN_MUTANTS } from "./origin-mutants.ts";
 import { READ_LEASE_MUTANTS } from "./read-lease-mutants.ts";
 import { READ_MUTANTS } from "./read-mutants.ts";
+import { READ_SET_MUTANTS } from "./read-set-mutants.ts";
 import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
 import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CORE_MUTANTS,
   ...READ_MUTANTS,
   ...READ_LEASE_MUTANTS,
+  ...READ_SET_MUTANTS,
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,

@@ -4,6 +4,27 @@
  */
 import type { World } from "./run.ts";
 
+/**
+ * What reads by read set must meet in the runs that are made for them. A response is ahead of a commit if its state lacks an
+ * entry that was committed before.
+ */
+export const READ_SET_MARKS: readonly string[] = [
+  "a refusal ahead of a commit",
+  "a value ahead of a commit",
+  "ahead of a commit after a restart",
+  "an absent row ahead of a commit",
+  "ended by its read index",
+  "met a membership entry",
+  "met a shared slot",
+  "met a snapshot",
+  "met a truncation",
+  "met the general mark",
+  "outlived its lease",
+  "ran again",
+  "waited",
+  "waited twice",
+].map((mark) => `read set: ${mark}`);
+
 export const MARKS: Readonly<Record<World, readonly string[]>> = {
   group: [
     "append rejected",

@@ -51,6 +51,7 @@ export class ReplicaNemesis {
       isolate: (node) => this.#isolate(node),
       "one-way cut": (node) => network.cut(node.id, choices.pick(this.#ids())),
       partition: () => this.#partition(),
+      "strand the leader": (node) => this.#strandLeader(node),
       reset: (node) => network.reset(node.id, choices.pick(this.#ids())),
       heal: () => network.heal(),
       "wall clock jump": (node) => this.#jump(node),
@@ -109,9 +110,20 @@ export class ReplicaNemesis {
   }
 
   #partition(): boolean {
-    const { choices, network } = this.#world;
+    return this.#part(new Set(this.#ids().filter(() => this.#world.choices.chance(40))));
+  }
+
+  // The companion gets entries under its read lease that a majority never has. The next such fault lets it return.
+  #strandLeader(companion: SimulatedNode): boolean {
+    const { network, nodes } = this.#world;
+    const leader = [...nodes.values()].find(({ process }) => process?.replica.status().state === "leader");
+    network.heal();
+    return leader === undefined || this.#part(new Set([leader.id, companion.id]));
+  }
+
+  #part(side: ReadonlySet<NodeId>): boolean {
+    const { network } = this.#world;
     const ids = this.#ids();
-    const side = new Set(ids.filter(() => choices.chance(40)));
     for (const from of ids) for (const to of ids) if (side.has(from) !== side.has(to)) network.cut(from, to);
     return true;
   }

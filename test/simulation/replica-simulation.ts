@@ -21,6 +21,7 @@ import { ReplicaNetwork } from "./replica-network.ts";
 import { SimulatedNode } from "./replica-node.ts";
 import { ReplicaOracle } from "./replica-oracle.ts";
 import { checkPolicies } from "./replica-policies.ts";
+import { RowHistory } from "./replica-row-history.ts";
 import { drawReplicaSwarm } from "./replica-swarm.ts";
 import { COUNTER, rowKey } from "./replica-worker.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
@@ -55,7 +56,7 @@ export class ReplicaSimulation {
     const { choices } = options;
     const { tally, time } = this;
     this.transcript = options.transcribed ? new Transcript(() => time.now) : undefined;
-    const swarm = drawReplicaSwarm(choices);
+    const swarm = { ...drawReplicaSwarm(choices), ...options.swarm };
     const ids = Array.from({ length: swarm.voters + swarm.spares }, (_, i) => toNodeId(i + 1));
     const voters = ids.slice(0, swarm.voters);
     const node = (id: NodeId): SimulatedNode => present(this.#nodes.get(id), "messages go to nodes that there are");
@@ -87,6 +88,7 @@ export class ReplicaSimulation {
       network,
       oracle,
       history: new History(tally),
+      rows: new RowHistory(),
       policyActs: new Map(),
       tally,
       transcript: this.transcript,
@@ -228,6 +230,7 @@ export class ReplicaSimulation {
       return bytes === undefined ? undefined : decodeRow(bytes).revision;
     };
     checkPolicies(this.#world, revisionOf);
+    this.#world.rows.checkFinal(revisionOf);
     this.#world.history.checkFinal(
       revisionOf,
       counter === undefined ? 0 : Number.parseInt(Buffer.from(decodeRow(counter).value).toString(), 10),

@@ -32,7 +32,8 @@ const NEMESIS_ACTS = [
 
 const SETTINGS = ["old version", "no leases", "leases", "leases", "leases on and off"] as const;
 
-export type NemesisAct = (typeof NEMESIS_ACTS)[number];
+/** Only a test that names the last one gets it. */
+export type NemesisAct = (typeof NEMESIS_ACTS)[number] | "strand the leader";
 
 export interface ReplicaSwarm {
   readonly voters: number;
@@ -67,6 +68,8 @@ export interface ReplicaSwarm {
   readonly coldPercent: number;
   /** The share of client actions that are reads, in addition to the usual ones. */
   readonly readPercent: number;
+  /** The share that read by read set, or change the rows of such reads. */
+  readonly readSetPercent: number;
   readonly settings: (typeof SETTINGS)[number];
   /** The longest time between two scrubs of a table; 0 for no scrubs. */
   readonly maxScrubPauseMs: number;
@@ -94,6 +97,7 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
   const membershipPercent = choices.some(45, 8);
   const tight = choices.chance(50);
   const settings = choices.pick(SETTINGS);
+  const hasLeases = settings.startsWith("leases");
   return {
     voters: choices.pick(VOTERS),
     spares: membershipPercent > 0 ? 1 + choices.below(3) : 0,
@@ -126,6 +130,7 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
     cacheRows: choices.pick([10_000, 8, 64]),
     settings,
     // A lease answers only between writes.
-    readPercent: choices.pick(settings.startsWith("leases") ? [0, 80, 95, 95] : [0, 0, 50]),
+    readPercent: choices.pick(hasLeases ? [0, 80, 95, 95] : [0, 0, 50]),
+    readSetPercent: hasLeases ? 30 : 0,
   };
 }

@@ -25,6 +25,7 @@ import {
   type Guard,
   KEY_KIND,
   KEYRING_KEY,
+  type Mutation,
   makeKey,
   type Verdict,
 } from "@strongroom/storage";
@@ -33,6 +34,7 @@ import { drawMembershipChange } from "./replica-membership.ts";
 import type { SimulatedNode } from "./replica-node.ts";
 import { PolicyClient } from "./replica-policies.ts";
 import type { ReplicaProcess } from "./replica-process.ts";
+import { RowReader } from "./replica-row-reader.ts";
 import { drawSettings } from "./replica-settings.ts";
 import type { ReplicaWorld } from "./replica-world.ts";
 
@@ -59,6 +61,7 @@ const COUNTER_KEY = rowKey(COUNTER);
 export class SimulatedWorker {
   readonly #parts: WorkerParts;
   readonly #policies: PolicyClient;
+  readonly #rows: RowReader;
   readonly #open = new Map<number, Operation>();
   /** Their clients get no further response; the floor has passed them. */
   readonly #overdue = new Map<number, Operation>();
@@ -78,13 +81,14 @@ export class SimulatedWorker {
   constructor(parts: WorkerParts) {
     this.#parts = parts;
     this.#policies = new PolicyClient(parts.world);
+    this.#rows = new RowReader(parts, () => this.#askReadIndex());
   }
 
   /** Unfinished operations and reads of this worker. */
   get openCount(): number {
     const due = this.#isProbeDue || (this.#isOpen && this.#registration !== "done") ? 1 : 0;
     const abandoned = [...this.#overdue.values()].filter(({ outcome }) => outcome === "open").length;
-    return this.#open.size + abandoned + this.#reads.size + this.#waitingReads.length + due;
+    return this.#open.size + abandoned + this.#reads.size + this.#waitingReads.length + this.#rows.openCount + due;
   }
 
   hear(messages: readonly ReplicaToWorker[]): void {
@@ -96,7 +100,8 @@ export class SimulatedWorker {
     const { choices, swarm } = this.#parts.world;
     if (!this.#isOpen || this.#registration !== "done" || this.#open.size >= MAX_OPEN) return;
     if (this.#writeCheckpoint() || this.#changeSetting()) return;
-    if (choices.chance(swarm.readPercent)) this.#read();
+    if (choices.chance(swarm.readSetPercent)) this.#useRows();
+    else if (choices.chance(swarm.readPercent)) this.#read();
     else if (choices.chance(swarm.membershipPercent)) this.#changeMembership();
     else if (choices.chance(swarm.keyringPercent)) this.#changeKeyring();
     else if (choices.chance(swarm.policyPercent)) this.#usePolicies();
@@ -158,20 +163,34 @@ export class SimulatedWorker {
       this.#look(read);
       return;
     }
+    this.#reads.set(this.#askReadIndex(), read);
+  }
+
+  #askReadIndex(): number {
     const id = this.#nextId++;
-    this.#reads.set(id, read);
     this.#parts.send([{ type: "read", id }]);
+    return id;
+  }
+
+  /** Reads by read set, or changes a row that such reads use. */
+  #useRows(): void {
+    const { choices, rows } = this.#parts.world;
+    if (choices.chance(20)) this.#writeWith((name) => rows.drawWrite(name, choices));
+    else this.#rows.read();
   }
 
   #changeSetting(): boolean {
     const settings = drawSettings(this.#parts.world, this.#parts.process);
-    if (settings.length === 0) return false;
+    if (settings.length > 0) this.#writeWith(() => settings);
+    return settings.length > 0;
+  }
+
+  /** Proposes the mutations together with a row of their own, whose name `make` gets. */
+  #writeWith(make: (name: string) => readonly Mutation[]): void {
     const name = this.#fresh("k");
     const own = { kind: "put", key: rowKey(name), term: 1, value: utf8(name) } as const;
-    this.#propose([
-      { operation: this.#begin("unique", name, name), draft: { guards: [], mutations: [...settings, own] } },
-    ]);
-    return true;
+    const draft = { guards: [], mutations: [...make(name), own] };
+    this.#propose([{ operation: this.#begin("unique", name, name), draft }]);
   }
 
   #writeUnique(count: number): void {
@@ -255,7 +274,8 @@ export class SimulatedWorker {
     const row = { kind: "put", key: rowKey(name), term: 1, value: utf8(name) } as const;
     const sequence = this.#next++;
     this.#open.set(sequence, this.#begin("membership", name, name));
-    const context = this.#encode(sequence, { guards, mutations: [row, ...mutations] });
+    const used = world.swarm.readSetPercent > 0 ? world.rows.drawWrite(name, world.choices) : [];
+    const context = this.#encode(sequence, { guards, mutations: [row, ...used, ...mutations] });
     const whole: ConfChangeV2 = { ...change, context };
     this.#parts.send([{ type: "propose-membership", sequence, timeoutMs: 1_000, change: whole }]);
   }
@@ -303,6 +323,7 @@ export class SimulatedWorker {
   }
 
   #hear(message: ReplicaToWorker): void {
+    this.#rows.hear(message);
     switch (message.type) {
       case "attached":
         this.#attached = message;

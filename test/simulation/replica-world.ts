@@ -7,6 +7,7 @@ import type { ReplicaNetwork } from "./replica-network.ts";
 import type { SimulatedNode } from "./replica-node.ts";
 import type { ReplicaOracle } from "./replica-oracle.ts";
 import type { PolicyAct } from "./replica-policies.ts";
+import type { RowHistory } from "./replica-row-history.ts";
 import type { ReplicaSwarm } from "./replica-swarm.ts";
 import type { Tally } from "./tally.ts";
 import type { Transcript } from "./transcript.ts";
@@ -19,6 +20,7 @@ export interface ReplicaWorld {
   readonly network: ReplicaNetwork;
   readonly oracle: ReplicaOracle;
   readonly history: History;
+  readonly rows: RowHistory;
   /** The commands that concern policies, by the name of their own row. */
   readonly policyActs: Map<string, PolicyAct>;
   readonly tally: Tally;

@@ -5,6 +5,7 @@
 import { Choices } from "./choices.ts";
 import { RaftSimulation } from "./raft-simulation.ts";
 import { ReplicaSimulation } from "./replica-simulation.ts";
+import type { ReplicaSwarm } from "./replica-swarm.ts";
 import { shrink } from "./shrink.ts";
 import type { Tally } from "./tally.ts";
 import type { Transcript } from "./transcript.ts";
@@ -18,6 +19,8 @@ export interface RunOptions {
   readonly liveness?: boolean;
   /** The replicas' disks report syncs without doing them, to test the simulator. */
   readonly lyingDisks?: boolean;
+  /** Replaces drawn parameters of the replicas, so that a short run reaches what a test is about. */
+  readonly swarm?: Partial<ReplicaSwarm>;
 }
 
 export interface SimulationOptions extends RunOptions {

@@ -99,6 +99,13 @@ describe("a transaction by read set", () => {
     );
   });
 
+  it("checks the rows of its second run too", async () => {
+    const { follower, write, read } = lagging();
+    await write(A, 1);
+    await write(B, 2);
+    expect([await read((tx) => [valueAt(tx, A), valueAt(tx, B)]), follower.waits]).toEqual([[1, 2], 2]);
+  });
+
   it("stops before it uses an outdated row", async () => {
     const { write, read } = lagging();
     await write(A, 1);

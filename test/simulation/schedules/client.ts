@@ -18,6 +18,7 @@ import {
   commandMacInput,
   encodeCommand,
   type Mutation,
+  type PendingWrites,
   type Verdict,
 } from "@strongroom/storage";
 import type { ReplicaProcess } from "../replica-process.ts";
@@ -98,8 +99,12 @@ export class Client {
 
   /** True if a read would be answered now without a message, from the state at `applied`. */
   readsAlone(): boolean {
-    const lease = new SharedReadLease(present(this.#attached, "the worker is attached").readLease);
-    return lease.admits(this.applied, this.#stage.node(this.#process.id).clock);
+    return this.#lease().admits(this.applied, this.#stage.node(this.#process.id).clock);
+  }
+
+  /** What a read by read set learns now if its state is at `appliedIndex`. Undefined if it must ask the leader. */
+  pendingWrites(appliedIndex: number): PendingWrites | undefined {
+    return this.#lease().pendingWrites(appliedIndex, this.#stage.node(this.#process.id).clock);
   }
 
   /** Requests a read index. */
@@ -189,6 +194,10 @@ export class Client {
 
   hear(messages: readonly ReplicaToWorker[]): void {
     for (const message of messages) this.#hear(message);
+  }
+
+  #lease(): SharedReadLease {
+    return new SharedReadLease(present(this.#attached, "the worker is attached").readLease);
   }
 
   #hear(message: ReplicaToWorker): void {

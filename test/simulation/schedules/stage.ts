@@ -20,6 +20,7 @@ import { ReplicaNetwork } from "../replica-network.ts";
 import { SimulatedNode } from "../replica-node.ts";
 import { ReplicaOracle } from "../replica-oracle.ts";
 import type { ReplicaProcess } from "../replica-process.ts";
+import { RowHistory } from "../replica-row-history.ts";
 import { drawReplicaSwarm, type ReplicaSwarm } from "../replica-swarm.ts";
 import { rowKey } from "../replica-worker.ts";
 import type { ReplicaWorld } from "../replica-world.ts";
@@ -80,6 +81,7 @@ export class Stage {
       network,
       oracle,
       history: new History(tally),
+      rows: new RowHistory(),
       tally,
       transcript: undefined,
       lyingDisks: false,

@@ -2,7 +2,7 @@ import type { BasicStatus, Entry, MsgStorageAppend } from "@strongroom/raft";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { encodeCommand, encodeEntryBody, KEY_KIND, mapKey } from "@strongroom/storage";
 import fc from "fast-check";
-import { describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { READ_LEASE_MS } from "../port/shared-read-lease.ts";
 import { LeaseHolder } from "./lease-holder.ts";
 
@@ -115,5 +115,42 @@ describe("the marks of a lease holder", () => {
     append(11, Uint8Array.of(1, 1));
     publish(START);
     expect(holder.shared.admits(START, time)).toBe(true);
+  });
+});
+
+describe("a worker in another thread", () => {
+  afterEach(() => void vi.restoreAllMocks());
+
+  /** A follower whose lease has ended, and whose log has an entry without marks. */
+  function withoutLease() {
+    const node = follower();
+    node.time.advance(READ_LEASE_MS);
+    node.append(11, new Uint8Array(0));
+    node.append(12, body([command(ROW)]));
+    return node;
+  }
+
+  it("is not admitted between any two stores of a new lease", () => {
+    const { grant, pending } = withoutLease();
+    const store = Atomics.store.bind(Atomics);
+    const admitted: boolean[] = [];
+    vi.spyOn(Atomics, "store").mockImplementation((...args) => {
+      const stored = store(...args);
+      admitted.push(pending(11) !== undefined);
+      return stored;
+    });
+    grant(12);
+    expect([new Set(admitted), pending(12)?.bound]).toEqual([new Set([false]), 12]);
+  });
+
+  it.each([0, 1, 2])("is not admitted if a new lease arrives after %i of its loads", (count) => {
+    const { grant, pending } = withoutLease();
+    const load = Atomics.load.bind(Atomics);
+    let loads = 0;
+    vi.spyOn(Atomics, "load").mockImplementation((...args) => {
+      if (loads++ === count) grant(12);
+      return load(...args);
+    });
+    expect([pending(11), pending(12)?.bound]).toEqual([undefined, 12]);
   });
 });

@@ -25,5 +25,6 @@ export {
 } from "./namespace.ts";
 export { readLocally } from "./read-locally.ts";
 export { base64Json, hexJson, textJson } from "./secret-json.ts";
+export { StateCache } from "./state-cache.ts";
 export { type BarrierViews, SYSTEM_SCOPE, scopeOf, scopesOf } from "./system-scope.ts";
 export { calculateTtl, leastOf, secondsLeft } from "./ttl.ts";
