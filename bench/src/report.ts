@@ -1,5 +1,5 @@
 /**
- * Writes the figures of `bench/results` into docs/reference/performance.md, between the comments that name each result. A table
+ * Writes the figures of `bench/results` into the manual, between the comments that name each result. A table
  * whose results are not of the page's release says so. The table of docs/internals/costs.md names its own release.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
@@ -7,6 +7,7 @@ import { resolve } from "node:path";
 import { type Multiple, multiples, PEER_TITLES, type Row, rowOf } from "./contest.ts";
 import { cpuTable } from "./cpu-table.ts";
 import { type LoadRow, leaseTable } from "./distance/lease-table.ts";
+import type { PauseRow } from "./distance/read-leases.ts";
 import { type FleetRun, summaryOf } from "./fleet/run.ts";
 import type { Machine } from "./machine.ts";
 
@@ -15,7 +16,9 @@ type Figures<K extends string> = Readonly<Record<K, number>>;
 type Latency = Figures<"p50Ms" | "p99Ms">;
 
 const root = resolve(import.meta.dirname, "../..");
-const PAGES = ["docs/reference/performance.md", "docs/internals/costs.md"].map((name) => resolve(root, name));
+const PAGES = ["docs/reference/performance.md", "docs/internals/costs.md", "docs/guides/operate/read-leases.md"].map(
+  (name) => resolve(root, name),
+);
 const { machine } = parse<object>("vault");
 /** A sentence for each result of another release in the block that is being written. */
 const remarks: string[] = [];
@@ -74,8 +77,17 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
     );
   },
   leases() {
-    const { loads, baseline } = result<{ loads: readonly LoadRow[]; baseline: string }>("distance-leases");
-    return leaseTable(loads, baseline);
+    if (!existsSync(resolve(root, "bench/results/distance-leases.json"))) return "No figures are recorded yet.";
+    type Result = { loads: readonly LoadRow[]; pauses: readonly PauseRow[]; baseline: string };
+    const { loads, pauses, baseline } = result<Result>("distance-leases");
+    const rows = pauses.map(({ stopped, leases, pausesMs }) => [
+      stopped,
+      leases,
+      Math.min(...pausesMs),
+      Math.max(...pausesMs),
+    ]);
+    const head = ["node that stops responding", "leases", "shortest pause of writes, ms", "longest of three"];
+    return `${leaseTable(loads, baseline)}\n\n${table(head, rows)}`;
   },
   cluster() {
     type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };

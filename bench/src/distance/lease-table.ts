@@ -20,6 +20,7 @@ export interface LoadRow {
   readonly roundsWriteP99Ms: readonly number[];
   readonly checkedReads: number;
   readonly staleReads: number;
+  readonly failures: number;
 }
 
 const HEAD = [
@@ -31,6 +32,7 @@ const HEAD = [
   "write",
   "its p99 in the median round",
   "stale reads",
+  "failed requests",
 ];
 
 /** Times are in milliseconds, and a pair is the median and the p99. */
@@ -43,6 +45,7 @@ export function leaseTable(rows: readonly LoadRow[], baseline: string): string {
     ...[row.quietRead, row.newestRead, row.write].map(({ p50Ms, p99Ms }) => `${time(p50Ms)} / ${time(p99Ms)}`),
     time(median(row.roundsWriteP99Ms)),
     `${row.staleReads} of ${row.checkedReads.toLocaleString("en")}`,
+    String(row.failures),
   ]);
   const line = (cells: readonly string[]): string => `| ${cells.join(" | ")} |`;
   return [line(HEAD), `|${"---|".repeat(HEAD.length)}`, ...lines.map(line)].join("\n");

@@ -33,12 +33,14 @@ interface Round {
   readonly writesMs: number[];
   checkedReads: number;
   staleReads: number;
+  failures: number;
 }
 
 const MODES = ["off", "on"] as const;
 /** Half of them ask for the secret that was written last. */
 const TIMED_READS_PER_SECOND = 80;
 const TRIALS = 3;
+const ATTEMPTS = 20;
 /** The load writes this many secrets, so that two writes of one do not overlap. As many others are only read. */
 const KEYS = 100;
 const BODY = JSON.stringify({ data: { value: "v".repeat(480) } });
@@ -47,13 +49,13 @@ const SETTLE_MS = 1_000;
 /** Without spare connections to each node, a short pause would be followed by handshakes, which prolong it. */
 const CONNECTIONS = 24;
 
-/** Measures each cluster with leases off and on, in alternating rounds. A failed request ends the run. */
+/** Measures each cluster with leases off and on, in alternating rounds. A failed request is counted, and has no time. */
 export async function compareLeases(clusters: readonly DistantCluster[], load: LeaseLoad): Promise<readonly LoadRow[]> {
   const variants = MODES.flatMap((leases) => clusters.map((cluster) => ({ cluster, leases, rounds: [] as Round[] })));
   const alone = turnsOf(clusters);
   const enter = async ({ cluster, leases }: (typeof variants)[number]): Promise<void> => {
     await alone(cluster.subject);
-    await cluster.setReadLeases(leases === "on");
+    await patiently(() => cluster.setReadLeases(leases === "on"));
   };
   try {
     // Leases have code of their own, which V8 must compile too.
@@ -81,6 +83,7 @@ export async function compareLeases(clusters: readonly DistantCluster[], load: L
     roundsWriteP99Ms: rounds.map(({ writesMs }) => latencyOf(writesMs).p99Ms),
     checkedReads: rounds.reduce((sum, { checkedReads }) => sum + checkedReads, 0),
     staleReads: rounds.reduce((sum, { staleReads }) => sum + staleReads, 0),
+    failures: rounds.reduce((sum, { failures }) => sum + failures, 0),
   }));
 }
 
@@ -110,8 +113,8 @@ async function runRound(cluster: DistantCluster, load: LeaseLoad, random: Seeded
   const followers = cluster.nodes().filter(({ target }) => target !== leader);
   const pathOf = (key: number): string => `secret/data/bench/${key}`;
   for (const { target } of cluster.nodes())
-    await Promise.all(Array.from({ length: CONNECTIONS }, () => cluster.send(target, pathOf(KEYS))));
-  const round: Round = { quietMs: [], newestMs: [], writesMs: [], checkedReads: 0, staleReads: 0 };
+    await patiently(() => Promise.all(Array.from({ length: CONNECTIONS }, () => cluster.send(target, pathOf(KEYS)))));
+  const round: Round = { quietMs: [], newestMs: [], writesMs: [], checkedReads: 0, staleReads: 0, failures: 0 };
   const measuredFromMs = performance.now() + SETTLE_MS;
   const time = (into: number[], dueMs: number): void => {
     if (dueMs >= measuredFromMs) into.push(performance.now() - dueMs);
@@ -139,16 +142,32 @@ async function runRound(cluster: DistantCluster, load: LeaseLoad, random: Seeded
     await (isQuiet ? read(pathOf(KEYS + random.below(KEYS))) : readNewest());
     time(isQuiet ? round.quietMs : round.newestMs, dueMs);
   };
-  const failures: unknown[] = [];
-  const failed = (error: unknown): void => void failures.push(error);
+  const causes = new Set<string>();
+  const failed = (error: Error): void => {
+    round.failures++;
+    causes.add(error.message);
+  };
   const readGapMs = (): number => (-Math.log((random.below(2 ** 30) + 1) / 2 ** 30) * 1000) / TIMED_READS_PER_SECOND;
   const seconds = SETTLE_MS / 1000 + load.seconds;
   await Promise.all([
     openLoop({ gapMs: () => 1000 / load.writesPerSecond, seconds }, (dueMs) => write(dueMs).catch(failed)),
     openLoop({ gapMs: readGapMs, seconds }, (dueMs) => timedRead(dueMs).catch(failed)),
   ]);
-  if (failures.length > 0) throw new AggregateError(failures, "requests failed");
+  if (causes.size > 0) process.stdout.write(`Requests to ${cluster.name} failed: ${[...causes].join(", ")}\n`);
   return round;
+}
+
+/** Repeats a step that is not measured, since a cluster may need an election after its pause. */
+async function patiently(step: () => Promise<unknown>): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await step();
+      return;
+    } catch (error) {
+      if (attempt === ATTEMPTS) throw error;
+      await sleep(SETTLE_MS);
+    }
+  }
 }
 
 /** A stopped process closes no connection, which is the slowest kind of death for its peers to notice. */
