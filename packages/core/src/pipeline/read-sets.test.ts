@@ -194,7 +194,7 @@ describe("a KV read on a follower with a lease", () => {
     for (const read of TRACKED_READS.filter(([client]) => client !== "root")) {
       const [warm, none] = [await rowsOf(...read, {}, "warm"), await rowsOf(...read, {}, "none")];
       expect(warm.size).toBeGreaterThan(1);
-      for (const id of none.difference(warm)) hidden.add(id);
+      for (const id of none) if (!warm.has(id)) hidden.add(id);
     }
     // A change of members writes their group's row again as it is, as a fence for the lists of members.
     const identities = follower.services.identities.rows.view(new Transaction(store.localSnapshot()));
@@ -269,9 +269,11 @@ describe("a read on a follower with a lease", () => {
     const { leader } = await open();
     const { rows, entities } = leader.services.identities;
     const snapshot = leader.store.localSnapshot();
-    const walk = (readSet?: ReadSet) => {
+    const walk = async (readSet?: ReadSet) => {
       const tx = new Transaction(snapshot, { readOnly: true, readSet });
-      return Array.fromAsync(entities.walks.pages(tx, rows.view(tx)));
+      const pages = [];
+      for await (const page of entities.walks.pages(tx, rows.view(tx))) pages.push(page);
+      return pages;
     };
     expect(present((await walk())[0], "there are entities")).toHaveLength(3);
     const { appliedIndex } = snapshot;
