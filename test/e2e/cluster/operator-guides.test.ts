@@ -104,6 +104,20 @@ describe("the guides of an operator", { timeout: 180_000 }, () => {
     expect(shapeOf(views)).toEqual(expect.arrayContaining(shapeOf(output)));
   });
 
+  it("say truly that a change of leader ends a ceremony, also if that leader returns", async () => {
+    const lead = async (index: number) => {
+      await command(`strongroom operator raft transfer-leader node-${index}`);
+      await expect.poll(() => cluster.leader(), { timeout: 60_000 }).toBe(index);
+    };
+    const attempt = async () => (await command("strongroom operator generate-root -status -format=json")).out;
+    await lead(0);
+    await command("strongroom operator generate-root -init");
+    expect(await attempt()).toMatch(/"started": true/);
+    await lead(1);
+    await lead(0);
+    await expect.poll(attempt).toMatch(/"started": false/);
+  });
+
   it("list a sealed member, and diagnose it", async () => {
     await command("strongroom operator raft transfer-leader node-0");
     await command("strongroom operator seal", 2);

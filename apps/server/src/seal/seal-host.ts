@@ -158,6 +158,7 @@ export class SealHost {
     this.#rekey = new RekeyHost(parts);
     this.#ceremonies = new CeremonyService(this.#ceremonyParts());
     this.#serve();
+    parts.store.onLeader(() => this.#ceremonies.collectorChanged());
     parts.store.onInvalidation((event) => {
       const concerned = event.type === "all" || event.keys.some((key) => key.length === 1 && key[0] === KEYRING_KEY[0]);
       if (concerned && !parts.barrier.sealed) this.#refresh();

@@ -70,6 +70,7 @@ export class WorkerStore implements ReplicatedStore {
   readonly #listeners = new Set<(event: Invalidation) => void>();
   /** The listeners that clients wait for. */
   readonly #awaited = new Set<(event: Invalidation) => void>();
+  readonly #leaderListeners: (() => void)[] = [];
   readonly #lease: SharedReadLease;
   readonly #reads: WorkerReads;
   readonly #roomWaiters: (() => void)[] = [];
@@ -228,6 +229,11 @@ export class WorkerStore implements ReplicatedStore {
     return this.#term;
   }
 
+  /** Calls `listener` whenever `leaderId` may have changed. */
+  onLeader(listener: () => void): void {
+    this.#leaderListeners.push(listener);
+  }
+
   onInvalidation(listener: (event: Invalidation) => void, urgency?: "awaited"): () => void {
     const { port } = this.#parts;
     this.#listeners.add(listener);
@@ -377,6 +383,7 @@ export class WorkerStore implements ReplicatedStore {
         this.#leaderId = message.leaderId;
         this.#term = message.term;
         this.#setContact(message.contact);
+        for (const listener of this.#leaderListeners) listener();
         return;
       case "attached":
       case "control-reply":

@@ -121,6 +121,11 @@ export class CeremonyCollector {
     this.#current = undefined;
   }
 
+  /** Works like `close`, but a ceremony that has all its shares goes on to unseal the members. */
+  abandon(): void {
+    if (this.#current?.completion === undefined) this.close();
+  }
+
   async #take(current: OpenCeremony, { share, client, migrate }: SubmittedShare): Promise<CeremonyReply> {
     const { ceremony } = current;
     const result = ceremony.offer(share, this.#parts.clock.monotonicMs());

@@ -276,6 +276,25 @@ describe("CeremonyService", () => {
     expect(await cluster.node(1).service.status()).toMatchObject({ progress: 0 });
   });
 
+  it("keeps its shares through an election that the collector wins", async () => {
+    const cluster = await TestCluster.start(3);
+    await submit(cluster, 2, 0);
+    for (const leader of [undefined, 1]) {
+      cluster.leader = leader;
+      for (const { service } of cluster.nodes.values()) service.collectorChanged();
+    }
+    expect(await cluster.node(1).service.status()).toMatchObject({ progress: 1 });
+  });
+
+  it("unseals all members if another node leads after the last share", async () => {
+    const cluster = await TestCluster.start(3);
+    for (const share of [0, 1]) await submit(cluster, 1, share);
+    const last = submit(cluster, 1, 2);
+    cluster.leader = 3;
+    cluster.node(1).service.collectorChanged();
+    expect(await last).toMatchObject({ complete: { opened: [1, 2, 3], failed: [] } });
+  });
+
   it("ends if the seal changes, and then accepts only the new shares", async () => {
     const cluster = await TestCluster.start(3);
     await submit(cluster, 2, 0);

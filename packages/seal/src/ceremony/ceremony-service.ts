@@ -139,10 +139,11 @@ export class CeremonyService implements OperationsHost {
     return this.#collector.renewSeal(isDue);
   }
 
-  /** Call when another node becomes the collector: wipes the shares collected here. */
+  /** Wipes the shares collected here if another node is the collector now. During an election they stay. */
   collectorChanged(): void {
-    if (this.#parts.collector() === this.#parts.nodeId) return;
-    this.#collector.close();
+    const { collector, nodeId } = this.#parts;
+    if ((collector() ?? nodeId) === nodeId) return;
+    this.#collector.abandon();
     this.#rekeys.close();
     this.#rootTokens.close();
   }
