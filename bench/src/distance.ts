@@ -116,7 +116,8 @@ async function measureLeases(sizes: readonly number[], delayMs: number, options:
       rmSync(directory, { recursive: true, force: true });
     }
   }
-  if (loads.some(({ staleReads, failures }) => staleReads + failures > 0))
+  // The failed requests of an earlier release are one of its figures.
+  if (loads.some(({ subject, staleReads, failures }) => subject !== "baseline" && staleReads + failures > 0))
     throw new Error("requests failed or reads were stale, so the figures are not written");
   return { delayMs, writesPerSecond, baseline, loads, pauses };
 }
