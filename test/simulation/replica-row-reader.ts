@@ -144,7 +144,7 @@ export class RowReader {
   #endWaits(): void {
     const { world, node } = this.#parts;
     const { appliedIndex } = this.#refresh();
-    for (const [id, { read, neededIndex, term, readIndex }] of [...this.#waits]) {
+    for (const [id, { read, neededIndex, term, readIndex }] of new Map(this.#waits)) {
       if (appliedIndex < Math.min(neededIndex, readIndex)) continue;
       this.#waits.delete(id);
       const hasEntry = appliedIndex >= neededIndex;

@@ -12,9 +12,9 @@ export interface ScriptedRelease {
   readonly api: MemoryApi;
   readonly release: Release;
   readonly cluster: PodCluster;
-  server(pod: string): Harness;
+  readonly server: (pod: string) => Harness;
   /** Returns the names of the objects of a kind that were deleted, in that order. */
-  deleted(kind: string): string[];
+  readonly deleted: (kind: string) => string[];
 }
 
 const PODS = ["s-0", "s-1", "s-2"];

@@ -34,7 +34,7 @@ const LOG_IN = /\b(?:log|sign)(?:s|g?ed|g?ing)?[ -]in(?:to)?\b/gi;
 /** "Back up" and "backup" are one term. */
 const TWO_WORD_VERB = /\b(?:(back|set)(?:s|ed|t?ing)? (up)|(roll)(?:s|ed|ing)? (back)|(fail)(?:s|ed|ing)? (over))\b/gi;
 /** The page Concepts answers a question such as "What is a lease?". */
-const ASKS_FOR_DEFINITION = /^what(?:['’]s| is| are) (?:an? )?(?!the )[\w-]+(?: [\w-]+)?\W*$/i;
+const ASKS_FOR_DEFINITION = /^what(?:['’]s| is| are) (?:an? )?(?!the )[\w-]+(?: [\w-]+)?[ ?.]*$/i;
 
 const stems = new Map<string, string>();
 
