@@ -17,7 +17,7 @@ async function joining() {
 }
 
 /** Calls only the command's handler, because the test runner may have its own. */
-const interrupt = (signal: string): void => void process.listeners(signal).at(-1)?.(signal);
+const interrupt = (signal: string) => process.listeners(signal).at(-1)?.(signal);
 
 describe("joinPods", () => {
   it.each(["SIGINT", "SIGTERM", "SIGHUP"] as const)("withdraws the tokens before it ends by %s", async (signal) => {
