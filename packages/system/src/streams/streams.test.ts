@@ -213,6 +213,18 @@ describe("a stream whose client reads nothing", () => {
         },
       ],
       [
+        "the batch tokens of its entity are revoked",
+        async () => {
+          const { token, entityId } = await member({ ttl: "1h" });
+          const batch = await child(token, { type: "batch" });
+          return [batch, () => world.write("auth/token/revoke-batch", { entity_id: entityId })];
+        },
+      ],
+      [
+        "its group loses its policy",
+        async () => [(await member({ ttl: "1h" })).token, () => world.write("identity/group/name/g", { policies: [] })],
+      ],
+      [
         "its membership is removed",
         async () => {
           const { token, membership } = await member({ ttl: "1h" });
