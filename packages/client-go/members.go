@@ -32,6 +32,7 @@ type members struct {
 	settings *settings
 	failed   signal
 	called   atomic.Bool // A call was made since the last measurement.
+	watched  atomic.Bool // A stream was opened. This stays true while that stream is between two nodes.
 	// The nodes for a call, and the given ones among them. The first is preferred, and neither list is ever empty.
 	usable, given atomic.Pointer[[]*member]
 
@@ -106,6 +107,7 @@ func (m *members) pick(ctx context.Context, nodes *atomic.Pointer[[]*member]) *m
 
 // pickPatiently works like pick, but waits for the proof of a node as long as that answers knocks.
 func (m *members) pickPatiently(ctx context.Context) *member {
+	m.watched.Store(true)
 	for ctx.Err() == nil {
 		n := (*m.usable.Load())[0]
 		if !n.needsProof() {
@@ -134,22 +136,25 @@ func (n *member) needsProof() bool {
 
 // leave prefers all other nodes to one that has failed.
 func (m *members) leave(n *member) {
-	m.leaveQuietly(n)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.demote(n, 0)
 	m.failed.fire()
 }
 
-// leaveQuietly starts no round of the discovery.
+// leaveQuietly starts no round of the discovery. A client that rests leaves out one more, which could fall into the
+// failover.
 func (m *members) leaveQuietly(n *member) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.demote(n)
+	m.demote(n, 1)
 }
 
-// demote requires the mutex.
-func (m *members) demote(n *member) {
+// demote also limits the rounds that the discovery still leaves out. It requires the mutex.
+func (m *members) demote(n *member, rests int) {
 	n.distance = unmeasured
 	n.proven.Store(nil)
-	m.restsLeft = 0
+	m.restsLeft = min(m.restsLeft, rests)
 	if i := slices.Index(m.all, n); i >= 0 {
 		m.all = append(slices.Delete(m.all, i, i+1), n)
 	}
@@ -162,7 +167,7 @@ func (m *members) judge(n *member, h *health) {
 		n.proven.Store(new(time.Now()))
 	} else if m.clusterID != "" {
 		n.aside = !n.isGiven
-		m.demote(n)
+		m.demote(n, 0)
 		m.failed.fire()
 	}
 }
@@ -247,10 +252,10 @@ func (m *members) hasStream() bool {
 	return slices.ContainsFunc(*m.usable.Load(), func(n *member) bool { return n.streams.Load() > 0 })
 }
 
-// onlyWatches reports whether the client has a stream, makes no calls, and depends on no learned member. It requires
-// the mutex.
+// onlyWatches reports whether the client watches, makes no calls, and depends on no learned member. It requires the
+// mutex.
 func (m *members) onlyWatches() bool {
-	return !m.called.Load() && m.hasStream() && len(*m.given.Load()) == len(m.all)
+	return !m.called.Load() && m.watched.Load() && len(*m.given.Load()) == len(m.all)
 }
 
 // rests reports whether a routine round of the discovery can be left out. A read of the health costs a node as much as

@@ -82,6 +82,8 @@ class Members:
         self.listed = asyncio.Event()
         #: Whether a call was made since the last measurement.
         self.called = False
+        #: Whether a stream was opened. It stays true while that stream is between two nodes.
+        self._watched = False
         self._rests = 0
         self._failed = asyncio.Event()
         self._cluster_id = self._digest = ""
@@ -98,6 +100,7 @@ class Members:
 
     async def pick_patiently(self) -> Member:
         """Works like `pick`, but waits for the proof of a node as long as that answers knocks."""
+        self._watched = True
         while (node := self.usable[0]).needs_proof:
             health = None
             with node.streaming(), contextlib.suppress(TimeoutError):
@@ -107,10 +110,13 @@ class Members:
         return node
 
     def leave(self, node: Member, *, quietly: bool = False) -> None:
-        """Prefers all other nodes to one that has failed. If it does so quietly, no round of the discovery starts."""
+        """Prefers all other nodes to one that has failed. If it does so quietly, no round of the discovery starts.
+
+        A client that rests then leaves out one more round, which could fall into the failover.
+        """
         node.distance, node.proven = math.inf, -math.inf
         self._arrange(sorted(self._all, key=lambda each: each is node))
-        self._rests = 0
+        self._rests = min(self._rests, 1 if quietly else 0)
         if not quietly:
             self._failed.set()
 
@@ -156,8 +162,8 @@ class Members:
         return any(node.streams for node in self._all)
 
     def _only_watches(self) -> bool:
-        """Returns whether the client has a stream, makes no calls, and depends on no learned member."""
-        return not self.called and self._has_stream() and len(self.given) == len(self._all)
+        """Returns whether the client watches, makes no calls, and depends on no learned member."""
+        return not self.called and self._watched and len(self.given) == len(self._all)
 
     def _is_ours(self, health: Body | None) -> bool:
         return health is not None and _serves(health) and health.get("cluster_id") == self._cluster_id

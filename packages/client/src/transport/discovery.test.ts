@@ -108,17 +108,20 @@ describe("a client that watches", () => {
     expect(new Set(reached).size).toBe(3);
   });
 
-  it("leaves the list to the next routine round when its open stream breaks", async () => {
-    const { watch, pass, reached } = await start({ a: {}, b: {} }, { given: ["a", "b"] });
+  it.each([
+    ["continues at once", true],
+    ["is still between two nodes", false],
+  ])("asks no node for a minute and then only one, if its stream breaks and %s", async (_, continues) => {
+    const { watch, pass, reached } = await start({ a: {}, b: {}, c: {} }, { given: ["a", "b", "c"] });
     const stream = watch();
     await stream.next();
     await pass(15_000);
     reached.length = 0;
     await expect(stream.next()).rejects.toThrow("unavailable");
-    await watch().next();
-    await pass(15_000);
+    if (continues) await watch().next();
+    await pass(60_000);
     expect(reached).toEqual([]);
-    await pass(45_000);
+    await pass(70_000);
     expect(reached).toHaveLength(1);
   });
 

@@ -144,6 +144,7 @@ export class Failover<Channel extends Endpoint> {
   ): AsyncGenerator<T, void> {
     const { members, readFailure } = this.#options;
     const preferred = (): Member<Channel> => members.usable[0] as Member<Channel>;
+    members.hasWatched = true;
     let node = preferred();
     for (; members.needsProof(node) && !signal.aborted; node = preferred()) {
       node.streams++;

@@ -56,6 +56,8 @@ export class Members<Channel extends Endpoint> {
   onFailure: () => void = () => {};
   /** True if a call was made since the last measurement. */
   hasCalled = false;
+  /** True once a stream was opened. It stays true while that stream is between two nodes. */
+  hasWatched = false;
   readonly #access: MemberAccess<Channel>;
   readonly #parts: { readonly clock: Clock; readonly random: Random };
   readonly #inOrder: boolean;
@@ -100,12 +102,15 @@ export class Members<Channel extends Endpoint> {
     return this.#onlyWatches() && this.#restsLeft-- > 0;
   }
 
-  /** Prefers all other nodes to one that has failed. With `isQuiet`, that starts no round of the discovery. */
+  /**
+   * Prefers all other nodes to one that has failed. With `isQuiet`, that starts no round of the discovery, and a client that
+   * rests leaves out one more, which could fall into the failover.
+   */
   leave(member: Member<Channel>, { isQuiet = false }: { readonly isQuiet?: boolean } = {}): void {
     member.distanceMs = undefined;
     member.provenMs = undefined;
     if (this.#all.includes(member)) this.#arrange([...this.#all.filter((other) => other !== member), member]);
-    this.#restsLeft = 0;
+    this.#restsLeft = Math.min(this.#restsLeft, isQuiet ? 1 : 0);
     if (!isQuiet) this.onFailure();
   }
 
@@ -230,9 +235,9 @@ export class Members<Channel extends Endpoint> {
     return this.#closed ? undefined : this.#access.read(channel, "sys/health").catch(() => undefined);
   }
 
-  /** True if the client has a stream, makes no calls, and depends on no learned member. */
+  /** True if the client watches, makes no calls, and depends on no learned member. */
   #onlyWatches(): boolean {
-    return !this.hasCalled && this.hasStream && this.#given.length === this.#all.length;
+    return !this.hasCalled && this.hasWatched && this.#given.length === this.#all.length;
   }
 
   #judge(member: Member<Channel>, health: JsonObject | undefined): void {
