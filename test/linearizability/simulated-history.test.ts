@@ -32,7 +32,7 @@ function expectLinearizable(seed: number): number {
 }
 
 describe("simulated replicas", () => {
-  it.each([109, 113, 117])("give their clients a linearizable history (seed %i)", (seed) => {
+  it.each([109, 117, 125])("give their clients a linearizable history (seed %i)", (seed) => {
     expect(expectLinearizable(seed)).toBe(0);
   });
 

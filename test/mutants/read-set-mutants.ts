@@ -10,7 +10,6 @@ const TRANSACTION = "packages/storage/src/transaction.ts";
 const CORE = "packages/core/src";
 
 const SCHEDULES = "test/simulation/schedules/read-sets.test.ts";
-const SIMULATION = "test/simulation/replica-simulation.test.ts";
 const HOLDER_TEST = "packages/cluster/src/replica/lease-holder.test.ts";
 const READ_SET_TEST = "packages/storage/src/read-set.test.ts";
 const REQUESTS = `${CORE}/pipeline/read-sets.test.ts`;
@@ -33,7 +32,7 @@ const MARKS: readonly Mutant[] = [
       "  clear(): void { this.#cells.fill(0n, MARKS);",
     ],
   ]),
-  ...mutantsOf({ file: LEASE, test: SIMULATION }, [
+  ...mutantsOf({ file: LEASE, test: HOLDER_TEST }, [
     ["mark-of-first-write", "a slot keeps the index of its first write", "cell)) < index)", "cell)) === 0)"],
   ]),
   ...mutantsOf({ file: LEASE, test: HOLDER_TEST }, [
@@ -135,7 +134,7 @@ const GENERAL_MARK: readonly Mutant[] = [
 ];
 
 const CHECKS: readonly Mutant[] = [
-  ...mutantsOf({ file: LEASE, test: SIMULATION }, [
+  ...mutantsOf({ file: LEASE, test: HOLDER_TEST }, [
     [
       "read-set-without-lease",
       "a read set is used after the lease has ended",
@@ -160,7 +159,7 @@ const CHECKS: readonly Mutant[] = [
       "const general = Number(Atomics.load(this.#cells, GENERAL_MARK)); if (appliedIndex < general) return { bound, lastWriteOf: () => general };",
     ],
   ]),
-  ...mutantsOf({ file: TRANSACTION, test: SIMULATION }, [
+  ...mutantsOf({ file: TRANSACTION, test: READ_SET_TEST }, [
     ["row-unchecked", "a row from the table is not checked", "this.readSet?.row(id);"],
     [
       "absent-row-unchecked",
