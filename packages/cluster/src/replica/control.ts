@@ -19,7 +19,7 @@ import type { PeerRegistry } from "./peer-registry.ts";
 import type { Reads } from "./reads.ts";
 import type { StateAgreement } from "./state-agreement.ts";
 import type { StorageDriver } from "./storage-driver.ts";
-import { successor } from "./succession.ts";
+import { successor, successorNow } from "./succession.ts";
 
 export interface ControlParts {
   readonly options: Pick<
@@ -81,7 +81,7 @@ export class Control {
       case "status":
         return { ok: true, status: this.status(view) };
       case "transfer-leadership":
-        return this.#transfer(request.to);
+        return this.#transfer(request.to, view.now.monotonicMs);
       case "digest": {
         const milestone = view.state.milestone();
         return { ok: true, digest: { index: milestone.index, sha256: milestoneDigest(milestone) } };
@@ -233,8 +233,8 @@ export class Control {
     this.handOver();
   }
 
-  #transfer(to: number): ControlReply {
-    const { raft } = this.#parts;
+  #transfer(to: number, nowMs: number): ControlReply {
+    const { raft, peers } = this.#parts;
     const status = raft.status();
     if (status.lead === 0) {
       return {
@@ -243,7 +243,8 @@ export class Control {
         message: "there is no leader at the moment; try again after the election",
       };
     }
-    const target = to === 0 ? successor(status, () => true) : status.conf.voters.find((id) => id === to);
+    const target =
+      to === 0 ? successorNow(status, (id) => peers.isOnline(id, nowMs)) : status.conf.voters.find((id) => id === to);
     if (target === undefined) {
       const message =
         to !== 0
