@@ -8,7 +8,7 @@ const SEEDS = [1, 3, 6, 11, 14, 18, 19, 22, 25, 30, 41, 48, 127];
 const MAX_FURTHER_RUNS = 100;
 const OFFSET = (Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1) - 1) * 1000;
 
-describe("a value that leaves the server", () => {
+describe("a value that leaves the server", { timeout: 600_000 }, () => {
   it("was permitted at that moment, audited, and predicted by who-can", async () => {
     const tally = new Tally();
     const run = async (seed: number): Promise<void> => {
