@@ -186,8 +186,8 @@ export class Control {
   }
 
   /** Asks the most advanced voter to take over leadership. False if there is none or this node does not lead. */
-  handOver(): boolean {
-    return this.#transfer(0).ok;
+  handOver(nowMs: number): boolean {
+    return this.#transfer(0, nowMs).ok;
   }
 
   /**
@@ -224,13 +224,13 @@ export class Control {
   }
 
   /** Called once a tick: a leader whose disk has not responded for an election timeout steps down. */
-  watchDisk(): void {
+  watchDisk(nowMs: number): void {
     const { options, raft, storage, emit } = this.#parts;
     storage.tick();
     if (storage.silentTicks !== options.timings.electionTicks || raft.basicStatus().state !== "StateLeader") return;
     const text = "this leader's disk does not respond; transferring leadership if another voter can take over";
     emit({ type: "log", level: "warn", text, fields: {} });
-    this.handOver();
+    this.handOver(nowMs);
   }
 
   #transfer(to: number, nowMs: number): ControlReply {

@@ -176,7 +176,7 @@ export class Replica {
         id,
         voters: () => this.#storage.state.confState.voters,
         refuseWrites: () => this.#proposals.refuseAll(),
-        handOver: () => this.#control.handOver(),
+        handOver: () => this.#control.handOver(this.#now.monotonicMs),
         emit: (effect) => this.#effects.push(effect),
         alarm: (text, fields) => this.#log("error", text, fields),
       },
@@ -322,7 +322,7 @@ export class Replica {
 
   /** Asks the most advanced follower to take over leadership, as before a stop. False if there is none to ask. */
   handOver(): boolean {
-    return this.#control.handOver();
+    return this.#control.handOver(this.#now.monotonicMs);
   }
 
   // Peers
@@ -380,7 +380,7 @@ export class Replica {
     this.#proposals.tick(this.#now.monotonicMs, this.#leadership.contact === "ok");
     this.#reads.rounds.retryOld(this.#now.monotonicMs);
     this.#agreement.tick(this.#leadership.seen.state === "StateLeader");
-    this.#control.watchDisk();
+    this.#control.watchDisk(this.#now.monotonicMs);
     if (this.#ticks % timings.statusTicks === 0) this.#statusDue = true;
     if (this.#ticks % timings.handoverTicks !== 0) return;
     this.#clocks.look(this.#now);
