@@ -109,7 +109,7 @@ async function measureLeases(sizes: readonly number[], delayMs: number, options:
       process.stdout.write(
         `\nReads at the followers, ${writesPerSecond} writes a second at the leader; median / p99 in ms\n\n`,
       );
-      process.stdout.write(`${leaseTable(rows, baseline)}\n`);
+      process.stdout.write(`${leaseTable(rows)}\n`);
       pauses ??= await comparePauses(present(clusters[0], "this tree has a cluster"));
     } finally {
       await Promise.allSettled(clusters.map((cluster) => cluster.close()));

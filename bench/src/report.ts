@@ -79,7 +79,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   leases() {
     if (!existsSync(resolve(root, "bench/results/distance-leases.json"))) return "No figures are recorded yet.";
     type Result = { loads: readonly LoadRow[]; pauses: readonly PauseRow[]; baseline: string };
-    const { loads, pauses, baseline } = result<Result>("distance-leases");
+    const { loads, pauses } = result<Result>("distance-leases");
     const rows = pauses.map(({ stopped, leases, pausesMs }) => [
       stopped,
       leases,
@@ -87,7 +87,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
       Math.max(...pausesMs),
     ]);
     const head = ["node that stops responding", "leases", "shortest pause of writes, ms", "longest of three"];
-    return `${leaseTable(loads, baseline)}\n\n${table(head, rows)}`;
+    return `${leaseTable(loads)}\n\n${table(head, rows)}`;
   },
   cluster() {
     type Failover = Figures<"minMs" | "medianMs" | "maxMs" | "lost"> & { readonly gapsMs: readonly number[] };

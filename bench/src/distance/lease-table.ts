@@ -36,11 +36,11 @@ const HEAD = [
 ];
 
 /** Times are in milliseconds, and a pair is the median and the p99. */
-export function leaseTable(rows: readonly LoadRow[], baseline: string): string {
+export function leaseTable(rows: readonly LoadRow[]): string {
   const time = (ms: number): string => ms.toFixed(ms < 10 ? 1 : 0);
   const lines = rows.map((row) => [
     String(row.nodes),
-    row.subject === "baseline" ? baseline : "this",
+    row.subject === "baseline" ? "the last" : "this",
     row.leases,
     ...[row.quietRead, row.newestRead, row.write].map(({ p50Ms, p99Ms }) => `${time(p50Ms)} / ${time(p99Ms)}`),
     time(median(row.roundsWriteP99Ms)),
