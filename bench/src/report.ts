@@ -78,7 +78,7 @@ const BLOCKS: Readonly<Record<string, () => string>> = {
   },
   leases() {
     if (!existsSync(resolve(root, "bench/results/distance-leases.json"))) return "No figures are recorded yet.";
-    type Result = { loads: readonly LoadRow[]; pauses: readonly PauseRow[]; baseline: string };
+    type Result = { loads: readonly LoadRow[]; pauses: readonly PauseRow[] };
     const { loads, pauses } = result<Result>("distance-leases");
     const rows = pauses.map(({ stopped, leases, pausesMs }) => [
       stopped,
