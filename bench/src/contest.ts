@@ -43,7 +43,7 @@ interface Ratio {
   readonly max: number;
 }
 
-/** By the name of the subject. */
+/** Maps a subject's name to the title of its column. */
 export const PEER_TITLES: Readonly<Record<string, string>> = { openbao: "OpenBao", vault: "Vault" };
 
 export const HEADER =

@@ -58,7 +58,7 @@ export class RowReader {
   readonly #askReadIndex: () => number;
   readonly #tokens = new StateCache<string>("row", TOKENS.length);
   readonly #settings = new StateCache<string>("epoch", 1);
-  /** By the id of their read index. */
+  /** Maps the id of a read index to the read that waits for it. */
   readonly #waits = new Map<number, Wait>();
   #lease: SharedReadLease | undefined;
   #state: SnapshotReader;

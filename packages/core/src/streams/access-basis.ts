@@ -1,7 +1,7 @@
 /** Tells whether the last check of a stream's access still holds, so that an idle stream needs no other. */
 import { type Invalidation, isTracked, mapKey } from "@strongroom/storage";
 
-/** With more written rows, all streams are checked. */
+/** The most written rows that are remembered. Beyond that, all streams are checked. */
 const WRITTEN_ROWS_MAX = 16_384;
 
 /** What one check has rested on. It serves as the read set of the check's transaction. */
@@ -10,7 +10,7 @@ export class AccessBasis {
   index = -1;
   /** The log time at which the first token, membership or policy of the check ends. */
   endMs: number = Number.POSITIVE_INFINITY;
-  /** By `mapKey`. */
+  /** The `mapKey` of each row that the check has used. */
   readonly rows: string[] = [];
   usesAll = false;
 
