@@ -38,7 +38,7 @@ const SETTLE_MS = 4_000;
 
 export async function cpuBench(args: readonly string[]): Promise<void> {
   const values = benchOptions(args, {
-    baseline: ["3a789c32", "a commit, or the directory of a clone whose bundle is built"],
+    baseline: ["34e7395f", "a commit, or the directory of a clone whose bundle is built"],
     servers: [SERVERS.join(","), "the clusters that take turns"],
     rows: [Object.keys(ROWS).join(","), "what is measured"],
     seconds: [1, "of load in each round; idle rounds last twice as long"],
