@@ -14,7 +14,7 @@ Start a node with a configuration file:
 
 Add a node to a running cluster:
 
-  strongroom server -config=node-1.json -join=srjoin.…
+  STRONGROOM_JOIN_TOKEN=srjoin.… strongroom server -config=node-1.json
 
 Start a development server: one unsealed node over plain HTTP on loopback, with its data in memory:
 
@@ -30,7 +30,7 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
     join: {
       kind: "string",
       value: "TOKEN",
-      help: "Join the cluster that created this token.",
+      help: "Join the cluster that created this token. Prefer the variable: other users can see a command line.",
       variable: "STRONGROOM_JOIN_TOKEN",
     },
     "non-voter": {

@@ -80,7 +80,7 @@ export const pathRoleId: PathDefinition = definePath({
     },
   },
   synopsis: "The ID of a role.",
-  description: "It identifies the role in a login and is not secret.",
+  description: "It identifies the role in a login. Without `bind_secret_id`, it is the only credential.",
 });
 
 function write(context: RequestContext, fields: RoleFields, source?: string): LogicalResponse {

@@ -33,7 +33,7 @@ export function leaseMetrics(metrics: Metrics): LeaseMetrics {
     ),
     parked: metrics.gauge(
       "strongroom_leases_parked",
-      "Leases that have ended and wait for an unseal or an upgrade to be revoked; reported by the leader.",
+      "Leases that have ended and wait to be revoked: for an unseal, an upgrade or the end of the hold after a restore; reported by the leader.",
     ),
     queueLength: metrics.gauge("vault_expire_job_manager_queue_length", "Due leases that the leader is revoking."),
     expirations: metrics.counter(

@@ -37,7 +37,7 @@ export function auditPath({ auditTable }: Pick<CoreServices, "auditTable">): Sys
     },
     synopsis: "List audit devices.",
     description:
-      "Each node writes a stream of its own and delivers it to the devices; a device that fails blocks no request and loses no record.",
+      "Each node writes a stream of its own and delivers it to the devices; a device that fails blocks no request, and later gets the records that the node still keeps.",
   });
 }
 

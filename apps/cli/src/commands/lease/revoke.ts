@@ -19,7 +19,7 @@ Remove leases even though their engine cannot revoke the credentials:
     ...CONNECTION_FLAGS,
     prefix: { kind: "switch", help: "Revoke all leases whose IDs begin with PREFIX." },
     force: { kind: "switch", help: "With -prefix: remove the leases even if their credentials cannot be revoked." },
-    sync: { kind: "switch", help: "Wait until the leases are revoked." },
+    sync: { kind: "switch", help: "Wait until the leases are revoked. This is the default." },
   },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {

@@ -9,7 +9,7 @@ export const operatorRaftJoinToken: Command = defineCommand({
   description: `Creates a single-use token with which one node can join the cluster.
 
   TOKEN=$(strongroom operator raft join-token -field=token)
-  strongroom server -config=node-1.json -join="$TOKEN"`,
+  STRONGROOM_JOIN_TOKEN=$TOKEN strongroom server -config=node-1.json`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
