@@ -55,7 +55,7 @@ const ALL_SECRETS = prefixRange(Uint8Array.of(KEY_KIND.barrier));
 
 export class RowReader {
   readonly #parts: WorkerParts;
-  readonly #askReadIndex: () => number;
+  readonly #askReadIndex: (isFallback: boolean) => number;
   readonly #tokens = new StateCache<string>("row", TOKENS.length);
   readonly #settings = new StateCache<string>("epoch", 1);
   /** Maps the id of a read index to the read that waits for it. */
@@ -67,7 +67,7 @@ export class RowReader {
   #isRestarted = false;
 
   /** `askReadIndex` sends a request to the replica, and returns its id. */
-  constructor(parts: WorkerParts, askReadIndex: () => number) {
+  constructor(parts: WorkerParts, askReadIndex: (isFallback: boolean) => number) {
     this.#parts = parts;
     this.#askReadIndex = askReadIndex;
     this.#state = copyOf(parts.process.table);
@@ -138,7 +138,7 @@ export class RowReader {
 
   #wait(read: OpenRead, neededIndex: number): void {
     const term = this.#parts.node.mirror.volatileTermAt(neededIndex);
-    this.#waits.set(this.#askReadIndex(), { read, neededIndex, term, readIndex: NEVER });
+    this.#waits.set(this.#askReadIndex(neededIndex !== NEVER), { read, neededIndex, term, readIndex: NEVER });
   }
 
   #endWaits(): void {

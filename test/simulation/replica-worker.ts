@@ -81,7 +81,7 @@ export class SimulatedWorker {
   constructor(parts: WorkerParts) {
     this.#parts = parts;
     this.#policies = new PolicyClient(parts.world);
-    this.#rows = new RowReader(parts, () => this.#askReadIndex());
+    this.#rows = new RowReader(parts, (isFallback) => this.#askReadIndex(isFallback));
   }
 
   /** Unfinished operations and reads of this worker. */
@@ -163,12 +163,12 @@ export class SimulatedWorker {
       this.#look(read);
       return;
     }
-    this.#reads.set(this.#askReadIndex(), read);
+    this.#reads.set(this.#askReadIndex(false), read);
   }
 
-  #askReadIndex(): number {
+  #askReadIndex(isFallback: boolean): number {
     const id = this.#nextId++;
-    this.#parts.send([{ type: "read", id }]);
+    this.#parts.send([{ type: "read", id, isFallback }]);
     return id;
   }
 

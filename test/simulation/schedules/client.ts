@@ -112,7 +112,7 @@ export class Client {
     const id = this.#nextId++;
     const reading: Reading = { index: undefined };
     this.#readings.set(id, reading);
-    this.#post({ type: "read", id });
+    this.#post({ type: "read", id, isFallback: false });
     return reading;
   }
 

@@ -27,8 +27,8 @@ export type WorkerToReplica =
       readonly timeoutMs: number;
       readonly change: ConfChangeV2;
     }
-  /** Requests a read index, once a turn. */
-  | { readonly type: "read"; readonly id: number }
+  /** Requests a read index, once a turn. It is a fallback if all its reads also wait for an entry that should come sooner. */
+  | { readonly type: "read"; readonly id: number; readonly isFallback: boolean }
   /** Tells whether clients of the worker wait for the writes of other nodes. */
   | { readonly type: "watching"; readonly isWatching: boolean }
   /** The worker has closed every table older than this generation. */

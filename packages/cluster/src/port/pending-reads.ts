@@ -1,6 +1,9 @@
 /** The reads of one worker that wait for a read index. All that start in one turn share one request to the replica. */
+import type { WorkerToReplica } from "./messages.ts";
 
 export interface Reader {
+  /** True if the read also waits for an entry, and needs the index only if that fails to come. */
+  readonly isFallback: boolean;
   /** A state at or above `index` can serve the read. */
   readonly confirmed: (index: number) => void;
   readonly failed: (error: Error) => void;
@@ -15,13 +18,14 @@ export class PendingReads {
     this.#new.push(reader);
   }
 
-  /** The request id for the reads that were added since the last call; undefined if there are none. */
-  take(): number | undefined {
+  /** The request for the reads that were added since the last call; undefined if there are none. */
+  take(): Extract<WorkerToReplica, { type: "read" }> | undefined {
     if (this.#new.length === 0) return undefined;
     const id = this.#nextId++;
+    const isFallback = this.#new.every((reader) => reader.isFallback);
     this.#asked.set(id, this.#new);
     this.#new = [];
-    return id;
+    return { type: "read", id, isFallback };
   }
 
   /** The replica's answer; ignored if all reads of this id have failed. */

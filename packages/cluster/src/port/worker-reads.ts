@@ -66,7 +66,7 @@ export class WorkerReads {
         if (!end.isOpen()) return;
       }
       // The entry at that index may be truncated, and no other may take its place. So a read index runs beside the wait.
-      this.pending.add({ confirmed: awaitIndex, failed });
+      this.pending.add({ isFallback: enoughIndex !== undefined, confirmed: awaitIndex, failed });
       port.schedule();
     });
   }

@@ -324,8 +324,8 @@ export class WorkerStore implements ReplicatedStore {
 
   /** Posts what the turn collected, as one message of each kind. */
   #collect(): void {
-    const id = this.#reads.pending.take();
-    if (id !== undefined) this.#parts.port.post({ type: "read", id });
+    const read = this.#reads.pending.take();
+    if (read !== undefined) this.#parts.port.post(read);
     if (this.#outgoing.length === 0) return;
     const outgoing = this.#outgoing;
     this.#outgoing = [];

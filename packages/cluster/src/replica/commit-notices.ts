@@ -1,7 +1,8 @@
 /**
  * Decides whether a follower gets a message only for a new commit index. Without one, it learns the index from the next
  * entry or heartbeat. That saves it a wake-up for each lone write, and is right while nothing on that node waits: it has
- * no watches, and has had no writes or reads lately.
+ * no watches, and has had no writes or reads lately. Reads alone need no notice while later entries are in flight: more
+ * messages will follow, and the answer to a request for a read index brings the notice along.
  */
 import type { MsgApp, NodeId } from "@strongroom/raft";
 import type { PeerMessage } from "../transport/message.ts";
@@ -15,11 +16,10 @@ export interface CommitNoticesParts {
 /** A node is likely to get another request for this long. A write on an old state would conflict and run again. */
 const BUSY_MS = 500;
 
-const REQUESTS: ReadonlySet<PeerMessage["type"]> = new Set(["propose", "MsgReadIndex", "lease-request"]);
-
 export class CommitNotices {
   readonly #parts: CommitNoticesParts;
-  readonly #busyUntilMs = new Map<NodeId, number>();
+  readonly #writesUntilMs = new Map<NodeId, number>();
+  readonly #readsUntilMs = new Map<NodeId, number>();
   /** The commit index of the previous append to each peer. */
   readonly #commits = new Map<NodeId, number>();
   /** The newest membership change. A node that it removes gets no later message. */
@@ -30,15 +30,19 @@ export class CommitNotices {
   }
 
   heard(from: NodeId, { type }: PeerMessage): void {
-    if (REQUESTS.has(type)) this.#busyUntilMs.set(from, this.#parts.nowMs() + BUSY_MS);
+    if (type === "propose") this.#writesUntilMs.set(from, this.#parts.nowMs() + BUSY_MS);
+    if (type === "MsgReadIndex" || type === "lease-request")
+      this.#readsUntilMs.set(from, this.#parts.nowMs() + BUSY_MS);
   }
 
   /** True if the append may wait for the next message to its receiver. Call it for every append. */
-  canWait({ to, commit, entries }: MsgApp): boolean {
+  canWait({ to, index: sentIndex, commit, entries }: MsgApp): boolean {
     const previous = this.#commits.get(to) ?? commit;
     this.#commits.set(to, commit);
     for (const { type, index } of entries) if (type !== "EntryNormal") this.#membershipIndex = index;
     if (entries.length > 0 || commit <= previous || previous < this.#membershipIndex) return false;
-    return this.#parts.nowMs() >= (this.#busyUntilMs.get(to) ?? 0) && !this.#parts.isWatched(to);
+    const nowMs = this.#parts.nowMs();
+    if (nowMs < (this.#writesUntilMs.get(to) ?? 0) || this.#parts.isWatched(to)) return false;
+    return commit < sentIndex || nowMs >= (this.#readsUntilMs.get(to) ?? 0);
   }
 }

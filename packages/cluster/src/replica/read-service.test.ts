@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { MAX_READ_ROUNDS, ReadService } from "./read-service.ts";
 
-const request = (id: number) => ({ worker: 1, id });
+const request = (id: number, isFallback = false) => ({ worker: 1, id, isFallback });
 
 /** A service with `count` unanswered rounds, numbered from 100, with one request each, numbered from 0. */
 function withRounds(count: number): ReadService {
@@ -129,6 +129,21 @@ describe("rounds of reads at a distance", () => {
     expect(reads.resolve(101, 164)).toEqual([request(1)]);
     expect(reads.resolve(102, 168)).toEqual([request(2)]);
     expect(reads.next(168)).toBe(103);
+  });
+
+  it("do not overlap for fallbacks alone, which share the next round", () => {
+    const reads = measured(64);
+    reads.request(request(1, true));
+    expect(reads.next(100)).toBe(101);
+    reads.request(request(2, true));
+    expect(reads.deadlineMs).toBe(Number.POSITIVE_INFINITY);
+    expect(reads.next(150)).toBeUndefined();
+    reads.resolve(101, 164);
+    expect(reads.next(164)).toBe(102);
+    reads.request(request(3, true));
+    reads.request(request(4));
+    expect(reads.next(168)).toBe(103);
+    expect(reads.resolve(103, 232)).toEqual([request(2, true), request(3, true), request(4)]);
   });
 
   it("need no turn, and send nothing, while no read waits", () => {

@@ -12,6 +12,8 @@ import { RoundSpacing } from "./round-spacing.ts";
 export interface ReadRequest {
   readonly worker: number;
   readonly id: number;
+  /** True if the read will probably end without the answer. It then starts no round beside a running one. */
+  readonly isFallback: boolean;
 }
 
 interface Round {
@@ -48,7 +50,8 @@ export class ReadService {
   /** When the waiting requests get a round beside the running ones, on the monotonic clock; infinity if they do not. */
   get deadlineMs(): number {
     const newest = this.#rounds.at(-1);
-    if (newest === undefined || this.#waiting.length === 0 || this.#isFull) return Number.POSITIVE_INFINITY;
+    if (newest === undefined || this.#isFull || this.#waiting.every(({ isFallback }) => isFallback))
+      return Number.POSITIVE_INFINITY;
     return newest.askedAtMs + this.#spacing.gapMs;
   }
 

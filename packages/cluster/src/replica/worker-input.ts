@@ -66,7 +66,7 @@ export class WorkerInput {
         proposals.fromWorker(incarnation, message, nowMs);
         return;
       case "read":
-        reads.fromWorker({ worker, id: message.id }, nowMs);
+        reads.fromWorker({ worker, id: message.id, isFallback: message.isFallback }, nowMs);
         return;
       case "watching":
         // The end of a watch can wait for the next regular status.
