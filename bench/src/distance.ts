@@ -30,7 +30,7 @@ const OPTIONS = {
   seconds: [4, "of that load in each round; beside OpenBao there are two"],
   "group-rate": [400, "writes a second in the comparison of group commit"],
   "group-seconds": [1.5, "of that load in each of four rounds"],
-  "warm-up": [15, "seconds of load on Strongroom before, while V8 compiles"],
+  "warm-up": [60, "seconds of load on Strongroom before, while V8 compiles"],
   "base-port": [25_600, "first of the nodes' ports"],
   json: ["", "where the figures are written (bench/results/distance.json, or distance-leases.json)"],
 } as const;

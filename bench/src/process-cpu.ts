@@ -25,6 +25,12 @@ export function childrenCpuUs(): number {
   return (Number(fields[13]) + Number(fields[14])) * TICK_US;
 }
 
+/** The time for which the machine's cores have been idle, added up. */
+export function machineIdleUs(): number {
+  const [, , , , idle, waitingForDisk] = readFileSync("/proc/stat", "utf8").split(/\s+/, 6);
+  return (Number(idle) + Number(waitingForDisk)) * TICK_US;
+}
+
 function statOf(pid: number | "self"): readonly string[] {
   const text = readFileSync(`/proc/${pid}/stat`, "utf8");
   return text.slice(text.lastIndexOf(")") + 2).split(" ");

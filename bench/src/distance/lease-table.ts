@@ -18,6 +18,8 @@ export interface LoadRow {
   readonly write: Latency;
   /** One pause of the machine decides the p99 of all writes, but only that of one round. */
   readonly roundsWriteP99Ms: readonly number[];
+  /** The share of the time in which the cores were not idle. The proxies and the clients use them too. */
+  readonly busyShare: number;
   readonly checkedReads: number;
   readonly staleReads: number;
   readonly failures: number;
@@ -31,6 +33,7 @@ const HEAD = [
   "of the secret written last",
   "write",
   "its p99 in the median round",
+  "cores busy",
   "stale reads",
   "failed requests",
 ];
@@ -44,6 +47,7 @@ export function leaseTable(rows: readonly LoadRow[]): string {
     row.leases,
     ...[row.quietRead, row.newestRead, row.write].map(({ p50Ms, p99Ms }) => `${time(p50Ms)} / ${time(p99Ms)}`),
     time(median(row.roundsWriteP99Ms)),
+    `${Math.round(row.busyShare * 100)} %`,
     `${row.staleReads} of ${row.checkedReads.toLocaleString("en")}`,
     String(row.failures),
   ]);

@@ -2,10 +2,13 @@
  * Distant nodes with read leases off and on: the latency of reads at the followers and of writes at the leader, stale reads,
  * and the pause of writes when a node that has had reads stops responding.
  */
+import { availableParallelism } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { turnsOf } from "../contest.ts";
+import { median } from "../median.ts";
 import { openLoop } from "../open-loop.ts";
+import { machineIdleUs } from "../process-cpu.ts";
 import { quantile } from "../quantile.ts";
 import { startTable } from "../table.ts";
 import type { DistantCluster } from "./distant-cluster.ts";
@@ -34,6 +37,7 @@ interface Round {
   checkedReads: number;
   staleReads: number;
   failures: number;
+  busyShare: number;
 }
 
 const MODES = ["off", "on"] as const;
@@ -81,6 +85,7 @@ export async function compareLeases(clusters: readonly DistantCluster[], load: L
     newestRead: latencyOf(rounds.flatMap(({ newestMs }) => newestMs)),
     write: latencyOf(rounds.flatMap(({ writesMs }) => writesMs)),
     roundsWriteP99Ms: rounds.map(({ writesMs }) => latencyOf(writesMs).p99Ms),
+    busyShare: median(rounds.map(({ busyShare }) => busyShare)),
     checkedReads: rounds.reduce((sum, { checkedReads }) => sum + checkedReads, 0),
     staleReads: rounds.reduce((sum, { staleReads }) => sum + staleReads, 0),
     failures: rounds.reduce((sum, { failures }) => sum + failures, 0),
@@ -114,7 +119,15 @@ async function runRound(cluster: DistantCluster, load: LeaseLoad, random: Seeded
   const pathOf = (key: number): string => `secret/data/bench/${key}`;
   for (const { target } of cluster.nodes())
     await patiently(() => Promise.all(Array.from({ length: CONNECTIONS }, () => cluster.send(target, pathOf(KEYS)))));
-  const round: Round = { quietMs: [], newestMs: [], writesMs: [], checkedReads: 0, staleReads: 0, failures: 0 };
+  const round: Round = {
+    quietMs: [],
+    newestMs: [],
+    writesMs: [],
+    checkedReads: 0,
+    staleReads: 0,
+    failures: 0,
+    busyShare: 0,
+  };
   const measuredFromMs = performance.now() + SETTLE_MS;
   const time = (into: number[], dueMs: number): void => {
     if (dueMs >= measuredFromMs) into.push(performance.now() - dueMs);
@@ -149,10 +162,12 @@ async function runRound(cluster: DistantCluster, load: LeaseLoad, random: Seeded
   };
   const readGapMs = (): number => (-Math.log((random.below(2 ** 30) + 1) / 2 ** 30) * 1000) / TIMED_READS_PER_SECOND;
   const seconds = SETTLE_MS / 1000 + load.seconds;
+  const [startMs, idleUs] = [performance.now(), machineIdleUs()];
   await Promise.all([
     openLoop({ gapMs: () => 1000 / load.writesPerSecond, seconds }, (dueMs) => write(dueMs).catch(failed)),
     openLoop({ gapMs: readGapMs, seconds }, (dueMs) => timedRead(dueMs).catch(failed)),
   ]);
+  round.busyShare = 1 - (machineIdleUs() - idleUs) / 1000 / (performance.now() - startMs) / availableParallelism();
   if (causes.size > 0) process.stdout.write(`Requests to ${cluster.name} failed: ${[...causes].join(", ")}\n`);
   return round;
 }
