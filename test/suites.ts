@@ -5,25 +5,25 @@
 
 const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "packaging/src/*.test.ts", "test/**/*.test.ts"];
 
-/** These start a real service, or call a program that a machine may lack, such as openssl. */
+/** These start a real service, or call a program that a machine may lack, such as openssl, or wait for real timeouts. */
 const WITH_SERVICES = [
-  "apps/cli/src/http/trust.test.ts",
+  "{packages,test}/**/*openssl.test.ts",
   "apps/kubernetes/src/{cluster/control-plane,external-secrets/pkcs12}.test.ts",
-  "packages/api/src/{grpc/grpcurl,tls-options}.test.ts",
-  "packages/audit/src/consumer/devices.test.ts",
+  "packages/api/src/grpc/grpcurl.test.ts",
+  "packages/audit/src/consumer/system-devices.test.ts",
   "packages/backup/src/store/{bucket-store,hesitating-bucket}.test.ts",
   "packages/cloud/src/testing/engine-servers.test.ts",
   "packages/cloud/src/tokens/azure-credentials.test.ts",
   "packages/system/src/rekey/pgp-keys.test.ts",
   "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
-  "packages/network/src/{client-tls,http,key-pair-files,pool}.test.ts",
-  "packages/seal/src/**/{key-service-transport,pgp,root-token}.test.ts",
+  "packages/network/src/pool.test.ts",
+  "packages/seal/src/**/*pgp.test.ts",
   "packages/secrets/src/{aws/aws,rabbitmq/rabbitmq}.test.ts",
   "packages/secrets/src/database/**/{changed-connection,crash-safety,credentials,driver,postgresql*}.test.ts",
-  "packages/secrets/src/pki/**/{acme,backend,cel,chain-limits,issuance,issuers,revocation,tidy,zlint}.test.ts",
+  "packages/secrets/src/pki/zlint.test.ts",
   "test/conformance/{seal,seal/*,vault/fields}.test.ts",
   "test/{advisories,console,difference,engines/directory}/*.test.ts",
-  "test/logins/{cert,client-certificates,kerberos,ldap,provider-sdks,radius}.test.ts",
+  "test/logins/{kerberos,ldap,provider-sdks,radius}.test.ts",
   "test/services/{lib,vault}.test.ts",
   "test/{docs,metrics}.test.ts",
 ];

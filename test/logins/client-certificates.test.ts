@@ -9,21 +9,19 @@ import { testBodies } from "@strongroom/api/testing";
 import { GrpcClient, LogicalService, Operation } from "@strongroom/proto";
 import { silentLogger } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { CA, newCertificate } from "@strongroom/x509/testing";
+import { beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Data, type LoginMount, openMount } from "./login-mount.ts";
-import { CA, Openssl } from "./openssl.ts";
 
-const openssl = new Openssl();
-const root = openssl.issue("/CN=root", { extensions: [CA] });
-const middle = openssl.issue("/CN=middle", { by: root, extensions: [CA] });
-const leaf = openssl.issue("/CN=web", { by: middle });
+const root = newCertificate("/CN=root", { extensions: [CA] });
+const middle = newCertificate("/CN=middle", { by: root, extensions: [CA] });
+const leaf = newCertificate("/CN=web", { by: middle });
 const withChain = { cert: leaf.cert + middle.cert, key: leaf.key };
-const own = openssl.issue("/CN=localhost", { by: root, extensions: ["subjectAltName=DNS:localhost"] });
+const own = newCertificate("/CN=localhost", { by: root, extensions: ["subjectAltName=DNS:localhost"] });
 let mount: LoginMount;
 
 type Shown = typeof withChain | undefined;
 
-afterAll(() => openssl.close());
 beforeAll(async () => {
   mount = await openMount("cert");
   await mount.write("certs/web", { certificate: root.cert });

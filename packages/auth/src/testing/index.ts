@@ -3,4 +3,3 @@ export { DEFAULT_LOCKOUT } from "../common/lockout.ts";
 export { CONFIG_FIELDS } from "../jwt/config-row.ts";
 export { graphUrl } from "../jwt/oidc/entra-groups.ts";
 export { Provider } from "../jwt/provider.ts";
-export { decodeReply, encodeRequest } from "../radius/packet.ts";

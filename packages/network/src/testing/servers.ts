@@ -1,14 +1,17 @@
 /** Certificates and servers for the tests of code that calls another system. */
-import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createHttpsServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { CA, newCertificate } from "@strongroom/x509/testing";
 import { onTestFinished } from "vitest";
 import type { HttpClient, HttpRequest } from "../http.ts";
+
+const DAY_MS = 86_400_000;
 
 export interface Identity {
   readonly cert: string;
@@ -21,20 +24,12 @@ export function issue(
   options: { readonly issuer?: Identity; readonly address?: string; readonly expired?: true } = {},
 ): Identity {
   const { issuer, address = "127.0.0.1" } = options;
-  const cwd = mkdtempSync(join(tmpdir(), "strongroom-issuer-"));
-  try {
-    if (issuer !== undefined) writeFileSync(join(cwd, "issuer"), issuer.cert + issuer.key);
-    const subject = `-subj /CN=${name} -addext subjectAltName=IP:${address}${issuer ? " -CA issuer" : ""}`;
-    const command = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - ${subject}`;
-    const pem = execFileSync("openssl", command.split(" "), { cwd, encoding: "utf8", stdio: "pipe" });
-    const [key = "", cert = ""] = pem.split(/(?=-----BEGIN CERTIFICATE)/);
-    if (options.expired !== true) return { cert, key };
-    writeFileSync(join(cwd, "own"), pem);
-    const expire = "x509 -in own -signkey own -days -1".split(" ");
-    return { cert: execFileSync("openssl", expire, { cwd, encoding: "utf8", stdio: "pipe" }), key };
-  } finally {
-    rmSync(cwd, { recursive: true });
-  }
+  const { cert, key } = newCertificate(`/CN=${name}`, {
+    by: issuer && { ...issuer, x509: new X509Certificate(issuer.cert) },
+    extensions: [CA, `subjectAltName=IP:${address}`],
+    ...(options.expired && { fromMs: Date.now() - 2 * DAY_MS, days: 1 }),
+  });
+  return { cert, key };
 }
 
 /** Runs a server until the test ends, with TLS if there are options. `sockets` collects its connections. */

@@ -1,20 +1,12 @@
 import { toHex, utf8 } from "@strongroom/runtime";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { describe, expect, it } from "vitest";
 import { CeremonyRefusedError, WrongShareError } from "../errors.ts";
-import { parsePgpKey } from "../pgp.ts";
-import { Gpg } from "../testing/gpg.ts";
 import { TestCluster } from "../testing/test-cluster.ts";
 import type { TokenEncoding } from "./ceremony-messages.ts";
 import { CEREMONY_TTL_MS } from "./unseal-ceremony.ts";
 
 const TOKEN_CHARACTERS = 28;
 const password = (): TokenEncoding => ({ type: "otp", otp: utf8("k".repeat(TOKEN_CHARACTERS)) });
-
-let gpg: Gpg;
-beforeAll(() => {
-  gpg = new Gpg();
-});
-afterAll(() => gpg.close());
 
 async function openCluster(): Promise<TestCluster> {
   const cluster = await TestCluster.start(3);
@@ -48,17 +40,6 @@ describe("the generation of a root token", () => {
     expect(cluster.tokens).toHaveLength(1);
     expect(await operations(cluster, 1).look({ kind: "generate-root" })).toBeUndefined();
     await expect(give(cluster, 1, cluster.share(0))).rejects.toThrow(CeremonyRefusedError);
-  });
-
-  it("encrypts the token to a PGP key", async () => {
-    const cluster = await openCluster();
-    const key = await parsePgpKey(gpg.createKey("ana"));
-    const { settings } = await operations(cluster, 1).beginRootToken({ type: "pgp", key });
-    expect(settings).toEqual({ pgpFingerprints: [key.fingerprint] });
-    await give(cluster, 1, cluster.share(0));
-    await give(cluster, 2, cluster.share(1));
-    const { result } = await give(cluster, 3, cluster.share(2));
-    expect(gpg.decrypt(Buffer.from(result.encodedToken ?? "", "base64"))).toBe(cluster.tokens[0]);
   });
 
   it("runs once at a time, and ends when it is cancelled, expires, or its collector changes", async () => {

@@ -1,8 +1,7 @@
 import { backendSuite } from "@strongroom/logical/testing";
 import { describe, expect, it } from "vitest";
 import { pkiFactory } from "./backend.ts";
-import { newCsr } from "./testing/openssl.ts";
-import { PkiMount } from "./testing/pki-mount.ts";
+import { csrFor, PkiMount } from "./testing/pki-mount.ts";
 
 const backend = pkiFactory.create({ type: "pki", options: new Map() });
 
@@ -32,7 +31,7 @@ describe("the pki engine", () => {
     "revoke-with-key",
   ])("answers odd values in each field of %s without an internal error", async (path) => {
     const { mount } = await PkiMount.withRoot();
-    const valid = { common_name: "a.test", csr: newCsr("-subj /CN=a.test") };
+    const valid = { common_name: "a.test", csr: csrFor("/CN=a.test") };
     const rows = new Map(mount.storage.rows);
     for (const field of Object.keys(backend.route(path)?.route.fields ?? {})) {
       for (const value of ["a//é\0", -2, 9e9, [""], [{}]]) {

@@ -1,13 +1,10 @@
-import { execFileSync } from "node:child_process";
 import { createSecretKey, hash, X509Certificate } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type RequestListener } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import type { AddressInfo, Server } from "node:net";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { present } from "@strongroom/runtime";
+import { newCertificate, newRequest } from "@strongroom/x509/testing";
 import fc from "fast-check";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../../testing/effect-mount.ts";
@@ -20,7 +17,7 @@ import { dnsServer } from "./testing/dns-server.ts";
 const DAY_MS = 86_400_000;
 const NAME = "www.shop.test";
 const LEAF_KEY = newKey();
-const LEAF_PEM = LEAF_KEY.export({ type: "pkcs8", format: "pem" });
+const LEAF_PEM = LEAF_KEY.export({ type: "pkcs8", format: "pem" }).toString();
 
 let mount: EffectMount;
 let client: AcmeClient;
@@ -28,7 +25,6 @@ let texts: string[];
 let serve: RequestListener;
 let visits: number;
 
-const folder = mkdtempSync(join(tmpdir(), "strongroom-acme-"));
 const resolver = dnsServer({
   addressOf: (name) => (name === "excluded.test" ? "127.0.0.2" : "127.0.0.1"),
   textsOf: () => texts,
@@ -44,14 +40,12 @@ const tls = createTlsServer({ ALPNProtocols: ["acme-tls/1"] }, prove);
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
 beforeAll(async () => {
-  writeFileSync(join(folder, "key.pem"), LEAF_PEM);
   for (const server of [web, tls]) await once(server.listen(0, "127.0.0.1"), "listening");
   await once(excludedWeb.listen(portOf(web), "127.0.0.2"), "listening");
 });
 
 afterAll(() => {
   for (const server of [web, excludedWeb, tls]) server.close();
-  rmSync(folder, { recursive: true });
 });
 
 beforeEach(async () => {
@@ -81,11 +75,6 @@ async function registered(directory?: string): Promise<AcmeClient> {
   return created;
 }
 
-function opensslRequest(subject: string, extensions: readonly string[], ...more: readonly string[]): Buffer {
-  const added = extensions.flatMap((extension) => ["-addext", extension]);
-  return execFileSync("openssl", ["req", "-new", "-key", join(folder, "key.pem"), "-subj", subject, ...added, ...more]);
-}
-
 async function challengeOf(order: Resource, wanted = "http-01") {
   const { challenges } = await client.post(order.authorizations[0]);
   return present(
@@ -96,7 +85,7 @@ async function challengeOf(order: Resource, wanted = "http-01") {
 
 const answer = async (order: Resource) => client.post((await challengeOf(order)).url, {});
 const finalize = (order: Resource, subject = `/CN=${NAME}`, ...extensions: string[]) =>
-  client.post(order.finalize, { csr: opensslRequest(subject, extensions, "-outform", "DER").toString("base64url") });
+  client.post(order.finalize, { csr: newRequest(subject, extensions, LEAF_PEM).toString("base64url") });
 const download = async ({ certificate }: Resource) => new X509Certificate((await client.post(certificate)).text);
 
 async function readyOrder(value = NAME, type = "dns"): Promise<Resource> {
@@ -333,7 +322,7 @@ describe("a validation", () => {
   });
 
   it("follows a redirect to HTTPS, whatever the certificate", async () => {
-    tls.setSecureContext({ key: LEAF_PEM, cert: opensslRequest("/CN=placeholder", [], "-x509") });
+    tls.setSecureContext(newCertificate("/CN=placeholder"));
     serve = ({ url }, response) => response.writeHead(301, { location: `https://${NAME}:${portOf(tls)}${url}` }).end();
     expect(await answer(await client.order(NAME))).toMatchObject({ status: "valid" });
   });
@@ -357,10 +346,7 @@ describe("a validation", () => {
   ])("by TLS with %s and a %j %j proof is %s", async (names, critical, suffix, status) => {
     const { url, token } = await challengeOf(await client.order(NAME), "tls-alpn-01");
     const proof = `1.3.6.1.5.5.7.1.31=${critical}DER:0420${hash("sha256", client.keyAuthorization(token) + suffix)}`;
-    tls.setSecureContext({
-      key: LEAF_PEM,
-      cert: opensslRequest("/CN=challenge", [`subjectAltName=${names}`, proof], "-x509"),
-    });
+    tls.setSecureContext(newCertificate("/CN=challenge", { extensions: [`subjectAltName=${names}`, proof] }));
     expect(await client.post(url, {})).toMatchObject({ status });
   });
 });

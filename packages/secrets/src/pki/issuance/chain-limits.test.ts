@@ -1,11 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { newCsr, openssl, verdict } from "../testing/openssl.ts";
-import { PkiMount } from "../testing/pki-mount.ts";
+import { csrFor, PkiMount } from "../testing/pki-mount.ts";
 
 const SHOP = { permitted_dns_domains: "shop.test" };
 const FORBIDDEN = /^the name constraints of the CA "Test Root" \(issuer [\w-]+\) do not permit the /;
-const UPN = "otherName:1.3.6.1.4.1.311.20.2.3;UTF8:";
-const DIRECTORY = "[req]\ndistinguished_name=none\n[none]\n[shop]\nO=Shop\n";
 
 /** Returns the mount of a new intermediate, with the role "any". It has the certificates of its chain. */
 async function below(parent: PkiMount, fields: object = {}): Promise<PkiMount> {
@@ -15,20 +12,6 @@ async function below(parent: PkiMount, fields: object = {}): Promise<PkiMount> {
   await mount.ok("POST intermediate/set-signed", { certificate: signed.certificate });
   await mount.ok("POST roles/any", { allow_any_name: true, key_type: "ec" });
   return mount;
-}
-
-/** A root that openssl has made, and a function that signs a CSR verbatim. */
-async function importedRoot(constraint: string) {
-  const extensions = ["basicConstraints=critical,CA:TRUE", "keyUsage=keyCertSign", `nameConstraints=${constraint}`];
-  const key = openssl("genpkey -algorithm ed25519");
-  const options = extensions.map((extension) => `-addext ${extension}`).join(" ");
-  const root = openssl(`req -x509 -config config -key key -subj /CN=Root -days 9000 ${options}`, {
-    key,
-    config: DIRECTORY,
-  });
-  const mount = new PkiMount();
-  await mount.ok("POST config/ca", { pem_bundle: root + key });
-  return { root, sign: (names: string) => mount.issue({ csr: newCsr(names, "ed25519") }, "sign-verbatim") };
 }
 
 describe("a CA with name constraints", () => {
@@ -42,7 +25,7 @@ describe("a CA with name constraints", () => {
       .concat("root/sign-self-issued");
     const bodyFor = async (common_name: string) => ({
       common_name,
-      csr: newCsr(`-subj /CN=${common_name} -addext subjectAltName=DNS:${common_name}`),
+      csr: csrFor(`/CN=${common_name}`, [`subjectAltName=DNS:${common_name}`]),
       certificate: (await new PkiMount().root({ common_name })).certificate,
     });
     const [forbidden, permitted] = [await bodyFor("www.bank.test"), await bodyFor("www.shop.test")];
@@ -57,36 +40,6 @@ describe("a CA with name constraints", () => {
   });
 
   it.each([
-    ["permitted;DNS:shop.test", "DNS:*.SHOP.test", "DNS:a.shop.test,DNS:myshop.test"],
-    ["excluded;DNS:pay.shop.test", "DNS:*.a.shop.test", "DNS:*.shop.test"],
-    ["permitted;email:shop.test", "email:a@shop.test", "email:a@b.shop.test"],
-    ["excluded;email:shop.test", "email:a@myshop.test", "email:a@b.shop.test"],
-    ["permitted;URI:.shop.test", "URI:spiffe://a.shop.test/b", "URI:urn:a.shop.test"],
-    ["permitted;IP:10.0.0.0/255.128.0.0", "IP:10.127.0.1", "IP:10.128.0.1"],
-    ["permitted;IP:10.0.0.0/255.0.0.0", "DNS:bank.test", "IP:::1"],
-    ["excluded;IP:2001:db8::/ffff:ffff::", "IP:2001:db9::1", "IP:2001:db8::1"],
-    ["permitted;email:shop.test", "DNS:bank.test", "otherName:1.3.6.1.5.5.7.8.9;UTF8:a@bank.test"],
-    ["permitted;RID:1.2.3", "DNS:bank.test", "RID:1.2.3"],
-  ])("%s permits %s, but not %s", async (constraint, inside, outside) => {
-    const { root, sign } = await importedRoot(constraint);
-    const { certificate } = await sign(`-subj /CN=leaf -addext subjectAltName=${inside}`);
-    expect(verdict(certificate, { root })).toBe("OK");
-    await expect(sign(`-subj /CN=leaf -addext subjectAltName=${outside}`)).rejects.toThrow("do not permit the name");
-  });
-
-  it.each([
-    ["permitted;DNS:shop.test", "/CN=alice", "/CN=www.bank.test"],
-    ["permitted;DNS:shop.test", "/CN=www.bank.test -addext subjectAltName=DNS:shop.test", "/CN=a_b.test"],
-    ["permitted;email:shop.test", "/emailAddress=a@shop.test", "/emailAddress=a@bank.test"],
-    ["permitted;dirName:shop", "/O=SHOP/CN=a", "/CN=a/O=Shop"],
-    ["excluded;dirName:shop", "/O=Bank/CN=a", "/O=Shop/CN=a"],
-  ])("%s permits the subject %s, but not %s", async (constraint, inside, outside) => {
-    const { root, sign } = await importedRoot(constraint);
-    expect(verdict((await sign(`-subj ${inside}`)).certificate, { root })).toBe("OK");
-    await expect(sign(`-subj ${outside}`)).rejects.toThrow("do not permit the");
-  });
-
-  it.each([
     ["excluded_dns_domains", ".bank.test,bücher.test", ["*.bank.test", "bank.test.", "a.test bank.test"]],
     ["excluded_uri_domains", "bank.test", ["https://bank.test", "bank.test:443"]],
     ["excluded_email_addresses", "a+b@bank.test,.bank.test", ["*@bank.test", "a@*.bank.test"]],
@@ -97,12 +50,6 @@ describe("a CA with name constraints", () => {
       expect(await mount.error("POST root/generate/internal", body)).toContain(`"${name}" would exclude nothing`);
     }
     await mount.root({ [field]: valid });
-  });
-
-  it("compares the domain of a user principal name", async () => {
-    const { sign } = await importedRoot(`permitted;${UPN}@shop.test`);
-    await sign(`-subj /CN=a -addext subjectAltName=${UPN}a@shop.test`);
-    await expect(sign(`-subj /CN=a -addext subjectAltName=${UPN}a@bank.test`)).rejects.toThrow('"a@bank.test"');
   });
 
   it("binds the CAs below it, also if a manual chain leaves it out", async () => {
@@ -124,7 +71,7 @@ describe("the path length of a chain", () => {
     const signed = await mount.ok("POST root/sign-self-issued", { certificate });
     const crossed = new PkiMount();
     await crossed.ok("POST config/ca", { pem_bundle: [signed.certificate, root.certificate, private_key].join("\n") });
-    const csr = newCsr("-subj /CN=lowest");
+    const csr = csrFor("/CN=lowest");
     expect(await crossed.error("POST root/sign-intermediate", { csr })).toMatch(/"Test Root" .* allows no further CA/);
     await crossed.issue({ csr }, "sign-verbatim");
   });

@@ -1,5 +1,7 @@
 /** An in-memory PKI mount with the requests that most tests need. */
 import { assert } from "@strongroom/runtime";
+import { toPem } from "@strongroom/x509/pem";
+import { newRequest } from "@strongroom/x509/testing";
 import { EffectMount } from "../../testing/effect-mount.ts";
 import { pkiFactory } from "../backend.ts";
 
@@ -16,6 +18,11 @@ export interface Reply {
   readonly csr: string;
   readonly crl: string;
   readonly keys: readonly string[];
+}
+
+/** Returns a CSR in PEM, for a new key by default. The subject and the extensions are in OpenSSL's notation. */
+export function csrFor(subject: string, extensions: readonly string[] = [], key?: string): string {
+  return toPem("CERTIFICATE REQUEST", newRequest(subject, extensions, key));
 }
 
 export class PkiMount extends EffectMount {
@@ -57,6 +64,18 @@ export class PkiMount extends EffectMount {
       ttl: "8760h",
       ...fields,
     });
+  }
+
+  /** Signs a CA for `child`, which gets the role "any". The result's `issuer_id` is that in `child`. */
+  async intermediate(child: PkiMount, fields: object = {}): Promise<Reply> {
+    const { csr } = await child.ok("POST intermediate/generate/internal", {
+      common_name: "Intermediate",
+      key_type: "ec",
+    });
+    const signed = await this.ok("POST root/sign-intermediate", { csr, ttl: "100h", ...fields });
+    const imported = (await child.data("POST intermediate/set-signed", signed)) as { imported_issuers: [string] };
+    await child.ok("POST roles/any", { allow_any_name: true, key_type: "ec" });
+    return { ...signed, issuer_id: imported.imported_issuers[0] };
   }
 
   issue(fields: object = {}, path = "issue/any"): Promise<Reply> {

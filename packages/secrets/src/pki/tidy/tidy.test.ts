@@ -1,5 +1,5 @@
+import { crlContents } from "@strongroom/x509/testing";
 import { describe, expect, it } from "vitest";
-import { readCrl } from "../testing/openssl.ts";
 import { PkiMount } from "../testing/pki-mount.ts";
 
 const HOUR_MS = 3_600_000;
@@ -18,7 +18,7 @@ async function untidyMount(): Promise<{ mount: PkiMount; kept: string[] }> {
 describe("tidy", () => {
   it("keeps a revoked certificate on the CRL until it has expired", async () => {
     const { mount, kept } = await untidyMount();
-    const listed = async () => readCrl((await mount.ok("GET issuer/root/crl")).crl).serials;
+    const listed = async () => crlContents((await mount.ok("GET issuer/root/crl")).crl).serials;
     expect(await listed()).toHaveLength(14);
     await mount.ok("POST tidy", ALL);
     expect(await listed()).toEqual(kept);
