@@ -1,5 +1,6 @@
 /** The frame of each long-running `strongroom kubernetes` command: log, metrics, health and signals. */
 import { setFlagsFromString } from "node:v8";
+import type { DeliveryParts } from "@strongroom/delivery";
 import {
   type Clock,
   type Entropy,
@@ -18,6 +19,8 @@ export interface ProgramOptions {
   readonly logger: Logger;
   /** Nothing listens without it. */
   readonly healthAddress?: string | undefined;
+  /** Replaces the parts of the machine, so that the program runs on virtual time. */
+  readonly parts?: DeliveryParts;
 }
 
 export interface Program {
@@ -27,6 +30,8 @@ export interface Program {
   readonly entropy: Entropy;
   readonly logger: Logger;
   readonly metrics: Metrics;
+  /** Replaces the client for the servers that stores and classes name. */
+  readonly http?: DeliveryParts["http"];
   /** Is aborted by SIGTERM or SIGINT. A second signal ends the process at once. */
   readonly stop: AbortSignal;
   /** Sets the answer of `/readyz`, which is 503 at first. */
@@ -60,6 +65,7 @@ export async function runProgram(options: ProgramOptions, main: (program: Progra
       timers: nodeTimers,
       random: nodeRandom,
       entropy: nodeEntropy,
+      ...options.parts,
       logger,
       metrics,
       stop: stopping.signal,

@@ -1,5 +1,4 @@
 /** The contract between the controller and each of its jobs. */
-import type { DeliveryParts } from "@strongroom/delivery";
 import type { EventRecorder } from "./events.ts";
 import type { InformerParts } from "./informer.ts";
 import type { KubeApi } from "./kube-api.ts";
@@ -20,8 +19,6 @@ export interface Term extends Omit<Program, "stop" | "setReady">, Pick<InformerP
   readonly watchNamespace: string | undefined;
   /** If it has any names, objects in other namespaces are watched but left to another controller. */
   readonly onlyNamespaces?: readonly string[] | undefined;
-  /** Replaces the client for Strongroom. */
-  readonly http?: DeliveryParts["http"];
   /** Is aborted when the term ends. */
   readonly signal: AbortSignal;
 }

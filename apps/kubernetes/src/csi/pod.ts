@@ -13,7 +13,7 @@ import type { CsiMetrics } from "./csi-metrics.ts";
 import { DEFAULT_AUDIENCE, type Parameters, type PodLogin, type PodName } from "./parameters.ts";
 import { Volume } from "./volume.ts";
 
-export interface PodParts extends Pick<Program, "clock" | "timers" | "random" | "entropy" | "logger"> {
+export interface PodParts extends Pick<Program, "clock" | "timers" | "random" | "entropy" | "logger" | "http"> {
   readonly metrics: CsiMetrics;
   /** Creates the pod's token if the kubelet sends none. */
   readonly api: KubeApi | undefined;
@@ -155,7 +155,7 @@ export class Pod {
         },
       },
       // The author of a class must not reach the cloud's metadata service through the provider.
-      { ...this.#parts, http: () => new HttpClient({ forbids: isLinkLocal }) },
+      { ...this.#parts, http: () => this.#parts.http?.() ?? new HttpClient({ forbids: isLinkLocal }) },
     );
   }
 
