@@ -1,3 +1,4 @@
+import { ModelCluster } from "@strongroom/delivery/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { WithStatus } from "../cluster/conditions.ts";
 import { ModelController } from "../testing/model-controller.ts";
@@ -6,7 +7,7 @@ const SPEC = { secretStoreRef: { name: "main" }, dataFrom: [{ extract: { key: "a
 const APP = { user: "ann" };
 
 async function start(options: Parameters<ModelController["start"]>[0] = {}) {
-  const model = new ModelController();
+  const model = new ModelController(new ModelCluster());
   const [shop, bank] = [await model.tenant("shop"), await model.tenant("bank")];
   model.cluster.put("app", APP);
   await model.start(options);

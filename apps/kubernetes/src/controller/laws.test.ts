@@ -1,4 +1,6 @@
 /** The laws by which the controller destroys nothing, under random edits, restarts, lost state and replaced objects. */
+
+import { ModelCluster } from "@strongroom/delivery/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { KubeSecret } from "../cluster/objects.ts";
@@ -43,7 +45,7 @@ interface Scene {
 async function sceneOf(given: Choice, seed = 1): Promise<Scene> {
   const choice = { ...given, ...(given.deletionPolicy === "Delete" && { creationPolicy: "Owner" as const }) };
   const { shape, refresh, ...policies } = choice;
-  const model = new ModelController(seed);
+  const model = new ModelController(new ModelCluster(seed));
   const shop = await model.tenant("shop");
   const { dataFrom, data } = { data: undefined, ...SHAPES[shape] };
   model.cluster.put("app", { user: "ann" });

@@ -1,9 +1,10 @@
+import { ModelCluster } from "@strongroom/delivery/testing";
 import { describe, expect, it } from "vitest";
 import { ModelController } from "../testing/model-controller.ts";
 
 describe("the controller as a consumer", () => {
   it("reports the version in each refreshed Secret, and withdraws it only with the ExternalSecret", async () => {
-    const model = new ModelController();
+    const model = new ModelController(new ModelCluster());
     const { cluster } = model;
     const shop = await model.tenant("shop");
     const dataFrom = [{ extract: { key: "app" } }];

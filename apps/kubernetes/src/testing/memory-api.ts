@@ -61,9 +61,11 @@ export class MemoryApi extends KubeApi {
     if (found && expected && expected !== found.metadata.resourceVersion) throw new KubernetesError(409, "changed");
     const place = { name: wanted, ...(namespace !== undefined && { namespace }) };
     const whole = method === "PATCH" ? merged(found, sent) : sent;
-    const given = method === "DELETE" ? merged(found, { metadata: { deletionTimestamp: "now" } }) : whole;
+    const deleted = { metadata: { deletionTimestamp: "now" } };
+    const given = (method === "DELETE" ? merged(found, deleted) : whole) as Partial<KubeObject>;
     const kind = plural.charAt(0).toUpperCase() + plural.slice(1, -1);
-    return this.#store(found, merged({ apiVersion: "v1", kind, metadata: place }, given) as KubeObject) as Answer;
+    const metadata = { ...place, ...given.metadata } as Metadata;
+    return this.#store(found, { apiVersion: "v1", kind, ...given, metadata }) as Answer;
   }
 
   override async *watch<Item>(

@@ -1,25 +1,32 @@
-/** The controller's jobs between an API server in memory and a model of Strongroom, on virtual time. */
-import { ModelCluster } from "@strongroom/delivery/testing";
-import { MetricsRegistry, silentLogger } from "@strongroom/runtime";
+/** The controller's jobs between an API server in memory and a model or a node of Strongroom, on virtual time. */
+import type { ModelCluster } from "@strongroom/delivery/testing";
+import { MetricsRegistry, metricsText, silentLogger } from "@strongroom/runtime";
 import { EventRecorder } from "../cluster/events.ts";
 import type { KubeObject } from "../cluster/objects.ts";
 import { OwnedSecrets } from "../cluster/owned-secrets.ts";
+import type { Reconciler } from "../cluster/reconciler.ts";
 import { type JobOptions, storeJobs } from "../controller/jobs.ts";
 import { MemoryApi } from "./memory-api.ts";
 import { Tenant } from "./tenant.ts";
 
 const OPTIONS = { name: "controller", controllerClass: "", allowedAddresses: [], overlapMs: 5000 };
 
-export class ModelController {
+export class ModelController<Cluster extends Pick<ModelCluster, "time" | "parts" | "pass"> = ModelCluster> {
   readonly api: MemoryApi = new MemoryApi();
-  readonly cluster: ModelCluster;
+  readonly cluster: Cluster;
   /** The informers that lack their objects. */
   readonly blind: Set<object> = new Set();
+  readonly #metrics = new MetricsRegistry();
   #stop: (() => Promise<unknown>) | undefined;
 
-  constructor(seed = 1) {
-    this.cluster = new ModelCluster(seed);
+  constructor(cluster: Cluster) {
+    this.cluster = cluster;
     this.api.now = () => this.cluster.time.wallMs();
+  }
+
+  /** The metrics in the text format of Prometheus. */
+  get metrics(): string {
+    return metricsText([this.#metrics.snapshot()]);
   }
 
   /** Adds a namespace whose store `main` reads the mount `kv`. */
@@ -29,7 +36,10 @@ export class ModelController {
     return tenant;
   }
 
-  async start(options: Partial<JobOptions> & { readonly onlyNamespaces?: readonly string[] } = {}): Promise<void> {
+  async start(
+    options: Partial<JobOptions> & { readonly onlyNamespaces?: readonly string[] } = {},
+    reconciler: Reconciler = storeJobs({ ...OPTIONS, ...options }),
+  ): Promise<void> {
     const stopping = new AbortController();
     const { signal } = stopping;
     const onBlind = (informer: object, isBlind: boolean) =>
@@ -38,13 +48,13 @@ export class ModelController {
       ...this.cluster.parts,
       api: this.api,
       logger: silentLogger,
-      metrics: new MetricsRegistry(),
+      metrics: this.#metrics,
       onBlind,
     };
     const secrets = new OwnedSecrets(parts, undefined);
     const place = { namespace: "strongroom", watchNamespace: undefined, onlyNamespaces: options.onlyNamespaces };
     const term = { ...parts, ...place, events: new EventRecorder(parts), secrets, signal };
-    const running = secrets.informer.start(signal).then(() => storeJobs({ ...OPTIONS, ...options })(term));
+    const running = secrets.informer.start(signal).then(() => reconciler(term));
     this.#stop = () => {
       stopping.abort();
       secrets.repairs.close();

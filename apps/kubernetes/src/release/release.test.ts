@@ -1,0 +1,96 @@
+import { KubernetesError } from "@strongroom/cloud/kubernetes";
+import { NetworkError } from "@strongroom/network";
+import { describe, expect, it, vi } from "vitest";
+import { PODS } from "../cluster/objects.ts";
+import { objectOf } from "../testing/memory-api.ts";
+import { memoryRelease, RELEASE_LABELS } from "../testing/memory-release.ts";
+import { deletePod } from "./claims.ts";
+import { BUDGETS, INSTANCE_LABEL, Release } from "./release.ts";
+import type { LivePod } from "./workloads.ts";
+
+const access = { namespace: "secrets", server: async () => ({ host: "", caCert: "", token: "" }), forget() {} };
+const start = () => memoryRelease({ access, template: { containers: [] } });
+const NAME = { namespace: "secrets", name: "vault" };
+
+describe("Release", () => {
+  it("is found only if the namespace and the name leave one", async () => {
+    const { api, release } = await start();
+    const labels = { ...RELEASE_LABELS, [INSTANCE_LABEL]: "other" };
+    api.objects.push(objectOf("StatefulSet", { ...NAME, name: "second", labels }, { spec: { template: {} } }));
+    const find = (wanted: object) => Release.find(wanted, release.parts, api);
+    expect((await find({ instance: "other" })).name).toBe("second");
+    await expect(find({})).rejects.toThrow("Give -release with a release of the namespace secrets: vault, other.");
+    await expect(find({ namespace: "shop" })).rejects.toThrow("The namespace shop has no release");
+  });
+
+  it("starts its pods at another ordinal and back, and leaves no permission to shrink", async () => {
+    const { release } = await start();
+    await release.resize(1, 2);
+    expect([await release.wantedPods(), await release.note("shrink-to")]).toEqual([["vault-2"], undefined]);
+    await release.resize(2);
+    expect(await release.wantedPods()).toEqual(["vault-0", "vault-1"]);
+  });
+
+  it.each([
+    [1, true, 1],
+    [2, true, 0],
+    [4, true, 1],
+    [5, true, 2],
+    [5, false, 9],
+  ])(
+    "with %i pods and a budget that follows them (%s) lets evictions take %i",
+    async (replicas, follows, maxUnavailable) => {
+      const { api, release } = await start();
+      const annotations = follows ? { "strongroom.io/follows-replicas": "true" } : {};
+      api.objects.push(objectOf("PodDisruptionBudget", { ...NAME, annotations }, { spec: { maxUnavailable: 9 } }));
+      await release.fitBudget(replicas);
+      expect(await api.get(BUDGETS, NAME)).toMatchObject({ spec: { maxUnavailable } });
+    },
+  );
+
+  it("owns no field of Helm's after a change, even if another writer comes in between", async () => {
+    const { api, release } = await start();
+    const managedFields = [{ manager: "helm" }, { manager: "strongroom-operator" }];
+    await api.create(PODS, { namespace: "secrets" }, { metadata: { ...NAME, managedFields } });
+    const patch = api.patch.bind(api);
+    vi.spyOn(api, "patch").mockImplementationOnce(async (...given) => {
+      const result = await patch(...given);
+      await patch(PODS, NAME, { spec: { b: 2 } });
+      return result;
+    });
+    await release.change(PODS, NAME, { spec: { a: 1 } });
+    expect(await release.pod("vault")).toMatchObject({
+      metadata: { managedFields: [{ manager: "helm" }] },
+      spec: { a: 1, b: 2 },
+    });
+  });
+
+  it("waits through an outage of the API server, reports a lasting reason once, and stops at a refusal", async () => {
+    const { release, waits } = await start();
+    const failures = [new NetworkError("away", { unsent: true }), new KubernetesError(500, "busy")];
+    const pending = async () => {
+      const failure = failures.shift();
+      if (failure) throw failure;
+      return "a pod";
+    };
+    await expect(release.until(pending)).rejects.toThrow("Timed out waiting for a pod\n");
+    expect(waits).toEqual(["a pod"]);
+    failures.push(new KubernetesError(403, "forbidden"));
+    await expect(release.until(pending)).rejects.toThrow("forbidden");
+  });
+});
+
+it.each([
+  ["asks for the deletion of a live pod", undefined, true, [undefined]],
+  ["waits for a kubelet that is not overdue", 15, true, []],
+  ["removes a pod whose kubelet is overdue", 16, true, [0]],
+  ["uses no force unless it may", 16, false, []],
+])("deletePod %s", async (_, lateSeconds, mayForce, gracePeriods) => {
+  const { api, release, time } = await start();
+  const calls = vi.spyOn(api, "delete").mockRejectedValue(new KubernetesError(409, "another pod has the name"));
+  const deletion = lateSeconds && { deletionTimestamp: new Date(time.wallMs() - lateSeconds * 1000).toISOString() };
+  await deletePod(release, objectOf("Pod", { ...NAME, ...(deletion || {}) }) as LivePod, { mayForce });
+  expect(calls.mock.calls.map(([, target]) => target)).toEqual(
+    gracePeriods.map((gracePeriodSeconds) => ({ ...NAME, uid: "secrets/vault", gracePeriodSeconds })),
+  );
+});
