@@ -1,0 +1,53 @@
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { MetricsRegistry } from "@strongroom/runtime";
+import { VirtualTime } from "@strongroom/runtime/testing";
+import { describe, expect, it, vi } from "vitest";
+import type { DeviceStatus } from "./device-consumer.ts";
+import { DeviceWatch } from "./device-watch.ts";
+
+const MIB = 1024 * 1024;
+
+/** Returns a watch, and a function that judges the device `file/` and lists the raised conditions. */
+function open(minFreeBytes = 0) {
+  const metrics = new MetricsRegistry();
+  const created = vi.spyOn(metrics, "condition");
+  const watch = new DeviceWatch(minFreeBytes, { metrics, clock: new VirtualTime() });
+  const judge = (status: Partial<DeviceStatus>): string[] => {
+    watch.judge([{ path: "file/", type: "file", error: "", lagBytes: 0, delivered: 0, ...status }]);
+    return created.mock.results.flatMap((result) => {
+      if (result.type !== "return") return [];
+      const { kind, subjects, doubt } = result.value.state();
+      return doubt ?? subjects.map(({ name, detail }) => `${kind.name} ${name}: ${detail}`);
+    });
+  };
+  return { watch, judge };
+}
+
+describe("the conditions of a device", () => {
+  it("tell a failure from a pause, and end with them", () => {
+    const { judge } = open();
+    expect(judge({ error: "broken" })).toEqual(["audit_device_failing file/: broken"]);
+    expect(judge({ error: "full", isPaused: true })).toEqual(["audit_device_paused file/: full"]);
+    expect(judge({})).toEqual([]);
+  });
+
+  it("count lost records until the device has caught up or is disabled", () => {
+    const { watch, judge } = open();
+    for (const records of [2, 3]) watch.lost("file/", records);
+    for (const behind of [{ lagBytes: MIB }, { error: "broken" }])
+      expect(judge(behind)).toContain("audit_records_dropped file/: it has lost 5 records");
+    expect(judge({ lagBytes: MIB - 1 })).toEqual([]);
+    for (const device of ["file/", "disabled/"]) watch.lost(device, 1);
+    expect(judge({ lagBytes: MIB })).toEqual(["audit_records_dropped file/: it has lost 1 records"]);
+  });
+
+  it("warn of a working device whose file shares a disk that is nearly full", () => {
+    const sharedFile = join(tmpdir(), "audit.log");
+    const { judge } = open(2 ** 60);
+    expect(judge({ sharedFile })).toEqual([expect.stringMatching(/^audit_device_shares_disk file\/: .* free beside/)]);
+    expect(judge({ sharedFile, error: "broken" })).toEqual(["audit_device_failing file/: broken"]);
+    expect(judge({ sharedFile: join(tmpdir(), "no such folder", "audit.log") })).toEqual([]);
+    expect(open().judge({ sharedFile })).toEqual([]);
+  });
+});

@@ -1,0 +1,101 @@
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { StreamHeads } from "../signing/heads.ts";
+import { closeLine, NO_RECORD } from "../stream/chain.ts";
+import { readStreams, surveyFiles } from "./lost-period.ts";
+
+const at = (minute: number) => new Date(Date.UTC(2030, 0, 1, 0, minute)).toISOString();
+const [BACKUP, RESTORE] = [at(10), at(20)];
+const [A, B, C, D] = ["a", "b", "c", "d"].map((digit) => digit.repeat(32)) as [string, string, string, string];
+
+const line = (stream: string, seq: number, minute: number, members: object = { type: "request" }) =>
+  `${closeLine(JSON.stringify({ time: at(minute), ...members }).slice(0, -1), { seq, stream, prev: NO_RECORD })}\n`;
+const start = (stream: string, minute: number, node: string, ...after: string[]) =>
+  line(stream, 1, minute, { type: "stream", node, after: after.map((each) => ({ stream: each })) });
+const head = (stream: string, more: Partial<StreamHeads> = {}) => ({
+  stream,
+  node: "n2",
+  member: "",
+  time: at(5),
+  expired_seq: 0,
+  devices: [],
+  ...more,
+});
+
+function fileOf(lines: readonly string[]): string[] {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-lost-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, "audit.log"), lines.join(""));
+  return [directory];
+}
+
+const survey = (lines: readonly string[], streams: readonly StreamHeads[] = []) =>
+  surveyFiles(fileOf(lines), {
+    backupTime: BACKUP,
+    restoreTime: RESTORE,
+    heads: { version: 1, keys: [{ id: "own", public_key: "" }], streams },
+  });
+
+describe("the survey of a lost period", () => {
+  it("says when the records of each node end, which is no loss", async () => {
+    const lines = [start(A, 15, "n1"), start(B, 12, "n1"), line(C, 1, 3), line(D, 1, 11), line(D, 2, 20)];
+    expect(await survey(lines, [head(C)])).toEqual({
+      streams: new Set([A, B, C, D]),
+      silences: [
+        { source: "n1", time: at(15), message: `there are no records of n1 from ${at(15)} to ${RESTORE}` },
+        { source: "n2", time: at(3), message: `there are no records of n2 from ${BACKUP} to ${RESTORE}` },
+        { source: D, time: RESTORE, message: `${D} still ran after the restore, and its records end at ${RESTORE}` },
+      ].map((silence) => ({ ...silence, isLoss: false })),
+    });
+  });
+
+  it("does not count the streams of the restored cluster, or of another one", async () => {
+    const signed = (key: string) => line(A, 1, 12, { type: "stream", key });
+    const none = (whose: string) => ({
+      source: "all nodes",
+      time: BACKUP,
+      isLoss: true,
+      message: `there are no records${whose} from ${BACKUP} to ${RESTORE}`,
+    });
+    expect((await survey([start(B, 20, "n1")])).silences).toEqual([none("")]);
+    expect((await survey([signed("other")])).silences).toEqual([none(" of this cluster")]);
+    expect((await survey([signed("own"), line(B, 1, 12, { type: "request", key: "other" })])).streams).toEqual(
+      new Set([A, B]),
+    );
+  });
+
+  it.each([
+    ["a stream that was open at the backup", [], [head(B)], [[B, `the stream ${B} of the node n2, which`]]],
+    ["a stream that a later one names", [start(C, 11, "n1", A, B)], [], [[B, `the stream ${B}, which`]]],
+    ["a gap", [line(A, 3, 10)], [], [["gap-1", "records 2 to 2"]]],
+    [
+      "no stream that had ended",
+      [start(C, 11, "n1", B)],
+      [head(B, { end: { seq: 1, hash: "", recovered: false } })],
+      [],
+    ],
+    ["no stream of the restored cluster", [start(C, 20, "n1", D)], [head(B, { time: RESTORE })], []],
+    ["nothing from before the backup", [start(C, 10, "n1", B), line(A, 3, 9)], [], []],
+  ])("reports as lost %s", async (_title, lines, heads, expected) => {
+    const { silences } = await survey([start(A, 1, "n1"), ...lines], heads);
+    expect(silences.filter(({ isLoss }) => isLoss)).toEqual(
+      expected.map(([source, part = ""]) => ({
+        source,
+        time: BACKUP,
+        isLoss: true,
+        message: expect.stringContaining(part),
+      })),
+    );
+  });
+});
+
+describe("readStreams", () => {
+  it("passes on the records of the given streams from a time on, and skips a damaged line", async () => {
+    const records: object[] = [];
+    const lines = [line(A, 1, 9), line(A, 2, 10), line(B, 1, 11), `{"time":"${at(11)}"\n`, line(A, 3, 12)];
+    await readStreams(fileOf(lines), { streams: new Set([A]), since: BACKUP }, (record) => records.push(record));
+    expect(records).toMatchObject([2, 3].map((seq) => ({ stream: A, seq })));
+  });
+});
