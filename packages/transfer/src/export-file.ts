@@ -196,8 +196,7 @@ export class ExportFileTarget implements Target {
     for (const item of missing) await this.#put({ left_out: item });
     this.#opened ??= this.#open();
     const { writer, written } = await this.#opened;
-    await writer.close();
-    await written;
+    await Promise.all([writer.close().catch(() => {}), written]);
     renameSync(this.#part, this.#path);
     const source = new ExportFileSource(this.#path, this.#keys);
     this.#stored = new Map((await source.outline(new Selection())).entries.map((entry) => [entry.path, entry]));
@@ -206,9 +205,7 @@ export class ExportFileTarget implements Target {
 
   async #put(line: Line): Promise<void> {
     this.#opened ??= this.#open();
-    const { writer, written } = await this.#opened;
-    // An error of the file, such as a full disk, ends the wait.
-    await Promise.race([writer.write(lineBytes(line)), written]);
+    await append(await this.#opened, line);
   }
 
   async #open(): Promise<OpenFile> {
@@ -233,16 +230,19 @@ export class ExportFileTarget implements Target {
       });
     }
     const { readable, writable } = new TransformStream<Uint8Array, Uint8Array>();
-    rmSync(this.#part, { force: true });
-    const file = createWriteStream(this.#part, { mode: 0o600, flags: "wx", flush: true });
     const encrypted = (await encrypter.encrypt(readable)) as ReadableStream<Uint8Array>;
-    const written = pipeline(Readable.fromWeb(encrypted), file).catch((cause: unknown) => {
+    const write = async (): Promise<void> => {
+      rmSync(this.#part, { force: true });
+      const file = createWriteStream(this.#part, { mode: 0o600, flags: "wx", flush: true });
+      await pipeline(Readable.fromWeb(encrypted), file);
+    };
+    const written = write().catch((cause: unknown) => {
       throw new LocalError(`Cannot write ${this.#path}: ${asError(cause).message}`, { cause });
     });
     written.catch(() => {});
-    const writer = writable.getWriter();
-    await Promise.race([writer.write(lineBytes(FORMAT)), written]);
-    return { writer, written };
+    const opened = { writer: writable.getWriter(), written };
+    await append(opened, FORMAT);
+    return opened;
   }
 }
 
@@ -252,6 +252,7 @@ interface OpenFile {
   readonly written: Promise<void>;
 }
 
-function lineBytes(line: Line): Uint8Array {
-  return utf8(`${JSON.stringify(line)}\n`);
+/** An error of the file, such as a full disk, ends the wait. It also fails the writer, but only `written` names the file. */
+async function append({ writer, written }: OpenFile, line: Line): Promise<void> {
+  await Promise.race([writer.write(utf8(`${JSON.stringify(line)}\n`)).catch(() => written), written]);
 }

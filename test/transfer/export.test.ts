@@ -1,0 +1,168 @@
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { newAgeKeys } from "@strongroom/transfer/testing";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { has, MemoryServer, rule } from "./memory-server.ts";
+
+const directory = mkdtempSync(join(tmpdir(), "strongroom-export-"));
+const [file, identity] = [join(directory, "all.age"), join(directory, "identity")];
+const keys = await newAgeKeys();
+let from: MemoryServer;
+
+async function destination(): Promise<MemoryServer> {
+  const server = await MemoryServer.start();
+  onTestFinished(server.close);
+  return server;
+}
+
+beforeAll(async () => {
+  writeFileSync(identity, `# a comment\n${keys.identity}\n`);
+  from = await MemoryServer.start();
+  await from.fill({
+    "sys/mounts/plain": { type: "kv" },
+    "plain/a/b": { key: "flat" },
+    "secret/metadata/app": { max_versions: 5, custom_metadata: { team: "web" } },
+    "sys/mounts/transit": { type: "transit" },
+    "transit/keys/orders": {},
+    "sys/auth/approle": { type: "approle" },
+    "auth/approle/role/web": { token_policies: ["reader"] },
+    "sys/auth/userpass": { type: "userpass" },
+    "auth/userpass/users/ann": { password: "hunter2" },
+    "sys/policies/acl/reader": { policy: rule("secret/*"), cas_required: true, cas: -1 },
+    "sys/namespaces/team": {},
+    "identity/entity/name/ann": {},
+  });
+  for (const key of ["first", "second", "third"]) await from.write("secret/data/app", { data: { key } });
+  await from.write("secret/destroy/app", { versions: [2] });
+});
+afterAll(async () => {
+  await from.close();
+  rmSync(directory, { recursive: true });
+});
+
+describe("an export to a file", () => {
+  const exported = (...args: string[]) => from.run(["export", "-rate=0", ...args]);
+
+  it("lists in its plan what it leaves out, and writes no file", async () => {
+    const report = await from.report(["export", "-rate=0", "-plan", file]);
+    expect(report["plan"]).toEqual(
+      ["mounts 2", "KV settings 1", "auth methods 2", "roles 1", "role IDs 1", "users 1", "policies 1"]
+        .concat("secrets in plain/ 1", "secrets in secret/ 1")
+        .map((row) => ({ what: row.slice(0, -2), new: Number(row.at(-1)), existing: 0 })),
+    );
+    expect(report["left_out"]).toEqual([
+      has("transit/ (transit): Strongroom has this engine, but an export does not copy it"),
+      "keys of transit/: orders. An export does not copy them.",
+      has("namespaces: team/. An export does not copy them. Create each one"),
+      "entities: ann. An export does not copy them. Clients may have more access without them.",
+    ]);
+    expect(existsSync(file)).toBe(false);
+  });
+
+  it("is private and encrypted, and replaces no file", async () => {
+    expect(await exported(`-recipient=${keys.recipient}`, file)).toMatchObject({ code: 0, out: has("11 settings") });
+    expect(statSync(file).mode & 0o777).toBe(0o600);
+    expect([readFileSync(file, "latin1").includes("third"), existsSync(`${file}.part`)]).toEqual([false, false]);
+    expect(await exported(`-recipient=${keys.recipient}`, file)).toMatchObject({ code: 1, err: has("exists already") });
+  });
+
+  it("refuses a bad recipient without repeating it, bad passphrases, and a folder that does not exist", async () => {
+    const other = ["-only=plain/", join(directory, "other.age")];
+    const secret = await exported(`-recipient=${keys.identity}`, ...other);
+    expect(secret).toMatchObject({ code: 1, err: has("Invalid -recipient (number 1)") });
+    expect(secret.err).not.toContain(keys.identity);
+    expect(await exported(...other)).toMatchObject({ code: 1, err: has("The passphrase is empty.") });
+    const typed = (question: string) => question;
+    expect(await from.run(["export", ...other], { typed })).toMatchObject({ code: 1, err: has("passphrases differ") });
+    for (const folder of [join(directory, "missing"), identity]) {
+      const result = await exported(`-recipient=${keys.recipient}`, "-only=plain/", join(folder, "file"));
+      expect(result).toMatchObject({ code: 1, err: has("Cannot write") });
+    }
+  });
+
+  it("is imported in parts or as a whole, with the versions and the role IDs", async () => {
+    const to = await destination();
+    const imported = (...flags: string[]) => to.report(["import", "-rate=0", `-identity=${identity}`, ...flags, file]);
+    expect(await imported("-only=auth/approle/", "-only=policies")).toMatchObject({
+      code: 0,
+      verified: 4,
+      roles_without_secret_ids: ["auth/approle/role/web"],
+    });
+    expect(await to.keys("secret/metadata/")).toEqual([]);
+    expect(await imported()).toMatchObject({
+      code: 0,
+      verified: 11,
+      users_without_password: ["auth/userpass/users/ann"],
+      roles_without_secret_ids: [],
+      not_exported: expect.arrayContaining([has("keys of transit/")]),
+    });
+    for (const path of ["secret/data/app?version=1", "secret/data/app", "plain/a/b", "auth/approle/role/web/role-id"])
+      expect(await to.read(path)).toEqual(await from.read(path));
+    expect(await to.read("sys/policies/acl/reader")).toMatchObject({ cas_required: true });
+  });
+
+  it("is refused with another key, or if it is cut short, is no export or is missing", async () => {
+    const [cut, otherKey] = [join(directory, "cut.age"), join(directory, "other-key")];
+    writeFileSync(cut, readFileSync(file).subarray(0, -1));
+    writeFileSync(otherKey, (await newAgeKeys()).identity);
+    for (const [key, path, text] of [
+      [otherKey, file, "Cannot decrypt"],
+      [identity, cut, `Cannot read ${cut}`],
+      [identity, identity, "is not a file of `strongroom export`"],
+      [identity, `${file}.missing`, "ENOENT"],
+    ] as const) {
+      expect(await from.run(["import", `-identity=${key}`, path])).toMatchObject({ code: 1, err: has(text) });
+    }
+  });
+});
+
+describe("an export to a server", () => {
+  it("writes version after version to one without restore/, and continues after a failure", async () => {
+    const to = await destination();
+    const exported = () => from.report(["export", "-only=secret/"], { other: to });
+    to.refuse("update secret/restore/app", 404);
+    let writes = 0;
+    to.answers.set("update secret/data/app", (own) =>
+      ++writes === 3 ? { kind: "plain", status: 400, body: { errors: ["not now"] } } : own(),
+    );
+    expect(await exported()).toMatchObject({ code: 2, complete: false, failed: { "secret/app": "not now" } });
+    expect(await exported()).toMatchObject({ code: 0, complete: true, verified: 3 });
+    expect(await to.read("secret/data/app?version=1")).toMatchObject({ data: { key: "first" } });
+    expect(await to.read("secret/metadata/app")).toMatchObject({
+      current_version: 3,
+      max_versions: 5,
+      custom_metadata: { team: "web" },
+      versions: { 1: { destroyed: false }, 2: { destroyed: true }, 3: { destroyed: false } },
+    });
+  });
+
+  it("replaces nothing, and names the rules and the policy default that do not arrive", async () => {
+    const to = await destination();
+    const accessor = await from.accessorOf("userpass");
+    await from.fill({
+      "sys/policies/acl/default": { policy: rule("plain/*") },
+      "sys/policies/acl/teams/home": { policy: rule(`secret/{{identity.entity.aliases.${accessor}.name}}`) },
+    });
+    await to.fill({
+      "secret/data/app": { data: { key: "own" } },
+      "sys/policies/acl/reader": { policy: rule("secret/*") },
+    });
+    expect(await from.report(["export", "-only=secret/", "-only=policies"], { other: to })).toMatchObject({
+      code: 2,
+      different: ["sys/policies/acl/reader", "secret/app"],
+      left_out: [has("policy default: It was edited"), has(`templates of sys/policies/acl/teams/home: ${accessor}`)],
+    });
+    expect(await to.read("secret/data/app")).toMatchObject({ data: { key: "own" } });
+  });
+
+  it("refuses a mount of another version, and reports a secret that it may not read", async () => {
+    const to = await destination();
+    await to.write("sys/mounts/plain", { type: "kv", options: { version: "2" } });
+    const clash = await from.run(["export", "-only=plain/"], { other: to });
+    expect(clash).toMatchObject({ code: 1, err: has("exists with another type or KV version") });
+    from.refuse("read secret/metadata/app");
+    const report = await from.report(["export", "-only=secret/"], { other: to });
+    expect(report).toMatchObject({ code: 2, failed: { "secret/app": has("Check the token in VAULT_TOKEN") } });
+  });
+});
