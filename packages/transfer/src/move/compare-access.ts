@@ -82,9 +82,11 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
         path: path.replaceAll(ANY_NAME, "*"),
         judged_by: answers ? "source" : "evaluator",
       } as const;
+      // A Strongroom also answers with the operations that are open to all, which no copy loses.
+      const granted = answer && (await ends.source.isStrongroom()) ? grantedOn(there, path) : before;
       const [gained, lost] = [
         after.filter((name) => !before.includes(name)),
-        before.filter((name) => !after.includes(name)),
+        granted.filter((name) => !after.includes(name)),
       ];
       if (gained.length > 0) gains.push({ ...about, capabilities: gained });
       if (lost.length > 0 && here !== NO_ACCESS) losses.push({ ...about, capabilities: lost });
