@@ -12,7 +12,11 @@ export async function carryAliases(
   ledger: Ledger,
   { fates, guard }: { readonly fates: readonly Fate[]; readonly guard: TokenGuard },
 ): Promise<ReadonlyMap<string | undefined, string>> {
-  for (const { entity, reason } of fates) if (entity !== undefined && reason === UNSELECTED) ledger.keep(entity.path);
+  const unselected = fates.filter(({ token, reason }) => reason === UNSELECTED && token.entityId !== "");
+  for (const { entity } of unselected) if (entity !== undefined) ledger.keep(entity.path);
+  // `-only` may have left the entities of a namespace unread.
+  const unseen = new Set(unselected.flatMap(({ entity, token }) => (entity ? [] : token.store.namespace.path)));
+  for (const namespace of unseen) ledger.keepBelow(`${namespace}identity/`);
   const entities = new Set(fates.flatMap(({ entity, verdict }) => (verdict === "moves" && entity) || []));
   const itemOf = (entity: Item): (Moved & { readonly entity: Item })[] => {
     const metadata = guard.source.aliasesOf(entity).flatMap(({ body }) => {

@@ -14,9 +14,14 @@ export function mountItems({ items }: Inventory): ReadonlyMap<string, Item> {
   );
 }
 
-/** Drops the mounts that the source no longer has, or has made anew. Their keys would join other objects. */
-export function withSameMounts(snapshot: Snapshot, from: Inventory): Snapshot {
+/**
+ * Drops the mounts that the source no longer has, or has made anew. Their keys would join other objects. A mount whose table
+ * `-only` has left unread stays, because the credentials of a dropped mount end here.
+ */
+export function withSameMounts(snapshot: Snapshot, from: Inventory, isEverything: boolean): Snapshot {
   const items = mountItems(from);
+  const isUnseen = ({ namespace, type }: SnapshotMount): boolean =>
+    !isEverything && !from.covered.has(`${namespace.path}sys/${type.startsWith("auth/") ? "auth" : "mounts"}/`);
   const isOther = ({ path, accessor }: SnapshotMount): boolean => items.has(path) && items.get(path)?.id !== accessor;
   // Each namespace has one token store, which so tells two namespaces of one name apart.
   const others = new Set(
@@ -24,7 +29,8 @@ export function withSameMounts(snapshot: Snapshot, from: Inventory): Snapshot {
   );
   const mounts = snapshot.mounts.filter(
     (mount) =>
-      !others.has(mount.namespace) && (BUILT_IN.test(mount.type) || (items.has(mount.path) && !isOther(mount))),
+      !others.has(mount.namespace) &&
+      (BUILT_IN.test(mount.type) || (items.has(mount.path) ? !isOther(mount) : isUnseen(mount))),
   );
   return { ...snapshot, mounts };
 }

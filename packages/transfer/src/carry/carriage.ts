@@ -52,7 +52,7 @@ export function completeOf(
       "The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.",
     );
   }
-  const snapshot = withSameMounts(options.snapshot, from);
+  const snapshot = withSameMounts(options.snapshot, from, isEverything);
   return { ...options, snapshot, isEverything, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
 }
 
