@@ -20,6 +20,7 @@ import { createLogger, type LogFormat } from "./logger.ts";
 import { Admission } from "./node/admission.ts";
 import { createWithRoom } from "./node/full-disk.ts";
 import { trimIdleHeap } from "./node/idle-heap.ts";
+import { startThread } from "./node/start-thread.ts";
 import type { Supervisor } from "./node/supervisor.ts";
 import { WaitingListener } from "./node/waiting-listener.ts";
 import { auditSettings } from "./settings/audit-settings.ts";
@@ -53,7 +54,7 @@ const CERTIFICATE_WAIT_MS = 10_000;
 const CERTIFICATE_ROUND_TRIPS = 20;
 
 /** Returns the process's exit code when the node has ended. Throws a typed error if it cannot start. */
-export async function runServer(args: ServerArguments): Promise<number> {
+export async function runServer(args: ServerArguments, threads: typeof startThread = startThread): Promise<number> {
   // LevelDB creates files with mode 0644 unless the process-wide umask prevents it, so it is set before any thread
   // starts.
   process.umask(0o077);
@@ -117,6 +118,7 @@ export async function runServer(args: ServerArguments): Promise<number> {
       waiting,
       certificates: () => certificates.current,
       logBuffer: logs.buffer,
+      startThread: threads,
       onHttpsCertificate: () => {
         certificates.reload();
         certified.resolve();

@@ -2,6 +2,7 @@
 import type { Subsystem } from "@strongroom/core";
 import type { Clock, Entropy, Logger, MetricsRegistry, Timers } from "@strongroom/runtime";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
+import type { startThread } from "./start-thread.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
 
 export interface SupervisorParts {
@@ -13,6 +14,7 @@ export interface SupervisorParts {
   readonly metrics: MetricsRegistry;
   /** The buffer of the `SharedLog`. */
   readonly logBuffer: SharedArrayBuffer;
+  readonly startThread: typeof startThread;
   /** Answers while no worker runs. It is closed before the workers listen. */
   readonly waiting: WaitingListener;
   /** Returns the current certificates of the listeners. */

@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
-import { MessageChannel, Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, type Worker } from "node:worker_threads";
 import { SharedKeys } from "@strongroom/barrier";
 import { asError, type MetricsSnapshot, StrongroomError } from "@strongroom/runtime";
 import { DATA_DAMAGED } from "@strongroom/storage";
@@ -17,6 +17,7 @@ import { prepareAuditDirectory } from "../wiring/audit-directory.ts";
 import { certificateMetrics } from "./certificate-metrics.ts";
 import { FullDisk, isNoRoom } from "./full-disk.ts";
 import { processMetrics } from "./process-metrics.ts";
+import type { ThreadName } from "./start-thread.ts";
 import type { SupervisorParts } from "./supervisor-parts.ts";
 import type {
   FromReplicaThread,
@@ -47,18 +48,6 @@ interface RunningWorker {
 }
 
 const BODY_TOKEN_COUNTERS = 4096;
-/** A quarter of V8's default. Most functions run once in a request and only in part, so they would stay slow for minutes. */
-const CALLS_BEFORE_OPTIMIZING = 100;
-/** A request's objects are garbage once the response is sent: a large young generation frees them without copying. */
-const YOUNG_GENERATION_MB = 64;
-/** A leader allocates for its heartbeats even when idle, so V8 never shrinks its young generation. */
-const REPLICA_YOUNG_GENERATION_MB = 16;
-/**
- * How much the old generation may grow before V8 marks it again. By default it is about a third, and also depends on
- * the bytes outside the heap. A replica keeps tens of mebibytes of log there, so under writes it was marked twice a
- * second. With 200, the garbage of a tenant's closed streams takes a node past 1 GiB.
- */
-const HEAP_GROWING_PERCENT = 100;
 const HAND_OVER_MS = 2_000;
 const WORKER_GRACE_MS = 2_000;
 const SEALING_GRACE_MS = 250;
@@ -101,8 +90,6 @@ export class Supervisor {
 
   /** Resolves when all workers are listening. */
   static async start(settings: NodeSettings, parts: SupervisorParts): Promise<Supervisor> {
-    setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
-    setFlagsFromString(`--invocation-count-for-maglev=${CALLS_BEFORE_OPTIMIZING}`);
     const supervisor = new Supervisor(settings, parts);
     try {
       const started = supervisor.#start();
@@ -408,20 +395,8 @@ export class Supervisor {
     return [...(await Promise.all([...asked, processMetrics(all)])), ...own];
   }
 
-  #spawn(
-    name: string,
-    workerData: unknown,
-    transferList: readonly import("node:worker_threads").MessagePort[],
-  ): Worker {
-    const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
-    const thread = new Worker(new URL(`../threads/${name}.${extension}`, import.meta.url), {
-      workerData,
-      transferList: [...transferList],
-      name,
-      resourceLimits: {
-        maxYoungGenerationSizeMb: name === "replica-thread" ? REPLICA_YOUNG_GENERATION_MB : YOUNG_GENERATION_MB,
-      },
-    });
+  #spawn(name: ThreadName, workerData: unknown, transferList: readonly MessagePort[]): Worker {
+    const thread = this.#parts.startThread(name, workerData, transferList);
     thread.on("error", (error) => this.#threadFailed(thread, asError(error)));
     return thread;
   }
