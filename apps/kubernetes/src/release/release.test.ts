@@ -88,8 +88,10 @@ it.each([
 ])("deletePod %s", async (_, lateSeconds, mayForce, gracePeriods) => {
   const { api, release, time } = await start();
   const calls = vi.spyOn(api, "delete").mockRejectedValue(new KubernetesError(409, "another pod has the name"));
-  const deletion = lateSeconds && { deletionTimestamp: new Date(time.wallMs() - lateSeconds * 1000).toISOString() };
-  await deletePod(release, objectOf("Pod", { ...NAME, ...(deletion || {}) }) as LivePod, { mayForce });
+  const deletion = lateSeconds !== undefined && {
+    deletionTimestamp: new Date(time.wallMs() - lateSeconds * 1000).toISOString(),
+  };
+  await deletePod(release, objectOf("Pod", { ...NAME, ...deletion }) as LivePod, { mayForce });
   expect(calls.mock.calls.map(([, target]) => target)).toEqual(
     gracePeriods.map((gracePeriodSeconds) => ({ ...NAME, uid: "secrets/vault", gracePeriodSeconds })),
   );

@@ -8,9 +8,9 @@ import type { Access } from "../cluster/access.ts";
 export interface PodStream {
   readonly url: URL;
   readonly socket: WebSocket;
-  send(channel: number, data: string | Uint8Array): void;
+  readonly send: (channel: number, data: string | Uint8Array) => void;
   /** Ends a program as the kubelet does. */
-  exit(code: number): void;
+  readonly exit: (code: number) => void;
 }
 
 interface PodServer extends Access {

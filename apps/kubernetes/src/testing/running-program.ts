@@ -21,7 +21,7 @@ export async function startInProcess(
 ): Promise<RunningProgram> {
   const log: string[] = [];
   const hasStarted = Promise.withResolvers<void>();
-  let onSignal: NodeJS.SignalsListener | undefined;
+  let onSignal: ((signal: "SIGTERM") => void) | undefined;
   const logger = new SinkLogger((level, message, { error }) => {
     log.push(`${level} ${message}${error instanceof Error ? `: ${error.message}` : ""}`);
     // The program has just added its listener. A real signal would also reach those of the test runner.
