@@ -1,4 +1,5 @@
-/** Renewals of Kubernetes logins on virtual time. `test/e2e/kubernetes` has the logins against a real API server. */
+/** Kubernetes logins and their renewals on virtual time. `test/e2e/kubernetes` has those against a real API server. */
+import { createPublicKey } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
@@ -160,5 +161,34 @@ describe("use_annotations_as_alias_metadata", () => {
     await expect(logIn()).rejects.toThrow("reserved key service_account_name");
     server.metadata = { uid: "another" };
     await expect(logIn()).rejects.toThrow("no longer exists");
+  });
+});
+
+describe("a Kubernetes login", () => {
+  const PUBLIC_KEY = createPublicKey(LOCALHOST_KEY).export({ type: "spki", format: "pem" });
+
+  it.each([
+    ["config", { pem_keys: [PUBLIC_KEY] }, "none of pem_keys has signed the jwt"],
+    ["config", { disable_iss_validation: false }, "invalid issuer (iss) claim"],
+    ["role/web", { audience: "vault" }, "invalid audience (aud) claim"],
+    ["role/web", { bound_service_account_namespaces: "bank" }, "namespace not authorized"],
+    ["role/web", { bound_service_account_names: "db" }, "service account name not authorized"],
+  ])("is refused without a review after change %# of %s", async (path, settings, reason) => {
+    const { server, write, configure, read, logIn } = await open();
+    const { kubernetes_host } = (await read("config")) as { kubernetes_host: string };
+    await (path === "config" ? configure({ kubernetes_host, ...settings }) : write(path, settings));
+    server.requests.length = 0;
+    await expect(logIn()).rejects.toThrow(reason);
+    expect(server.requests).toEqual([]);
+  });
+
+  it("needs a role that exists and a token that has not expired, and is not renewed with other policies", async () => {
+    const { time, jwt, login, logIn, write, renew } = await open();
+    await expect(login("login", { body: { role: "db", jwt } })).rejects.toThrow('invalid role name "db"');
+    await expect(login("login", { body: { role: "web" } })).rejects.toThrow("missing jwt");
+    await write("role/web", { token_policies: "other" });
+    expect(await renew()).toContain("policies have changed");
+    time.skip(30 * MINUTE_MS);
+    await expect(logIn()).rejects.toThrow("the jwt has expired");
   });
 });

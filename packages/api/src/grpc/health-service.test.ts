@@ -42,7 +42,8 @@ describe("the health service", () => {
 
   it("sends a watcher only the changes, until it leaves", async () => {
     const { handlers, call } = open([200, 200, 503, 429, 200]);
-    const sent = await Array.fromAsync(handlers.watch(about(""), call));
+    const sent: unknown[] = [];
+    for await (const reply of handlers.watch(about(""), call)) sent.push(reply);
     expect(sent).toEqual([SERVING, NOT_SERVING, SERVING].map((status) => ({ status })));
   });
 });

@@ -3,16 +3,17 @@ import { join } from "node:path";
 import { MetricsRegistry } from "@strongroom/runtime";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, vi } from "vitest";
+import { controlFreeSpace } from "../testing/free-space.ts";
 import type { DeviceStatus } from "./device-consumer.ts";
 import { DeviceWatch } from "./device-watch.ts";
 
 const MIB = 1024 * 1024;
 
 /** Returns a watch, and a function that judges the device `file/` and lists the raised conditions. */
-function open(minFreeBytes = 0) {
+function open() {
   const metrics = new MetricsRegistry();
   const created = vi.spyOn(metrics, "condition");
-  const watch = new DeviceWatch(minFreeBytes, { metrics, clock: new VirtualTime() });
+  const watch = new DeviceWatch(MIB, { metrics, clock: new VirtualTime() });
   const judge = (status: Partial<DeviceStatus>): string[] => {
     watch.judge([{ path: "file/", type: "file", error: "", lagBytes: 0, delivered: 0, ...status }]);
     return created.mock.results.flatMap((result) => {
@@ -44,10 +45,15 @@ describe("the conditions of a device", () => {
 
   it("warn of a working device whose file shares a disk that is nearly full", () => {
     const sharedFile = join(tmpdir(), "audit.log");
-    const { judge } = open(2 ** 60);
-    expect(judge({ sharedFile })).toEqual([expect.stringMatching(/^audit_device_shares_disk file\/: .* free beside/)]);
+    const [{ judge }, space] = [open(), controlFreeSpace()];
+    const raised = [4 * MIB, 4 * MIB - 1, 5 * MIB - 1, 5 * MIB].map((freeBytes) => {
+      space.freeBytes = freeBytes;
+      return judge({ sharedFile });
+    });
+    const warning = (free: number) => `audit_device_shares_disk file/: ${free} MiB are free beside ${sharedFile}`;
+    expect(raised).toEqual([[], [warning(4)], [warning(5)], []]);
+    space.freeBytes = 0;
     expect(judge({ sharedFile, error: "broken" })).toEqual(["audit_device_failing file/: broken"]);
     expect(judge({ sharedFile: join(tmpdir(), "no such folder", "audit.log") })).toEqual([]);
-    expect(open().judge({ sharedFile })).toEqual([]);
   });
 });

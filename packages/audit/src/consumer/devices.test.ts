@@ -100,7 +100,7 @@ describe("a socket device", () => {
 
   it("over UDP sends one record in a datagram", async () => {
     const socket = createSocket("udp4");
-    onTestFinished(() => socket.close());
+    onTestFinished(() => void socket.close());
     const messages: string[] = [];
     socket.on("message", (message) => messages.push(message.toString("utf8")));
     socket.bind(0, "127.0.0.1");

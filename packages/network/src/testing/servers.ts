@@ -1,4 +1,5 @@
 /** Certificates and servers for the tests of code that calls another system. */
+
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -7,6 +8,7 @@ import { createServer as createHttpsServer, type ServerOptions } from "node:http
 import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { nodeClock } from "@strongroom/runtime/node";
 import { CA, newCertificate } from "@strongroom/x509/testing";
 import { onTestFinished } from "vitest";
 import type { HttpClient, HttpRequest } from "../http.ts";
@@ -27,7 +29,7 @@ export function issue(
   const { cert, key } = newCertificate(`/CN=${name}`, {
     by: issuer && { ...issuer, x509: new X509Certificate(issuer.cert) },
     extensions: [CA, `subjectAltName=IP:${address}`],
-    ...(options.expired && { fromMs: Date.now() - 2 * DAY_MS, days: 1 }),
+    ...(options.expired && { fromMs: nodeClock.wallMs() - 2 * DAY_MS, days: 1 }),
   });
   return { cert, key };
 }

@@ -10,7 +10,7 @@ describe("the generation of a root token", () => {
     const cluster = await TestCluster.start(3);
     for (const node of cluster.nodes.values()) node.open = true;
     const key = await parsePgpKey(gpg.createKey("ana"));
-    const { settings, nonce = "" } = await cluster.node(1).service.operations.beginRootToken({ type: "pgp", key });
+    const { settings, nonce } = await cluster.node(1).service.operations.beginRootToken({ type: "pgp", key });
     expect(settings).toEqual({ pgpFingerprints: [key.fingerprint] });
     const give = (node: number) =>
       cluster

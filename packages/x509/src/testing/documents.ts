@@ -1,4 +1,5 @@
 /** Certificates, requests, CRLs and OCSP messages as another CA would make them. Subjects and extensions are in `notation.ts`. */
+
 import {
   createPrivateKey,
   createPublicKey,
@@ -10,6 +11,7 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { equalBytes, toHex } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import {
   ABSENT,
   bits,
@@ -75,7 +77,7 @@ export function newEcKey(namedCurve = "P-256"): string {
 
 export function newCertificate(subject: string, options: CertificateOptions = {}): Issued {
   const { by, extensions = [], key = newEcKey(), serial = `7f${toHex(randomBytes(15))}` } = options;
-  const { fromMs = Date.now(), days = 30, digest } = options;
+  const { fromMs = nodeClock.wallMs(), days = 30, digest } = options;
   const own = { subject: encodeName(subject), spki: spkiOf(key) };
   const issuer = by === undefined ? own : partsOf(by.x509.raw);
   const hasKeyId = extensions.some((text) => text.startsWith("subjectKeyIdentifier="));
@@ -103,7 +105,7 @@ export function newRequest(subject: string, extensions: readonly string[] = [], 
 export function newCrl(
   issuer: Issued,
   revoked: readonly Issued[],
-  { fromMs = Date.now(), extensions = [] }: Pick<CertificateOptions, "fromMs" | "extensions"> = {},
+  { fromMs = nodeClock.wallMs(), extensions = [] }: Pick<CertificateOptions, "fromMs" | "extensions"> = {},
 ): string {
   const entries = revoked.map(({ x509 }) => sequence(partsOf(x509.raw).serial, time(0)));
   const rest = [
@@ -130,7 +132,7 @@ export function newOcspRequest(issuer: string, certificates: readonly string[], 
 
 /** Answers the first question of a request, and encloses the signer's certificate. */
 export function newOcspResponse(request: Uint8Array, options: OcspOptions): Uint8Array {
-  const { signer, good = [], revoked = [], fromMs = Date.now(), minutes = 60 } = options;
+  const { signer, good = [], revoked = [], fromMs = nodeClock.wallMs(), minutes = 60 } = options;
   const id = memberOf(memberOf(memberOf(memberOf(request, 0).bytes, 0).bytes, 0).bytes, 0);
   const isAsked = ({ x509 }: Issued): boolean => equalBytes(partsOf(x509.raw).serial, children(id)[3]?.bytes ?? ABSENT);
   const status = revoked.some(isAsked) ? explicit(1, generalizedTime(0)) : implicit(good.some(isAsked) ? 0 : 2, ABSENT);
