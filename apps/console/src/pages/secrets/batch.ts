@@ -22,7 +22,10 @@ interface ReadResult {
   readonly error?: { readonly code: string; readonly message: string };
 }
 
-/** Returns the `data` of each path: null if there is none, and no entry if the token may not read it. */
+/**
+ * Returns the `data` of each path: null if there is none, and no entry if the token may not read it. That of a deleted
+ * version has its metadata, and null in place of its values.
+ */
 export async function readPaths(paths: readonly string[], { may }: Rules): Promise<Map<string, JsonObject | null>> {
   const found = new Map<string, JsonObject | null>();
   const waiting = paths.filter((path) => may(path, "read"));
@@ -40,7 +43,7 @@ export async function readPaths(paths: readonly string[], { may }: Rules): Promi
   return found;
 }
 
-/** Reads the newest versions. A batch does not tell a deleted version from a missing secret, so those are read singly. */
+/** Reads the newest versions. Only a status tells a deleted version from a stored null, so those are read singly. */
 export async function readSecrets(entries: readonly Entry[], rules: Rules): Promise<Found[]> {
   const bodies = await readPaths(
     entries.map((entry) => apiPath(entry, "data")),
@@ -49,7 +52,8 @@ export async function readSecrets(entries: readonly Entry[], rules: Rules): Prom
   return Promise.all(
     entries.map(async (entry) => {
       const body = bodies.get(apiPath(entry, "data"));
-      return { entry, snapshot: body ? snapshotOf(entry, body) : await readSecret(entry, rules) };
+      const hasValues = body && !(entry.hasVersions && body["data"] === null);
+      return { entry, snapshot: hasValues ? snapshotOf(entry, body) : await readSecret(entry, rules) };
     }),
   );
 }

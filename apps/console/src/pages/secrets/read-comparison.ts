@@ -4,7 +4,8 @@ import type { Rules } from "../../api/rules.ts";
 import { readPaths } from "./batch.ts";
 import { type Held, type Row, rowsOf } from "./comparison.ts";
 import { type Names, secretsBelow } from "./names.ts";
-import { apiPath, dataIn, type Entry, entryAt, snapshotOf } from "./store.ts";
+import { isDeleted } from "./retention.ts";
+import { apiPath, dataIn, type Entry, entryAt, snapshotOf, type Version } from "./store.ts";
 
 /** Each read is audited, so a whole engine is not read for one click. */
 const MAX_SECRETS = 2000;
@@ -45,6 +46,11 @@ export async function readComparison(columns: readonly Entry[], rules: Rules): P
     if (exists === false) return { state: "missing" };
     if (body === undefined) return { state: "unreadable" };
     if (body === null) return { state: exists ? "deleted" : "missing" };
+    if (entry.hasVersions && body[showsKeysOnly ? "subkeys" : "data"] === null) {
+      // A client may also have stored null as a whole secret.
+      const version = body["metadata"] as unknown as Version;
+      if (version.destroyed || isDeleted(version, Date.now())) return { state: "deleted" };
+    }
     if (showsKeysOnly) return { state: "outline", data: isObject(body["subkeys"]) ? body["subkeys"] : {} };
     return { state: "present", data: dataIn(snapshotOf(entry, body)) };
   };
