@@ -133,7 +133,8 @@ export function RevokeLease({ id }: { readonly id: string }): ReactNode {
 }
 
 function RevokePrefix({ prefix }: { readonly prefix: string }): ReactNode {
-  const path = `sys/leases/revoke-prefix/${prefix}`;
+  // No write takes a final slash, and the node ends a prefix at one.
+  const path = `sys/leases/revoke-prefix/${prefix.slice(0, -1)}`;
   const { may } = useRules();
   if (!may(path, "sudo") || !may(path, "update")) return null;
   return (
