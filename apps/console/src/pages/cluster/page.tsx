@@ -37,6 +37,8 @@ export default function ClusterPage(): ReactNode {
         return { overview: message, samples: [...known.samples, ...added].slice(-KEPT_SAMPLES), hasLeader: true };
       }),
   });
+  // Both sources render at one place, so that the stream's first message closes no dialog.
+  const newest = overview ?? (first.isError ? undefined : first.data);
   const content = (shown: Overview): ReactNode => (
     <>
       {!hasLeader && <Notice tone="bad">This node reaches no leader. The picture is the last one known.</Notice>}
@@ -53,7 +55,7 @@ export default function ClusterPage(): ReactNode {
   return (
     <Page title="Cluster" actions={<Badge tone={state === "live" ? "good" : "warn"}>{state}</Badge>}>
       <Conditions />
-      {overview ? content(overview) : <Loaded query={first}>{content}</Loaded>}
+      {newest ? content(newest) : <Loaded query={first}>{content}</Loaded>}
     </Page>
   );
 }
