@@ -1,0 +1,80 @@
+import { describe, expect, it } from "vitest";
+import { actions, commands, confirm, facts, fill, notices, press, rows, sees, shows } from "./page.ts";
+import { Site } from "./site.ts";
+
+const site: Site = new Site(async () => {
+  const { cluster } = site.node;
+  const members = cluster.summary.members.flatMap((leader) => {
+    const follower = (nodeId: number) => ({ ...leader, nodeId, name: `node-${nodeId}`, leader: false });
+    return [leader, { ...follower(2), match: 6 }, { ...follower(3), online: false }, { ...follower(4), voter: false }];
+  });
+  cluster.summary = { ...cluster.summary, members };
+});
+
+describe("the page of the cluster", () => {
+  it("shows each node, and what expires", async () => {
+    await site.token({ "secret/data/a": "read" }, { display_name: "ci", ttl: "200h", no_parent: true });
+    await site.open("cluster");
+    await sees("Cluster Guide live", "3 of 4 serving", "a majority is 2 of 3 voters", "No backup is scheduled");
+    expect(facts()).toMatchObject({ Leader: "node-1", "May still fail": "0 nodes" });
+    await sees(
+      "node-1 127.0.0.1:8200 leader unsealed Lag 0 entries",
+      "follower unsealed Lag 1 entry",
+      "follower offline",
+      "non-voter unsealed",
+    );
+    await expect.poll(rows("Expiring items")).toContainEqual(expect.stringContaining("root"));
+  });
+
+  it.each([
+    [
+      "node-2",
+      "Make it the leader",
+      "transfer-leader",
+      "transfer node-2",
+      "2 of 3 voters are online, and one more failure stops the cluster.",
+    ],
+    [
+      "node-2",
+      "Make it a non-voter",
+      "demote",
+      "demote node-2",
+      "1 of 2 voters are online. That is no majority, so the cluster would stop.",
+    ],
+    [
+      "node-4",
+      "Make it a voter",
+      "promote",
+      "promote node-4",
+      "3 of 4 voters are online, and one more failure stops the cluster.",
+    ],
+    [
+      "node-3",
+      "Remove it",
+      "remove-peer",
+      "remove-peer node-3",
+      "2 of 2 voters are online, and one more failure stops the cluster.",
+    ],
+  ])("says what an action leaves, and sends it: %s, %s", async (node, verb, command, call, consequence) => {
+    await site.open("cluster");
+    await press(`Actions on ${node}`);
+    const offered = {
+      "node-2": ["Make it the leader…", "Make it a non-voter…", "Remove it…"],
+      "node-3": ["Make it a non-voter…", "Remove it…"],
+      "node-4": ["Make it a voter…", "Remove it…"],
+    };
+    await shows(actions, Reflect.get(offered, node));
+    await press(`${verb}…`);
+    await shows(notices, [`Afterwards ${consequence}`]);
+    expect(commands()).toEqual([`operator raft ${command} ${node}`]);
+    if (command === "remove-peer") await fill({ [`Type ${node} to confirm`]: node });
+    await confirm(verb);
+    expect(site.node.cluster.calls.at(-1)).toBe(call);
+  });
+
+  it("offers a token that may only look no action", async () => {
+    await site.open("cluster", await site.token({ "sys/overview": "read" }));
+    await sees("node-4");
+    expect(actions().filter((name) => name.startsWith("Actions"))).toEqual([]);
+  });
+});

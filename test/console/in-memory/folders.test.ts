@@ -1,0 +1,276 @@
+import { describe, expect, it } from "vitest";
+import { actions, address, commands, confirm, fill, notices, press, rows, sees, shows, text } from "./page.ts";
+import { Site } from "./site.ts";
+
+const put = (name: string, data: object) => site.write(`secret/data/${name}`, { data });
+const valuesOf = async (name: string) => (await site.read(`secret/data/${name}`))?.["data"];
+
+const site: Site = new Site(async () => {
+  await site.write("sys/mounts/plain", { type: "kv" });
+  await put("shop/dev/db", { user: "shop", password: "one", debug: "" });
+  await put("shop/prod/db", { user: "shop", password: "two" });
+  await put("shop/dev/mail", { key: "k" });
+  await put("shop/prod/mail", { key: "k" });
+  await put("shop/dev/new", { key: "k" });
+  await site.write("secret/delete/shop/prod/mail", { versions: [1] });
+  await put("shop/readme", { text: "hello" });
+});
+
+describe("a folder", () => {
+  it("lists its names, filters them, and searches its subfolders", async () => {
+    await site.open("secrets");
+    await press("secret/ Key-value, with versions");
+    await press("shop/");
+    await shows(rows("Secrets"), ["dev/", "prod/", "readme"]);
+    await shows(rows("Folders"), ["secret", "shop", "dev", "prod"]);
+    expect(actions()).toEqual(["Compare", "Share", "Copy or move", "Import .env", "Create secret"]);
+    expect(commands()).toEqual(["kv list secret/shop/"]);
+    await fill({ "Filter by name": "RE" });
+    await shows(rows("Secrets"), ["readme"]);
+    await sees("1 entry");
+    await fill({ "Filter by name": "db" });
+    await sees("No name matches the filter");
+    await fill({ "Search subfolders": true });
+    await shows(rows("Secrets"), ["dev/db", "prod/db"]);
+    expect(commands()).toEqual(["scan secret/metadata/shop/"]);
+    await press("Folders in shop/");
+    await shows(rows("Folders"), ["secret", "shop"]);
+  });
+
+  it("opens without its last slash, and shows a secret that another client adds", async () => {
+    await put("live/first", { a: "1" });
+    await site.open("secrets/secret/live");
+    await shows(rows("Secrets"), ["first"]);
+    expect(address()).toBe("secrets/secret/live/");
+    // The watch may begin after any one write.
+    await shows(async () => {
+      await put("live/second", { a: "1" });
+      return rows("Secrets")();
+    }, ["first", "second"]);
+  });
+
+  it("shows a token that may not list the names in its rules", async () => {
+    const token = await site.token({ "secret/data/shop/readme": "read", "secret/data/shop/dev/*": "read" });
+    await site.open("secrets/secret/shop/", token);
+    await shows(rows("Secrets"), ["dev/", "readme"]);
+    await sees("may not list this folder. That needs list on secret/metadata/shop/. The page shows the names");
+    expect(actions()).toEqual(["Compare"]);
+    await press("dev/");
+    await fill({ "Open a path below secret/shop/dev/": "/db" });
+    expect(text()).not.toContain("The page shows the names");
+    await press("Open");
+    await sees("Version 1");
+    expect(address()).toBe("secrets/secret/shop/dev/db");
+    expect(actions()).toEqual([]);
+  });
+
+  it("says that it is empty, or that no engine is there", async () => {
+    await site.open("secrets/plain/");
+    await sees("This folder is empty");
+    await site.open("secrets/nowhere/");
+    await sees("No key-value engine at nowhere/");
+  });
+});
+
+describe("a comparison", () => {
+  it("tells equal, different, missing and deleted values apart", async () => {
+    await site.open("secrets/secret/shop/?view=compare");
+    const db = "db | exists secret/shop/dev/db | exists secret/shop/prod/db";
+    await shows(rows("Comparison"), [
+      db,
+      "debug | value A, empty | missing",
+      "password | value A | value B",
+      "user | equal | equal",
+      "mail | exists secret/shop/dev/mail | deleted",
+      "key | value A | deleted",
+      "new | exists secret/shop/dev/new | missing",
+      "key | value A | missing",
+    ]);
+    await sees("Keys: 3 missing somewhere, 1 different, 1 equal.", "Secret and key dev/ prod/");
+    expect(notices()).toEqual([]);
+    await press("Different");
+    await shows(rows("Comparison"), [db, "password | value A | value B"]);
+    await press("Equal");
+    await shows(rows("Comparison"), [db, "user | equal | equal"]);
+    await fill({ "Filter by secret or key": "mail" });
+    await sees("No row matches the filter");
+  });
+
+  it("shows only the keys where the token may read no more", async () => {
+    const token = await site.token({
+      "secret/data/shop/dev/*": "read",
+      "secret/metadata/shop/dev/*": "list",
+      "secret/subkeys/shop/prod/db": "read",
+      "secret/subkeys/shop/prod/mail": "read",
+    });
+    await site.open("secrets/secret/shop/?view=compare", token);
+    await shows(rows("Comparison"), [
+      "db | exists secret/shop/dev/db | exists secret/shop/prod/db",
+      "debug | value A, empty | missing",
+      "password | value A | not readable",
+      "user | value A | not readable",
+      "mail | exists secret/shop/dev/mail | deleted",
+      "key | value A | deleted",
+      "new | exists secret/shop/dev/new | not readable",
+      "key | value A | not readable",
+    ]);
+    await sees("2 missing somewhere, 0 different, 0 equal, 3 not readable everywhere.");
+    expect(notices()).toEqual(["Your token may not list all of secret/shop/prod/, so there may be more secrets."]);
+  });
+
+  it("takes the paths that the user chooses, also single secrets", async () => {
+    await site.open("secrets/secret/shop/?view=compare");
+    await press("Remove secret/shop/dev/");
+    await sees("Choose two or more folders");
+    const add = async (path: string) => {
+      await fill({ "Another folder or secret": path });
+      await press("Add");
+    };
+    await add("nowhere");
+    await shows(notices, ["Your token can use no key-value engine at nowhere/."]);
+    await press("Remove secret/shop/prod/");
+    await shows(rows("Compared paths"), []);
+    await add("secret/shop/dev/mail");
+    await add("secret/shop/dev/new");
+    await shows(rows("Comparison"), [
+      "Secret | exists secret/shop/dev/mail | exists secret/shop/dev/new",
+      "key | equal | equal",
+    ]);
+    await add("plain/");
+    await shows(notices, ["Compare folders with folders, or secrets with secrets."]);
+  });
+});
+
+describe("a copy or a move", () => {
+  it("leaves out a secret whose newest version is deleted, if only the newest values go along", async () => {
+    await site.open("secrets/secret/shop/prod/");
+    await press("Copy or move");
+    await fill({ "To engine": "plain/", "New name": "copy" });
+    await shows(notices, [
+      "Only the newest values go along. An engine without versions keeps no more. No secret is replaced.",
+    ]);
+    expect(commands()).toEqual([]);
+    await confirm("Copy folder");
+    await shows(notices, [
+      "Copied 1 secret from secret/shop/prod/. Left out 1 secret whose newest version is deleted.",
+    ]);
+    expect(await site.read("plain/copy/db")).toEqual({ user: "shop", password: "two" });
+    expect(await site.read("plain/copy/mail")).toBeUndefined();
+  });
+
+  it("replaces no secret, and moves the others on request", async () => {
+    for (const name of ["a", "b"]) await site.write(`plain/old/${name}`, { from: "old" });
+    await put("moved/a", { from: "there" });
+    await site.open("secrets/plain/old/");
+    await press("Copy or move");
+    await press("Move");
+    await fill({ "To engine": "secret/", "New name": "moved/" });
+    await sees("The source stays until the copy is stored. Then it is deleted for good.");
+    await press("Move folder");
+    await sees("Secret/moved/a exists already, so nothing was changed.");
+    await fill({ "Leave out secrets that exist there": true });
+    await confirm("Move folder");
+    await shows(notices, ["Moved 1 secret from plain/old/. Left out 1 secret that the destination already had."]);
+    expect([await valuesOf("moved/a"), await valuesOf("moved/b")]).toEqual([{ from: "there" }, { from: "old" }]);
+    expect([await site.read("plain/old/a"), await site.read("plain/old/b")]).toEqual([{ from: "old" }, undefined]);
+  });
+
+  it("takes all versions along, and says what the destination does not keep", async () => {
+    await site.write("sys/mounts/short", { type: "kv-v2" });
+    await site.write("short/config", { max_versions: 2, delete_version_after: "48h" });
+    for (const round of ["1", "2"]) await put("whole/db", { round });
+    await site.open("secrets/secret/whole/db");
+    await press("Copy or move");
+    await press("Copy secret");
+    await sees("The destination is the secret itself.");
+    await press("Move");
+    await fill({ "To engine": "short/", "New name": "in/" });
+    await sees("automatically after 2 days. The destination's engine keeps only 2 versions", "leaves no other copy.");
+    await sees("All versions and the metadata go along", "The move happens whole or not at all.");
+    expect(commands()).toEqual(["kv move secret/whole/db short/in/db"]);
+    await confirm("Move secret");
+    await sees("Moved the secret from secret/whole/db.");
+    expect(await site.read("short/data/in/db")).toMatchObject({ data: { round: "2" }, metadata: { version: 2 } });
+    expect(await site.read("secret/metadata/whole/db")).toBeUndefined();
+  });
+
+  it("is only a copy of the newest values for a token that may read and create", async () => {
+    const token = await site.token({ "secret/data/shop/readme": "read", "secret/data/mine/*": "create" });
+    await site.open("secrets/secret/shop/readme", token);
+    await press("Copy to");
+    await fill({ "New name": "theirs/readme" });
+    await sees("The versions would need update on secret/copy/shop/readme, and create on metadata/.");
+    await press("Copy secret");
+    await sees("Your token may not create secret/theirs/readme.");
+    await fill({ "New name": "mine/readme" });
+    await confirm("Copy secret");
+    expect(await valuesOf("mine/readme")).toEqual({ text: "hello" });
+  });
+});
+
+describe("an import", () => {
+  it("makes one secret of a file, and refuses a text that is none", async () => {
+    await site.open("secrets/secret/imports/?view=import");
+    await fill({ "Lines of the file": "{}" });
+    await shows(notices, ["The file has no variables."]);
+    await fill({ "Lines of the file": 'A=1\nB="two words"\n', Name: "app" });
+    await sees("Found 2 variables.");
+    await press("Review changes");
+    await confirm("Save");
+    await shows(address, "secrets/secret/imports/app");
+    expect(await valuesOf("imports/app")).toEqual({ A: "1", B: "two words" });
+  });
+
+  it.each([
+    [false, { A: "1", B: "3" }],
+    [true, { B: "3" }],
+  ])("into a secret removes its other keys only on request: %s", async (removes, expected) => {
+    await put("imports/merged", { A: "1", B: "2" });
+    await site.open("secrets/secret/imports/merged?view=import");
+    await fill({ "Lines of the file": "B=3", ...(removes && { "Remove the keys that the file lacks": true }) });
+    await press("Review changes");
+    await confirm("Save");
+    expect(await valuesOf("imports/merged")).toEqual(expected);
+  });
+
+  it("writes a secret for each variable, all or none", async () => {
+    await put("many/SAME", { value: "1" });
+    await put("many/OLD", { value: "1", note: "stays" });
+    await put("many/GONE", { value: "1" });
+    await site.write("secret/delete/many/GONE", { versions: [1] });
+    await site.write("secret/metadata/many/OLD", { max_versions: 1, delete_version_after: "1h" });
+    await site.open("secrets/secret/many/?view=import");
+    await fill({ "Lines of the file": "SAME=1\nOLD=2\nNEW=3\nGONE=4" });
+    await press("A secret per variable");
+    await press("Review changes");
+    await sees("This writes 3 secrets, all or none. It leaves out 1 secret with the same value.", "GONE added");
+    expect(notices()).toEqual([
+      "This erases version 1 for good (OLD).",
+      "The new version is deleted automatically after 1 hour (OLD).",
+    ]);
+    await put("many/NEW", { value: "theirs" });
+    await press("Save");
+    await sees("Nothing was saved: another client has changed one of these secrets.", "NEW changed");
+    expect(await valuesOf("many/OLD")).toEqual({ value: "1", note: "stays" });
+    await confirm("Save anyway");
+    await shows(notices, ["Saved 3 secrets."]);
+    expect(await Promise.all(["OLD", "NEW", "GONE"].map((name) => valuesOf(`many/${name}`)))).toEqual([
+      { value: "2", note: "stays" },
+      { value: "3" },
+      { value: "4" },
+    ]);
+  });
+
+  it("compares secrets without versions just before it writes them", async () => {
+    await site.write("plain/many/A", { value: "1" });
+    await site.open("secrets/plain/many/?view=import");
+    await fill({ "Lines of the file": "A=2\nB=2" });
+    await press("A secret per variable");
+    await press("Review changes");
+    await shows(notices, ["The old value is erased (A)."]);
+    await site.write("plain/many/A", { value: "1", other: "theirs" });
+    await press("Save");
+    await confirm("Save anyway");
+    expect(await site.read("plain/many/A")).toEqual({ value: "2", other: "theirs" });
+  });
+});

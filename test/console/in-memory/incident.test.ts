@@ -1,0 +1,182 @@
+import { serve } from "@strongroom/network/testing";
+import { describe, expect, it } from "vitest";
+import {
+  actions,
+  address,
+  commands,
+  confirm,
+  fill,
+  labels,
+  notices,
+  press,
+  rows,
+  sees,
+  shows,
+  submit,
+  text,
+  title,
+} from "./page.ts";
+import { Site } from "./site.ts";
+
+const PATH = "secret/data/shop/db";
+const withoutIds = (label: string) => () =>
+  rows(label)().map((row) => row.replaceAll(/(token|id) [0-9a-f]{6,}/g, "$1 ID"));
+let mia = { id: "", token: "" };
+
+const site: Site = new Site(async () => {
+  await site.write(PATH, { data: { password: "first" } });
+  await site.write("secret/rotation/shop/db", { period: "720h", key: "password" });
+  await site.policy("shop", { "secret/data/shop/*": "read" });
+  mia = await site.person("mia", ["shop"]);
+  await site.read(PATH, mia.token);
+  await expect(site.read("secret/data/other", mia.token)).rejects.toThrow("permission denied");
+});
+
+describe("the audit trail", () => {
+  it("is searched by a filter that is in the address", async () => {
+    await site.open("audit/search");
+    await fill({ Client: "mia", Operation: "read" });
+    await submit("Client");
+    await shows(withoutIds("Requests"), [
+      `TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | ${PATH} version 1 | ok | 127.0.0.1`,
+      "TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | secret/data/other | denied | 127.0.0.1",
+    ]);
+    expect([address(), commands()]).toEqual([
+      "audit/search?client=mia&operation=read&since=1h",
+      ["audit search -client=mia -operation=read -since=1h"],
+    ]);
+    await fill({ "Errors only": true, Path: PATH });
+    await submit("Path");
+    await sees("No request matches The search covers the time since 1h.");
+    await fill({ Client: "nobody" });
+    await submit("Client");
+    await sees("No entity, login, role, token or searched record has the name nobody.");
+  });
+
+  it("is followed live, the newest request first", async () => {
+    await site.open("audit?path=secret/data/live");
+    await sees("The newest 200 requests live", "Waiting for requests");
+    await site.write("secret/data/live", { data: { a: "1" } });
+    await expect(site.read("secret/data/live", mia.token)).rejects.toThrow("permission denied");
+    await shows(rows("Requests"), [
+      "TIME | mia | read | secret/data/live | denied | 127.0.0.1 | node-1",
+      "TIME | root | create | secret/data/live | ok | 127.0.0.1 | node-1",
+    ]);
+    await press("Pause");
+    await shows(actions, ["Apply", "Resume"]);
+  });
+
+  it("has devices, whose credentials the page does not show", async () => {
+    const { url } = await serve((_request, response) => response.end());
+    await site.open("audit/devices");
+    await sees("No device is enabled");
+    await press("Enable");
+    await fill({ Type: "HTTP", URL: `${url}/records?key=tiger`, Name: "siem" });
+    await shows(commands, ["audit enable -path=siem http uri=@uri.txt"]);
+    await confirm("Enable");
+    await shows(rows("Audit devices"), [`siem | http | ${url}/records | starting | Disable`]);
+    await site.open("audit", await site.token({ "sys/audit": "read sudo" }));
+    await shows(rows("Audit devices"), [`siem | http | ${url}/records`]);
+    expect([actions(), rows("Views")()]).toEqual([[], ["Devices"]]);
+    await site.open("audit/devices");
+    await press("Disable");
+    await fill({ "Type siem to confirm": "siem" });
+    await confirm("Disable");
+    await sees("No device is enabled");
+  });
+});
+
+describe("an incident", () => {
+  it("tells a token without rights what each step needs", async () => {
+    await site.open(`incident/${PATH}`, await site.token({ "secret/rotation/*": "read" }));
+    await sees(
+      "Your token cannot see the readers",
+      "needs update and sudo on sys/policies/who-can",
+      "have the secret edited",
+    );
+    expect([title(), actions()]).toEqual(["Incident: secret/shop/db", []]);
+  });
+
+  it("leads from a secret to its reader, offboards that person, and replaces the value", async () => {
+    await site.open(`incident/${PATH}`);
+    await shows(withoutIds("Readers"), [
+      "mia userpass-mia, auth/userpass/users/mia · token ID | TIME version 1 | 127.0.0.1 | Requests Offboard",
+    ]);
+    await expect
+      .poll(rows("Holders"))
+      .toContain(
+        "mia userpass-mia | person | shop, line 1: secret/data/shop/* from the person's own policies | Offboard",
+      );
+    await press("Offboard mia");
+    await shows(rows("Secrets"), [`${PATH} knows password; can rotate | current`]);
+    expect(notices()).toEqual(["This is the plan. Nothing has been changed."]);
+    expect(commands()).toEqual([`offboard -plan ${mia.id}`]);
+    await press("Offboard now");
+    await sees("Offboard mia? The person is disabled. All tokens");
+    expect(labels()).toEqual(["Also rotate the secret that has a rotation"]);
+    await confirm("Offboard");
+    await shows(notices, ["Clean: mia has no access left.", "1 secret needs new values. Open each one below."]);
+    expect(rows("Access")()).toEqual([
+      "mia | person | disabled",
+      expect.stringMatching(/^userpass-mia .* \| token \| revoked$/),
+    ]);
+    expect(actions()).toEqual(["Continue"]);
+    await press("Continue");
+    await sees("mia disabled");
+    await press("Rotate now");
+    await confirm("Rotate");
+    await sees("The key password has a new value.");
+    expect(await site.read(PATH)).toMatchObject({ metadata: { version: 2 } });
+  });
+
+  it("asks before the user offboards the own login", async () => {
+    await site.policy("admin", { "*": "read update sudo list" });
+    const { id, token } = await site.person("ida", ["admin"]);
+    await site.open(`people/${id}?view=offboard`, token);
+    await sees("The result would not be clean.", "The records that were searched show no read");
+    await press("Offboard now");
+    await fill({ "Go on, although this ends my own login": true });
+    await shows(commands, [`offboard -self ${id}`]);
+    await sees("If no other administrator is left");
+  });
+
+  it("never sends a token as the name of a client", async () => {
+    await site.open(`incident/${PATH}?offboard=hvs.abc`);
+    await sees("Name a token by its accessor");
+    expect(JSON.stringify(site.node.auditRecords())).not.toContain("sys/offboard/hvs");
+  });
+});
+
+describe("the consumers of a secret", () => {
+  it("are listed with their rollout, which is resumed", async () => {
+    const { created_time: time } = await site.write("secret/data/web", { data: { a: "1" } });
+    await site.open("secrets/secret/web?view=consumers");
+    await sees("No consumer reports on this secret");
+    const token = await site.token({ "secret/data/web": "read" }, { display_name: "web" });
+    const own = { host: "web-1", instance: "shop", group: "web" };
+    const turn = { ...own, turn: "0123456789abcdef" };
+    await site.write(
+      "sys/consumer-reports",
+      { host: own.host, instance: own.instance, secrets: [{ path: "secret/data/web", version: 1, time }] },
+      token,
+    );
+    await site.write("sys/rollouts/join", own, token);
+    await site.write("sys/rollouts/take", turn, token);
+    await site.write("sys/rollouts/finish", { ...turn, result: "failed", reason: "exit code 1" }, token);
+    await site.write("secret/data/web", { data: { a: "2" } });
+    await site.open("secrets/secret/web?view=consumers");
+    await shows(rows("Consumers"), [expect.stringMatching(/^web-1\/shop \| .+ \| 1 \| outdated \| TIME \| Forget$/)]);
+    await sees(
+      "The old value may still be in use",
+      "Consumers 1 outdated",
+      "stopped web-1/shop: failed, exit code 1 (TIME)",
+    );
+    await press("Resume");
+    await confirm("Resume");
+    await expect.poll(text).not.toContain("exit code 1");
+    await press("Forget");
+    await shows(commands, ["consumers -forget=web-1/shop secret/web"]);
+    await confirm("Forget");
+    await expect.poll(actions).toEqual(["Report a leak"]);
+  });
+});
