@@ -1,7 +1,7 @@
 /** The detectors of mutants: commands that run in a child process which loads the mutant. */
 
 import { spawnSync } from "node:child_process";
-import { MUTANT_VARIABLE, type Mutant, type SimulationName } from "./mutant.ts";
+import { FAULTS_VARIABLE, MUTANT_VARIABLE, type Mutant, type SimulationName } from "./mutant.ts";
 import { ROOT, RunError } from "./repository.ts";
 import { runTests } from "./test-run.ts";
 
@@ -91,7 +91,7 @@ function detector(
   read: (ended: Ended) => { readonly what: string } | "broken" | undefined,
 ): Detector {
   const run = async (mutant: Mutant | undefined, limitMs: number): Promise<Verdict> => {
-    const { STRONGROOM_SEED: _, ...env } = process.env;
+    const { STRONGROOM_SEED: _, [FAULTS_VARIABLE]: _faults, ...env } = process.env;
     const [program = "", ...args] = command;
     const ended = spawnSync(program, args, {
       cwd: ROOT,

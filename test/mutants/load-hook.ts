@@ -1,6 +1,6 @@
 /**
  * `node --import ./test/mutants/load-hook.ts …`: the process loads its modules with the mutant that `STRONGROOM_MUTANT`
- * names, or with probes and the faults of `STRONGROOM_FAULTS`. No source changes on disk.
+ * names, or with probes and the faults of `STRONGROOM_DRAWN_FAULTS`. No source changes on disk.
  */
 
 import { hash } from "node:crypto";

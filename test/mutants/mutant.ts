@@ -7,7 +7,7 @@
 export const MUTANT_VARIABLE = "STRONGROOM_MUTANT";
 
 /** Holds the active faults as JSON, a list of `[file, probe]`. If it is set, the sources get their probes. */
-export const FAULTS_VARIABLE = "STRONGROOM_FAULTS";
+export const FAULTS_VARIABLE = "STRONGROOM_DRAWN_FAULTS";
 
 interface Edit {
   /** Relative to the repository's root. */

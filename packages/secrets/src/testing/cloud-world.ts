@@ -53,10 +53,14 @@ export class CloudWorld<Cloud extends AzureGraph | GoogleIam> {
    * Kills the node at the first step of `action`, then at the second, and so on, until it survives. A step is a call to the
    * cloud, its answer, or a commit. `check` runs after each recovery. Returns the number of deaths.
    */
-  async killAtEachStep(action: () => Promise<unknown>, check: () => Promise<void>): Promise<number> {
+  killAtEachStep(action: () => Promise<unknown>, check: () => Promise<void>): Promise<number> {
     // The dead node would repeat its calls after pauses.
     const time = new FastTime();
     onTestFinished(() => time.restore());
+    return time.run(() => this.#killAtEachStep(action, check));
+  }
+
+  async #killAtEachStep(action: () => Promise<unknown>, check: () => Promise<void>): Promise<number> {
     for (let steps = 0; ; steps++) {
       this.mount.restart();
       this.#node.live(steps);

@@ -1,4 +1,5 @@
 /** Puts the limits and pauses of calls on virtual time, while their sockets stay real. */
+import { AsyncLocalStorage } from "node:async_hooks";
 import { clearImmediate, setImmediate } from "node:timers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
@@ -11,14 +12,19 @@ const PAUSE_MS = 20_000;
 /** The virtual time of earlier instances. A client may remember a pause from then, so the clock must not go back. */
 let skippedMs = 0;
 
-/** A pause ends at once. A limit ends only when pauses or a hang have used it up. */
+/**
+ * A pause of the work in `run` ends at once. A limit ends only when such pauses or a hang have used it up. Other pauses
+ * stay real: a loop that an earlier test file has left behind would use up every limit while a key is generated.
+ */
 export class FastTime {
   readonly #time = new VirtualTime();
+  readonly #context = new AsyncLocalStorage<true>();
   readonly #spies: readonly { mockRestore(): void }[];
 
   constructor() {
     const time = this.#time;
     const realMs = nodeClock.monotonicMs.bind(nodeClock);
+    const realAfter = nodeTimers.after.bind(nodeTimers);
     this.#spies = [
       vi.spyOn(nodeClock, "monotonicMs").mockImplementation(() => realMs() + skippedMs + time.monotonicMs()),
       vi.spyOn(AbortSignal, "timeout").mockImplementation((delayMs) => {
@@ -30,6 +36,7 @@ export class FastTime {
       }),
       vi.spyOn(nodeTimers, "after").mockImplementation((delayMs, callback) => {
         if (delayMs >= PAUSE_MS) return time.after(delayMs, callback);
+        if (this.#context.getStore() === undefined) return realAfter(delayMs, callback);
         const pause = setImmediate(() => {
           time.advance(delayMs);
           callback();
@@ -37,6 +44,10 @@ export class FastTime {
         return () => clearImmediate(pause);
       }),
     ];
+  }
+
+  run<T>(work: () => T): T {
+    return this.#context.run(true, work);
   }
 
   advance(durationMs: number): void {

@@ -83,18 +83,20 @@ async function attempt(
   const time = new FastTime();
   try {
     proxy.reset();
-    const trial = await prepare();
+    const trial = await time.run(prepare);
     proxy.arm(plan);
-    const running = trial.run().then(
-      () => undefined,
-      (error: unknown) => asError(error),
-    );
+    const running = time
+      .run(() => trial.run())
+      .then(
+        () => undefined,
+        (error: unknown) => asError(error),
+      );
     await time.through(running, () => proxy.hanging.size > 0);
     const [error, calls] = [await running, [...proxy.calls]];
     proxy.disarm();
     // A client remembers the pause that a provider has asked for.
     time.advance(5000);
-    await trial.check({ hasSucceeded: error === undefined, fault: plan?.fault });
+    await time.run(() => trial.check({ hasSucceeded: error === undefined, fault: plan?.fault }));
     if (error === undefined) return calls;
     if (plan === undefined || !proxy.isHit) throw error;
     // A repeated deletion finds nothing if the first one has worked.
