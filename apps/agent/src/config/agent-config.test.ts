@@ -92,6 +92,56 @@ describe("parseAgentConfig", () => {
     expect(() => parse([LOGIN, TEMPLATE, source])).toThrow(message);
   });
 
+  const login = (type: string, config: string, more = "") =>
+    `auto_auth { method "${type}" { config { ${config} }, ${more} } }`;
+  const wrapped = (sinks: string) => `auto_auth { method "cert" { wrap_ttl = "1m" }\n${sinks} }`;
+  const sink = (more = "", type = "file") => `sink "${type}" { config { path = "s" }, ${more} }`;
+  const template = (keys: string) => `${LOGIN}template { contents = "x", destination = "out", ${keys} }`;
+
+  it.each([
+    ["", "needs auto_auth or a listener"],
+    [TEMPLATE, "exit_after_auth need auto_auth"],
+    [LOGIN, "auto_auth needs a sink, a template or use_auto_auth_token"],
+    ["auto_auth {}", "needs exactly one method"],
+    [`auto_auth { ${METHOD}\n${METHOD} }`, "needs exactly one method"],
+    [wrapped(""), "needs exactly one sink"],
+    [wrapped(sink('wrap_ttl = "1m"')), "needs exactly one sink"],
+    [wrapped(sink()) + TEMPLATE, "leaves the agent no token"],
+    [wrapped(sink("", "socket")), 'the only type is "file"'],
+    [wrapped(sink("derive_key = true")), "needs dh_type"],
+    [wrapped(sink('aad = "a"')), "needs dh_type"],
+    [wrapped(sink('dh_type = "curve25519"')), "needs dh_path"],
+    [login("token_file", 'token_file_path = "t"', 'wrap_ttl = "1m"'), "cannot wrap"],
+    [login("cert", "", 'min_backoff = "2s", max_backoff = "1s"'), "min_backoff above its max_backoff"],
+    [login("cert", 'client_cert = "c"'), "needs both client_cert and client_key"],
+    [login("aws", 'type = "ec2"'), 'unless it is "iam"'],
+    [login("gcp", 'role = "a", type = "iam"'), "needs service_account or credentials"],
+    [login("gcp", 'role = "a", type = "gce", service_account = "a"'), "logs in as the instance"],
+    [`${LOGIN}exit_after_auth = true\nexec { command = ["a"] }`, "exec cannot be combined with exit_after_auth"],
+    [`${wrapped(sink())}\nrollout { group = "a" }`, "rollout needs a template or exec"],
+    [`${LOGIN}exec { command = ["a"] }\nenv_template "A=" { contents = "x" }`, "needs the name of a variable"],
+    [template('source = "a"'), "has both contents and source"],
+    [template("signal {}"), "needs pid_file, process_name or exec"],
+    [template('signal { pid_file = "a", process_name = "b" }'), "both pid_file and process_name"],
+    [template('command = "a", signal { pid_file = "a" }'), "has both a command and a signal"],
+    [template('command = "a", http { url = "http://a" }'), "has both http and a command"],
+    [template('http { url = "a:80" }'), "needs a url"],
+    [template('http { url = "http://a", method = "delete" }'), "needs the method POST, PUT or GET"],
+    [template('wait = "2s:1s"'), "wait must be a minimum and a maximum"],
+    [template('wait = "1s:25h"'), "wait must be a minimum and a maximum"],
+    ['vault { address = "ftp://a" }', "the address must be a URL"],
+    ['listener "udp" {}', 'use "tcp" or "unix"'],
+    ['listener "tcp" { address = "a:65536", tls_disable = true }', "address must be host:port"],
+    [
+      'listener "tcp" { tls_disable = true, tls_require_and_verify_client_cert = true }',
+      "requires client certificates",
+    ],
+    ['api_proxy { use_auto_auth_token = "always" }', "must be true, false or"],
+    ['cache { persist "redis" { path = "a" } }', 'use "file" or "kubernetes"'],
+  ])("names the mistake in %j", (source, message) => {
+    expect(() => parse(source)).toThrow(message);
+  });
+
   it("only warns of settings whose purpose is met", () => {
     const settings = 'template_config { lease_renewal_threshold = 0.9 }\ntelemetry { statsd_address = "" }';
     expect(parse([LOGIN, TEMPLATE, settings]).warnings).toHaveLength(2);
