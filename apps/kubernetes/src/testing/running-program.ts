@@ -5,7 +5,7 @@ import { SinkLogger } from "@strongroom/runtime";
 import { onTestFinished } from "vitest";
 import type { ProgramOptions } from "../cluster/program.ts";
 
-export interface RunningProgram {
+interface RunningProgram {
   /** `LEVEL MESSAGE` of each line, and the message of its error. */
   readonly log: readonly string[];
   /** Returns the status and the text of an answer of the health listener. */
