@@ -54,7 +54,11 @@ describe("a file device", () => {
     const one = config("file", { file_path: file() });
     await rig.devices.configure([one]);
     rig.write(10);
-    await until(() => numbers(content()).length >= 10);
+    // A stop abandons a write that has not returned yet, and its records are then delivered again.
+    await until(
+      () =>
+        numbers(content()).length >= 10 && rig.devices.statuses()[0]?.delivered === content().split("\n").length - 1,
+    );
     await rig.devices.close();
     rig.write(10);
     rig.devices = rig.openDevices();
