@@ -43,7 +43,7 @@ async function fillKeys(): Promise<void> {
   old.put({
     "transit/import/policy/wrapping-key": {},
     "totp/key/door": { key: SEED, period: 86_400, digits: 6, skew: 1, algorithm: 0 },
-    [`pki/config/key/${ca["key_id"]}`]: { private_key: ca["private_key"], name: "root-key" },
+    [`pki/config/key/${String(ca["key_id"])}`]: { private_key: ca["private_key"], name: "root-key" },
     "pki/config/keys": { default: ca["key_id"] },
     "pki/acme/accounts/11111111-1111-4111-8111-111111111111": {
       jwk: base64(JSON.stringify(newKey().publicKey.export({ format: "jwk" }))),
@@ -79,7 +79,15 @@ async function fillIdentity(): Promise<void> {
   await from.write("identity/oidc/client/app", { key: "main", redirect_uris: ["https://app.example/back"] });
   const client = await from.read("identity/oidc/client/app");
   const [current, next, retired] = [jwkOf("current"), jwkOf("next"), jwkOf("retired")];
-  const keys = [current, next, retired].map(({ d: _, ...key }) => key as Record<string, string>);
+  const keys = [current, next, retired].map(({ kid, alg, use, kty = "", crv = "", x = "", y = "" }) => ({
+    kid,
+    alg,
+    use,
+    kty,
+    crv,
+    x,
+    y,
+  }));
   for (const path of ["identity/oidc", "identity/oidc/provider/default"])
     from.answers.set(`read ${path}/.well-known/keys`, () => ({ kind: "plain", status: 200, body: { keys } }));
   const settings = protobuf([2, protobuf([2, 30], [3, 0], [4, 6])]);
@@ -89,9 +97,12 @@ async function fillIdentity(): Promise<void> {
       [1, "1"],
       [2, protobuf([2, protobuf([2, protobuf([2, String(id)], ...enrolments)])])],
     ),
-    [`sys/login-mfa/method/${totp}`]: protobuf([1, "totp"]),
-    [`sys/mfa/totpkeys/${totp}/${id}`]: { key: SEED },
-    [`sys/login-mfa/method/${duoId}`]: protobuf([8, protobuf([1, "integration"], [2, "hunter2"], [3, from.host])]),
+    [`sys/login-mfa/method/${String(totp)}`]: protobuf([1, "totp"]),
+    [`sys/mfa/totpkeys/${String(totp)}/${String(id)}`]: { key: SEED },
+    [`sys/login-mfa/method/${String(duoId)}`]: protobuf([
+      8,
+      protobuf([1, "integration"], [2, "hunter2"], [3, from.host]),
+    ]),
     "identity/oidc_provider/client/app": client,
     "identity/oidc_tokens/named_keys/main": {
       signing_algorithm: "ES256",
@@ -99,7 +110,7 @@ async function fillIdentity(): Promise<void> {
       next_signing_key: next,
       key_ring: [{ key_id: "current" }, { key_id: "next" }, { key_id: "retired", expire_at: old.timeIn(1) }],
     },
-    ...Object.fromEntries(keys.map((key) => [`identity/oidc_tokens/public_keys/${key["kid"]}`, key])),
+    ...Object.fromEntries(keys.map((key) => [`identity/oidc_tokens/public_keys/${key.kid}`, key])),
   });
 }
 

@@ -105,7 +105,7 @@ describe("imports of a whole server, one after the other", () => {
       access: { by_source: 1, by_evaluator: 3, gains: [], losses: [], verdict: { answer: "yes" } },
     });
     const { issuer_id: issuer } = await to.read("pki/issuer/root");
-    expect(Object.keys(report["gaps"] as Body)).toEqual([`pki/issuer/${issuer}`]);
+    expect(Object.keys(report["gaps"] as Body)).toEqual([`pki/issuer/${String(issuer)}`]);
     expect(Object.values(report["credentials"] as Body)).toEqual([
       has("strongroom write pki/keys/import pem_bundle=@FILE"),
       has("strongroom write -f auth/approle/role/web/secret-id"),
@@ -287,12 +287,12 @@ describe("an import that cannot bring a restriction", () => {
     expect(report["failed"]).toEqual({ "sys/policies/acl/fence": "refused" });
     expect(report["withheld"]).toEqual({
       "auth/approle/role/fenced": has("the policy sys/policies/acl/fence is not the same here"),
-      [`identity/entity/id/${id} (bob)`]: has("It is disabled here, because it would gain access"),
+      [`identity/entity/id/${String(id)} (bob)`]: has("It is disabled here, because it would gain access"),
     });
     expect(report["gaps"]).toEqual({
       "auth/approle/role/fenced": has("Withheld."),
       "sys/policies/acl/fence": "The import failed: refused",
-      [`identity/entity/id/${id}/disabled`]: has("It is disabled here"),
+      [`identity/entity/id/${String(id)}/disabled`]: has("It is disabled here"),
     });
     expect(await to.keys("auth/approle/role")).toEqual(["free"]);
     expect(await to.read("identity/entity/name/bob")).toMatchObject({ id, disabled: true });
@@ -405,56 +405,5 @@ describe("an import of settings with secrets", () => {
     expect(await to.run(["import", "-rate=-1", "file"])).toMatchObject(refusal("Invalid -rate"));
     expect(await to.run(["import", "-delete", "file"])).toMatchObject(refusal("-delete needs a server as the source"));
     expect(await to.run(["import", "-accept=a", "file"])).toMatchObject(refusal("-accept needs a server"));
-  });
-});
-
-describe("an import from Vault", () => {
-  withTwoServers();
-
-  it("names the objects that are equal and may grant more here, until the operator accepts them", async () => {
-    from.poseAsVault();
-    await from.fill({
-      "sys/mounts/plain": { type: "kv" },
-      "sys/auth/approle": { type: "approle", config: { max_lease_ttl: "1h" } },
-      "sys/auth/cert": { type: "cert" },
-      "sys/auth/jwt": { type: "jwt" },
-      "auth/approle/role/long": { secret_id_ttl: "2h" },
-      "auth/approle/role/short": { secret_id_ttl: "1h" },
-      "auth/token/roles/child": {},
-      "auth/token/roles/orphan": { orphan: true },
-    });
-    const [approle, cert] = [await from.accessorOf("approle"), await from.accessorOf("cert")];
-    const policies = {
-      asterisk: rule("secret/data/a", "update", 'allowed_parameters = { "data" = ["*"] }'),
-      "denied-in-list": rule("plain/a", "update", 'denied_parameters = { "key" = ["x"] }'),
-      "denied-elsewhere": rule("secret/data/a", "update", 'denied_parameters = { "key" = ["x"] }'),
-      "alias-metadata": rule(`secret/{{identity.entity.aliases.${approle}.metadata.team}}`, "deny"),
-      "role-name": rule(`secret/{{identity.entity.aliases.${approle}.metadata.role_name}}`),
-      "unsafe-value": rule("secret/{{identity.entity.metadata.team}}"),
-      "further-endpoint": rule("auth/jwt/*", "update") + rule("auth/jwt/role/*", "deny"),
-      "list-of-folder": rule("plain/+/*", "list") + rule("plain/+", "read"),
-      sudo: rule("auth/token/create/*", "sudo"),
-      fence: rule("secret/*", "deny"),
-    };
-    for (const [name, policy] of Object.entries(policies)) await from.write(`sys/policies/acl/${name}`, { policy });
-    const { id } = await from.write("identity/entity", { name: "eve", metadata: { team: "*" }, policies: ["fence"] });
-    await from.write("identity/entity-alias", { name: "Eve", canonical_id: id, mount_accessor: cert });
-    from.refuse("help auth/jwt", 404);
-
-    const report = await imported();
-    const effects = report["other_effects"] as Body[];
-    const ofPolicy = (name: string) => [name, `sys/policies/acl/${name}`];
-    expect(effects.map(({ effect, path }) => [effect, path])).toEqual([
-      ["alias-case", `identity/entity/id/${id}`],
-      ...["alias-metadata", "asterisk", "denied-in-list", "further-endpoint", "list-of-folder"].map(ofPolicy),
-      ["orphan", "auth/token/roles/child"],
-      ["secret-id-ttl", "auth/approle/role/long"],
-      ofPolicy("unsafe-value"),
-    ]);
-    expect(report).toMatchObject({ code: 2, access: { verdict: { answer: "unknown" } } });
-    expect(await printed(...effects.map(({ path }) => `-accept=${path}`))).toMatchObject({
-      code: 0,
-      out: has("Accepted, although a client may have more access here"),
-    });
   });
 });

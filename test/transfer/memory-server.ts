@@ -25,11 +25,12 @@ export class MemoryServer {
   readonly seen: string[] = [];
   readonly close: () => Promise<void>;
 
-  private constructor({ node, port, close }: Awaited<ReturnType<typeof startTestServer>>) {
+  private constructor(server: Awaited<ReturnType<typeof startTestServer>>) {
+    const { node, port } = server;
     this.node = node;
     this.host = `127.0.0.1:${port}`;
     this.address = `http://${this.host}`;
-    this.close = close;
+    this.close = () => server.close();
     const handle = node.core.handle.bind(node.core);
     node.core.handle = async (request) => {
       const key = `${request.operation} ${request.path.replace(/\/$/, "")}`;
@@ -93,14 +94,14 @@ export class MemoryServer {
   amend(key: string, change: (data: Body) => Body): void {
     this.answers.set(key, async (own) => {
       const result = await own();
-      const data = change((bodyOf(result) ?? {}) as Body) as Record<string, string>;
+      const data = JSON.parse(JSON.stringify(change((bodyOf(result) ?? {}) as Body)));
       return result.kind === "plain" ? { ...result, body: data } : { kind: "data", status: 200, mountType: "", data };
     });
   }
 
   /** Makes its status that of a Vault with Raft storage. */
   poseAsVault(status: Body = {}): void {
-    this.amend("read sys/seal-status", ({ strongroom_version: _, ...rest }) => ({ ...rest, ...status }));
+    this.amend("read sys/seal-status", (own) => ({ ...own, strongroom_version: undefined, ...status }));
   }
 
   /** Runs a command against this server. `other` is the server that the command names. */

@@ -59,12 +59,12 @@ export class OldVault {
     }
   }
 
-  /** A path begins with its mount, or with `sys/` or `core/`. An object is stored as JSON, and null removes the row. */
+  /** A path begins with its mount, or with `sys/`, `core/` or `namespaces/`. An object is stored as JSON, and null removes the row. */
   put(rows: Readonly<Record<string, object | string | null>>): void {
     for (const [path, value] of Object.entries(rows)) {
       const [mount = ""] = /^(?:auth\/)?[^/]+\//.exec(path) ?? [];
       const own = `${mount.startsWith("auth/") ? "auth" : "logical"}/${folderOf(mount)}/`;
-      const stored = ["sys/", "core/"].includes(mount) ? path : own + path.slice(mount.length);
+      const stored = ["sys/", "core/", "namespaces/"].includes(mount) ? path : own + path.slice(mount.length);
       if (value === null) this.#writer.rows.delete(stored);
       else
         this.#writer.put(stored, typeof value === "string" || value instanceof Buffer ? value : JSON.stringify(value));
@@ -105,7 +105,7 @@ export class OldVault {
     const times = { ttl: hours === null ? 0 : 3600e9, creation_time: Math.floor(this.#startMs / 1000) };
     this.put({ [`sys/token/id/h${sha256(name)}`]: { ...own, ...times, ...entry } });
     if (hours === null) return;
-    this.putLease(`${path}/h${sha256(name)}`, { client_token: own.id, auth: { renewable: true } }, hours);
+    this.putLease(`${String(path)}/h${sha256(name)}`, { client_token: own.id, auth: { renewable: true } }, hours);
   }
 
   removeToken(name: string): void {
@@ -130,12 +130,17 @@ export class OldVault {
 /** Returns the numbers of the proven, copied and left things in the report of a complete move, by mount and kind. */
 export function countsOf({ mounts }: Body): Body {
   return Object.fromEntries(
-    (mounts as Body[]).map(({ mount, what, proven, copied, left }) => [`${mount} ${what}`, [proven, copied, left]]),
+    (mounts as Body[]).map(({ mount, what, proven, copied, left }) => [
+      `${String(mount)} ${String(what)}`,
+      [proven, copied, left],
+    ]),
   );
 }
 
 /** Returns the sorted lines of what a complete move has left: the gaps, or the others. */
 export function leftOf({ left }: Body, areGaps: boolean): string[] {
   const some = (left as Body[]).filter(({ gap }) => gap === areGaps);
-  return some.map(({ mount, count, what, reason }) => `${mount} ${count} ${what}: ${reason}`).sort();
+  return some
+    .map(({ mount, count, what, reason }) => `${String(mount)} ${String(count)} ${String(what)}: ${String(reason)}`)
+    .sort();
 }

@@ -1,3 +1,4 @@
+import type { EventEmitter } from "node:events";
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort, serve, temporaryDirectory } from "@strongroom/network/testing";
@@ -19,7 +20,7 @@ const NONE: ServerArguments = {
 
 let printed: string;
 let others: Set<unknown>;
-const listenersOf = (signal: NodeJS.Signals) => process.listeners(signal).filter((one) => !others.has(one));
+const listenersOf = (signal: string) => (process as EventEmitter).listeners(signal).filter((one) => !others.has(one));
 
 /** Calls the server's handlers alone. */
 function send(signal: NodeJS.Signals): void {

@@ -34,7 +34,7 @@ afterAll(async () => {
 describe("a node with key shares, step by step", () => {
   let node: InlineNode;
   let shares: string[];
-  let snapshot: Uint8Array;
+  let snapshot: Uint8Array<ArrayBuffer>;
   const unseal = async (which: InlineNode, keys = shares) => {
     for (const key of keys.slice(0, -1)) await which.ask("PUT", "sys/unseal", { key });
     return which.ask("PUT", "sys/unseal", { key: keys.at(-1) });
@@ -84,8 +84,8 @@ describe("a node with key shares, step by step", () => {
     expect((await node.send("POST", path, snapshot.subarray(0, -40))).status).toBe(400);
     expect(readdirSync(loaded)).toEqual([]);
     const { data } = (await (await node.send("POST", path, snapshot)).json()) as { data: Json };
-    expect(await node.ask("GET", `kv/app?read_snapshot_id=${data["snapshot_id"]}`)).toEqual({ key: "first" });
-    await node.ask("DELETE", `${path}/${data["snapshot_id"]}`);
+    expect(await node.ask("GET", `kv/app?read_snapshot_id=${String(data["snapshot_id"])}`)).toEqual({ key: "first" });
+    await node.ask("DELETE", `${path}/${String(data["snapshot_id"])}`);
     await until(() => readdirSync(loaded).length === 0);
   });
 

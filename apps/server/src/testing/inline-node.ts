@@ -80,7 +80,7 @@ export class InlineNode {
     this.keys.wipe();
   }
 
-  send(method: string, path: string, body?: Uint8Array | string): Promise<Response> {
+  send(method: string, path: string, body?: Uint8Array<ArrayBuffer> | string): Promise<Response> {
     const [address] = present(this.#worker, "the node runs").addresses;
     const headers = { "x-vault-token": this.token, connection: "close" };
     return fetch(`http://${address}/v1/${path}`, { method, headers, body: body ?? null });
@@ -98,7 +98,7 @@ export class InlineNode {
     return until(async () => (await this.ask("GET", "sys/seal-status"))["sealed"] === false);
   }
 
-  async snapshot(): Promise<Uint8Array> {
+  async snapshot(): Promise<Uint8Array<ArrayBuffer>> {
     return new Uint8Array(await (await this.send("GET", "sys/storage/raft/snapshot")).arrayBuffer());
   }
 }

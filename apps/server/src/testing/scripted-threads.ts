@@ -2,6 +2,7 @@
 import { EventEmitter } from "node:events";
 import { getHeapStatistics } from "node:v8";
 import type { Worker } from "node:worker_threads";
+import { nodeTimers } from "@strongroom/runtime/node";
 import type { startThread, ThreadName } from "../node/start-thread.ts";
 import type {
   FromReplicaThread,
@@ -35,7 +36,7 @@ class ScriptedThread extends EventEmitter {
   }
 
   say(message: Said): void {
-    setImmediate(() => this.hasEnded || this.emit("message", message));
+    nodeTimers.immediate(() => this.hasEnded || this.emit("message", message));
   }
 
   postMessage(message: ToReplicaThread | ToWorkerThread): void {
@@ -53,7 +54,7 @@ class ScriptedThread extends EventEmitter {
   async terminate(): Promise<void> {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    await new Promise(setImmediate);
+    await new Promise<void>((resolve) => nodeTimers.immediate(resolve));
     this.#events.push(`end ${this.label}`);
     this.emit("exit");
   }
