@@ -1,3 +1,4 @@
+import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import {
   actions,
@@ -205,6 +206,26 @@ describe("a request that needs approval", () => {
     await confirm("Refuse");
     await shows(facts, expect.objectContaining({ "Refused by": "lee, TIME", Because: "too short" }));
     expect(await site.read("secret/data/prod/api")).toBeUndefined();
+  });
+
+  it("shows its approver a policy's new text and its effects, and is withdrawn", async () => {
+    await site.open("access/policies/shop", mia.token);
+    await ask("to edit");
+    await press("Withdraw");
+    await confirm("Withdraw");
+    await sees("Request withdrawn");
+    const headers = { "strongroom-reason": ["to write"] };
+    const held = await site.node.call("update", "sys/policies/acl/shop", {
+      token: mia.token,
+      headers,
+      body: { policy: rule("update") },
+    });
+    await site.open(`approvals/${wrapOf(held).accessor}`, lee.token);
+    await sees(`− ${rule("read")} + ${rule("update")}`);
+    await expect
+      .poll(rows("Changes of access"))
+      .toContainEqual(expect.stringMatching(/^mia .*gains update loses read$/));
+    expect(await stored("shop")).toBe(rule("read"));
   });
 
   it("makes a person a member for a time", async () => {

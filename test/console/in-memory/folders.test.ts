@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { actions, address, commands, confirm, fill, notices, press, rows, sees, shows, text } from "./page.ts";
+import { actions, address, commands, confirm, field, fill, notices, press, rows, sees, shows, text } from "./page.ts";
 import { Site } from "./site.ts";
+import { window } from "./window.ts";
 
 const put = (name: string, data: object) => site.write(`secret/data/${name}`, { data });
 const valuesOf = async (name: string) => (await site.read(`secret/data/${name}`))?.["data"];
@@ -231,6 +232,22 @@ describe("an import", () => {
     await press("Review changes");
     await confirm("Save");
     expect(await valuesOf("imports/merged")).toEqual(expected);
+  });
+
+  it("reads one dropped file, and forgets it after one that it cannot read", async () => {
+    await site.open("secrets/secret/imports/?view=import");
+    await field("Lines of the file");
+    const drop = (...contents: string[]) => {
+      const dataTransfer = { types: ["Files"], files: contents.map((content) => new File([content], "app.env")) };
+      window.dispatchEvent(Object.assign(new window.Event("drop"), { dataTransfer }));
+    };
+    drop("A=1\n");
+    await sees("Found 1 variable.");
+    drop("");
+    await shows(notices, ["App.env is empty or larger than 1 MiB."]);
+    expect((await field("Lines of the file")).value).toBe("");
+    drop("A=1", "B=2");
+    await shows(notices, ["Choose one file at a time."]);
   });
 
   it("writes a secret for each variable, all or none", async () => {

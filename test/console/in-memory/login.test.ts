@@ -1,5 +1,5 @@
 import { authOf, wrapOf } from "@strongroom/system/testing";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import {
   actions,
   address,
@@ -165,6 +165,49 @@ describe("the login", () => {
   });
 });
 
+describe("the tabs of a browser", () => {
+  /** Asks for the login as a new tab does. The result sends it back with changes. */
+  async function otherTab() {
+    const channel = new BroadcastChannel("strongroom-session");
+    onTestFinished(() => channel.close());
+    const messages: { session?: { token: string; expiresAtMs: number }; ended?: string }[] = [];
+    channel.onmessage = ({ data }) => messages.push(data);
+    channel.postMessage({ ask: true });
+    await shows(() => messages.length > 0, true);
+    const session = messages[0]?.session;
+    return {
+      messages,
+      session,
+      send: (changes: object) => channel.postMessage({ session: { ...session, ...changes } }),
+    };
+  }
+
+  it("share a login, which ends in all of them after a warning when the user is idle", async () => {
+    await logIn("mia");
+    const token = await copied("the token");
+    const { messages, session, send } = await otherTab();
+    expect(session?.token).toBe(token);
+    send({ activeAtMs: Date.now() - 13.1 * 60_000 });
+    await sees("You are idle, so your login ends within two minutes.");
+    await key("Shift");
+    await shows(notices, []);
+    send({ activeAtMs: Date.now() - 15 * 60_000 });
+    await shows(notices, ["Your login ended because you were idle."]);
+    await shows(() => messages.at(-1), { ended: "idle" });
+    await shows(() => isValid(token), false);
+  });
+
+  it("renew the token when that is due, and end the login with it", async () => {
+    await site.open("token", await site.token({ "secret/data/a": "read" }, { ttl: "1h" }));
+    const { messages, send } = await otherTab();
+    send({ renewAtMs: 0, expiresAtMs: Date.now() + 600_000 });
+    await shows(() => messages.length, 3);
+    expect(messages[2]?.session?.expiresAtMs).toBeGreaterThan(Date.now() + 1_800_000);
+    send({ expiresAtMs: 0 });
+    await shows(notices, ["Your token has expired or was revoked."]);
+  });
+});
+
 describe("the page of the token", () => {
   it("changes the password, and ends the other logins", async () => {
     const { token } = await site.person("ida");
@@ -237,7 +280,8 @@ describe("the start page and the search", () => {
       "shop",
     ]);
     await press("shop");
-    await shows(address, "access/policies/shop");
+    await sees('"pki/issue/web"');
+    expect(address()).toBe("access/policies/shop");
   });
 
   it("lead from a bookmark of Vault's console to the page here", async () => {

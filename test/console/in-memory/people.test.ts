@@ -24,8 +24,8 @@ import { Site } from "./site.ts";
 
 const entity = (name: string) => site.read(`identity/entity/name/${name}`);
 const group = (name: string) => site.read(`identity/group/name/${name}`);
-const addGroup = async (name: string, fields: object = {}) =>
-  (await site.write("identity/group", { name, ...fields }))["id"];
+const add = async (kind: string, name: string, fields: object = {}) =>
+  String((await site.write(`identity/${kind}`, { name, ...fields }))["id"]);
 let [mia, tom] = ["", ""];
 
 const site: Site = new Site(async () => {
@@ -64,7 +64,7 @@ describe("the list of people", () => {
     await shows(commands, ["write identity/entity name=eva policies=writers cas=0"]);
     await confirm("Create");
     await sees("No login leads to this person yet.", "This person is in no group.", "Own policies Edit writers");
-    expect(address()).toBe(`people/${(await entity("eva"))?.["id"]}`);
+    expect(address()).toBe(`people/${String((await entity("eva"))?.["id"])}`);
     await press("Delete");
     await fill({ "Type eva to confirm": "eva" });
     await confirm("Delete");
@@ -84,10 +84,20 @@ describe("the list of people", () => {
   });
 });
 
+describe("the entities by name", () => {
+  it("serve a token whose rules name only those paths, and lead any other to the person", async () => {
+    await site.open("access/entities", await site.token({ "identity/entity/name/*": "list read" }));
+    await press("mia");
+    await shows(facts, expect.objectContaining({ name: "mia", policies: "readers" }));
+    expect(address()).toBe("access/entities/mia");
+    await site.open("access/entities/mia");
+    await shows(address, `people/${mia}`);
+  });
+});
+
 describe("the page of a person", () => {
   it("keeps another client's changes of policies and metadata", async () => {
-    const { id } = await site.write("identity/entity", {
-      name: "ben",
+    const id = await add("entity", "ben", {
       policies: ["old"],
       metadata: { a: "1", b: "1" },
     });
@@ -122,7 +132,7 @@ describe("the page of a person", () => {
 
   it("moves another person's login only when it is added again", async () => {
     await site.person("old");
-    const { id } = await site.write("identity/entity", { name: "new" });
+    const id = await add("entity", "new");
     await site.open(`people/${id}`);
     await press("Add login");
     await pick("Login method", "auth/userpass/");
@@ -151,8 +161,8 @@ describe("the page of a person", () => {
   });
 
   it("adds the person to a group for a time, and removes it", async () => {
-    const inner = await addGroup("on-call", { policies: ["writers"] });
-    await addGroup("staff", { member_group_ids: [inner] });
+    const inner = await add("group", "on-call", { policies: ["writers"] });
+    await add("group", "staff", { member_group_ids: [inner] });
     await site.open(`people/${tom}`);
     await press("Add to a group");
     await pick("Group", "on-call");
@@ -170,7 +180,7 @@ describe("the page of a person", () => {
 
 describe("the page of a group", () => {
   it("changes its members, its nested groups and its requests to join", async () => {
-    const leads = await addGroup("leads");
+    const leads = await add("group", "leads");
     await site.open("people/groups");
     await press("New group");
     await fill({ Name: "admins" });
@@ -213,7 +223,7 @@ describe("the page of a group", () => {
   });
 
   it("maps one directory group, whose members cannot be chosen", async () => {
-    await site.open(`people/groups/${await addGroup("outside", { type: "external" })}`);
+    await site.open(`people/groups/${await add("group", "outside", { type: "external" })}`);
     await press("Map a directory group");
     await pick("Login method", "auth/userpass/");
     await fill({ "Name in the directory": "cn=ops" });

@@ -137,6 +137,20 @@ describe("the set-up", () => {
     await expect.poll(actions).not.toContain("Stop");
   });
 
+  it("of an OIDC login names the redirect URIs, and asks for scopes only with a group", async () => {
+    await site.open("setup/oidc");
+    await sees(`${site.address}/ui/vault/auth/oidc/oidc/callback`);
+    await fill({ "Issuer URL": await refusing(), "Client ID": "console", "Client secret": "tiger" });
+    expect(labels()).not.toContain("Scopes");
+    await fill({ Group: "Ops" });
+    await pick("Policies of Ops", "shop");
+    expect(labels()).toEqual(expect.arrayContaining(["Scopes", "Claim with the groups"]));
+    await press(RUN);
+    await expect.poll(actions).toContain("Try again");
+    expect(steps()).toContain("Create the group oidc-ops, which grants shop");
+    expect(await site.read("identity/group/name/oidc-ops")).toBeUndefined();
+  });
+
   it("of a link reports a failed sync, and the list deletes the link", async () => {
     await site.open("setup/link");
     await fill({

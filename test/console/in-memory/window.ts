@@ -4,6 +4,7 @@
  */
 import { resolveObjectURL } from "node:buffer";
 import { registerHooks } from "node:module";
+import { BroadcastChannel } from "node:worker_threads";
 import { type HTMLAnchorElement, Window } from "happy-dom";
 import { transformSync } from "rolldown/utils";
 
@@ -15,9 +16,8 @@ window.document.body.innerHTML = '<div id="root"></div>';
 /** The files that the page has saved, by name. */
 export const downloads = new Map<string, Promise<string>>();
 
-const { click } = window.HTMLAnchorElement.prototype;
 window.HTMLAnchorElement.prototype.click = function (this: HTMLAnchorElement) {
-  if (this.download === "") click.call(this);
+  if (this.download === "") window.HTMLElement.prototype.click.call(this);
   else downloads.set(this.download, resolveObjectURL(this.href)?.text() ?? Promise.resolve(""));
 };
 // Nothing is laid out, and a long list renders only the rows that fit.
@@ -40,18 +40,41 @@ registerHooks({
 });
 
 const MEMBERS = [
-  ...["window", "document", "location", "history", "navigator", "sessionStorage", "devicePixelRatio"],
-  ...["Window", "Node", "NodeFilter", "Element", "HTMLElement", "HTMLInputElement", "HTMLAnchorElement"],
-  ...["EventTarget", "Event", "CustomEvent", "WebSocket", "MutationObserver", "ResizeObserver"],
+  "window",
+  "document",
+  "location",
+  "history",
+  "navigator",
+  "sessionStorage",
+  "devicePixelRatio",
+  "Window",
+  "Node",
+  "NodeFilter",
+  "Element",
+  "HTMLElement",
+  "HTMLInputElement",
+  "HTMLAnchorElement",
+  "EventTarget",
+  "Event",
+  "CustomEvent",
+  "WebSocket",
+  "MutationObserver",
+  "ResizeObserver",
 ];
 const METHODS = [
-  ...["addEventListener", "removeEventListener", "dispatchEvent", "scrollTo", "getComputedStyle", "matchMedia"],
-  ...["requestAnimationFrame", "cancelAnimationFrame"],
+  "addEventListener",
+  "removeEventListener",
+  "dispatchEvent",
+  "scrollTo",
+  "getComputedStyle",
+  "matchMedia",
+  "requestAnimationFrame",
+  "cancelAnimationFrame",
 ];
 
 /** Makes the window's members global, until the result is called. The files of a worker share their globals. */
 export function enterWindow(): () => void {
-  const { fetch, BroadcastChannel } = globalThis;
+  const { fetch } = globalThis;
   // Node loads its HTTP client on first use, and that must get Node's own `Event`.
   void new Headers();
   const members: Record<string, unknown> = {
