@@ -1,12 +1,14 @@
-/** The first administrator: a user of `auth/userpass` in the group `admins`, which has the policy `admin`. */
+/** The first administrator: a user of `auth/userpass` in a group whose policy allows everything. */
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { invitationPath, invite, PASSWORD_LOGIN } from "../people/invitation.ts";
 import { read, write } from "./cluster-calls.ts";
 import type { Administrator } from "./plan.ts";
 
-const POLICY_PATH = "sys/policies/acl/admin";
-const GROUP_PATH = "identity/group/name/admins";
+/** Many a Vault has a policy `admin` and a group `admins` of its own, which a move must be able to bring. */
+const POLICY_NAME = "strongroom-admin";
+const POLICY_PATH = `sys/policies/acl/${POLICY_NAME}`;
+const GROUP_PATH = "identity/group/name/strongroom-admins";
 const POLICY = `path "*" {
   capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"]
 }
@@ -30,13 +32,14 @@ export async function createAdministrator(
   const api = new ServerApi(connection);
   const policy = (await read(api, POLICY_PATH))?.["policy"];
   if (policy === undefined) await write(api, POLICY_PATH, { policy: POLICY });
-  const edited = policy === undefined || policy === POLICY ? "" : "The policy admin was edited, and stays as it is.\n";
+  const edited =
+    policy === undefined || policy === POLICY ? "" : `The policy ${POLICY_NAME} was edited, and stays as it is.\n`;
   if ((await read(api, "sys/auth"))?.["userpass/"] === undefined) await write(api, "sys/auth/userpass", PASSWORD_LOGIN);
   const { entityId, text } =
     password === undefined ? await invited(api, name, address) : await withPassword(connection, { name, password });
   const group = await read(api, GROUP_PATH);
   const members = new Set([...((group?.["member_entity_ids"] ?? []) as readonly string[]), entityId]);
-  await write(api, GROUP_PATH, { ...(group ? {} : { policies: ["admin"] }), member_entity_ids: [...members] });
+  await write(api, GROUP_PATH, { ...(group ? {} : { policies: [POLICY_NAME] }), member_entity_ids: [...members] });
   return `${edited}${text}`;
 }
 
