@@ -47,6 +47,30 @@ async function newNamespace(): Promise<string> {
 
 const SUCCESS = { code: 0, out: expect.stringContaining("are equal at both ends") };
 
+describe("an import into a cluster that has people of its own", () => {
+  const importInto = (from: string, to: string) =>
+    command(`import -rate=0 -remote-namespace=${from} -namespace=${to} ${server.address}`);
+
+  it("tunes their auth method like the source's, and leaves it on the login page", async () => {
+    const [from, to] = [await newNamespace(), await newNamespace()];
+    await post(`${from}/sys/auth/userpass`, { type: "userpass", config: { max_lease_ttl: "2h" } });
+    expect((await command(`invite -namespace=${to} ana`)).code).toBe(0);
+    expect(await importInto(from, to)).toMatchObject({ code: 0 });
+    const tuning = await server.ask("GET", `${to}/sys/auth/userpass/tune`);
+    expect(tuning).toMatchObject({ max_lease_ttl: 7200, listing_visibility: "unauth" });
+  });
+
+  it("warns before it advises to delete what gives them access", async () => {
+    const [from, to] = [await newNamespace(), await newNamespace()];
+    for (const name of [from, to]) {
+      await post(`${name}/sys/policies/acl/admin`, { policy: `path "${name}" { capabilities = ["read"] }` });
+      await post(`${name}/identity/group/name/admins`, { metadata: { name } });
+    }
+    const advice = (await importInto(from, to)).out.split("\n").filter((line) => line.includes("strongroom delete"));
+    expect(advice).toEqual(Array(2).fill(expect.stringContaining("which may be your own")));
+  });
+});
+
 describe("export and import", () => {
   it("use a file for several public keys, which each secret key reads", async () => {
     const keys = [await newAgeKeys(), await newAgeKeys(), await newAgeKeys()];

@@ -253,7 +253,9 @@ export class Copier {
     const isOwnMount = isMount(kind) && found !== undefined && this.#ends.record.get(item.path)?.created === undefined;
     const rotates = kind.pauses === true && found !== undefined && found.body["paused"] !== true;
     const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? (kind.handsOut ?? []) : [];
-    const body = without(settings, own);
+    // `setup` and `invite` offer their auth method on the login page, and the people of this cluster need it there.
+    const isListed = isOwnMount && found.body["listing_visibility"] === "unauth";
+    const body = { ...without(settings, own), ...(isListed && { listing_visibility: "unauth" }) };
     if (kind.write !== undefined || (this.#plans && found === undefined)) return { body, lost: [] };
     const apart = fieldsApart(kind);
     const split = await this.#writable.split(kind, found?.path ?? creationPath(item), without(body, apart));
@@ -276,9 +278,7 @@ export class Copier {
     if (earlier === undefined) {
       if (this.isUntouched(found) || isBegun(item, found, wanted) || item.kind.isBridged?.(found.body))
         return undefined;
-      // Deleting a mount or a key would destroy data.
-      const remedy = item.kind.write ? "" : `. To take the source's: ${command("delete", found.path)}`;
-      return `it was made here, and differs in ${fields}${remedy}`;
+      return `it was made here, and differs in ${fields}${remedyFor(found)}`;
     }
     if (!this.isAsImported(found, item.path)) return `it was changed here, and ${found.path} differs in ${fields}`;
     if (item.kind.replacesAll && secretsOf(item).length > 0 && !rejoins) {
@@ -411,6 +411,17 @@ function isMount(kind: Kind): boolean {
 
 function hasSchedule(body: Body = {}): boolean {
   return isSet(body["rotation_period"]) || isSet(body["rotation_schedule"]);
+}
+
+/** Says how an object that was made here gives way to that of the source. */
+function remedyFor({ kind, path }: Item): string {
+  // Deleting a mount or a key would destroy data.
+  if (kind.write) return "";
+  const givesAccess = kind.stage === "identity" || kind.stage === "alias" || kind.stage === "login";
+  const care = givesAccess
+    ? "Deleting it ends the access that it gives, which may be your own. Give that in another way first. Then, to"
+    : "To";
+  return `. ${care} take the source's: ${command("delete", path)}`;
 }
 
 function isDefaultOf({ kind, name }: Item, body: Body): boolean {

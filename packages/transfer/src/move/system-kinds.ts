@@ -55,7 +55,8 @@ const mounts = (what: string, path: string): Kind => ({
   own: ownOfMount,
   harmless: WITHOUT_EFFECT,
   lost: ({ config }) => otherSettings((config ?? {}) as Body, [...TUNING, ...INHERITABLE, "force_no_cache"]),
-  isDefault: (body) => ![...TUNING, ...INHERITABLE].some((name) => isSet(ownOfMount(body)[name])),
+  isDefault: (body) =>
+    ![...TUNING, ...INHERITABLE].some((name) => name !== "listing_visibility" && isSet(ownOfMount(body)[name])),
   write: writeMount,
 });
 
