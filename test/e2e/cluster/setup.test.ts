@@ -130,11 +130,15 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
       expect((await admin(`token lookup -accessor ${accessor}`)).out).not.toContain("root");
     expect((await admin("operator member-unseal -field=enabled")).out).toContain("true");
     expect((await admin("read -field=options sys/auth/userpass")).out).toContain("password_change");
+    // These names stay free for a move from Vault.
+    for (const path of ["sys/policies/acl/admin", "identity/group/name/admins"])
+      expect(await admin(`read ${path}`)).toMatchObject({ code: 2, err: expect.stringContaining("No value found") });
   });
 
   it("changes nothing on a finished machine", async () => {
     const again = await setUpHere("a", `${await address(0)} ${FLAGS}`);
     expect(again).toMatchObject({ code: 0, out: expect.stringContaining("set up already"), err: "" });
+    expect(again.out).toContain("were not applied: -custodians, -member-unseal, -admin.");
     expect((await setUpHere("a", await address(1))).err).toContain("To change its settings, edit");
   });
 

@@ -12,6 +12,7 @@ import { joinMachine } from "../setup/joining-machine.ts";
 import { alone, layoutOf } from "../setup/layout.ts";
 import { Machine } from "../setup/machine.ts";
 import { NODE_FLAGS } from "../setup/node-questions.ts";
+import { amendSetup } from "./common/setup-again.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
 
 const NODES_MAX = 9;
@@ -85,6 +86,7 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
       joinTtl,
       joinFiles,
       token,
+      amend: (connection) => amendSetup(context, flags, connection),
       async askPlan(hasShares) {
         const defaults = { auditFile: join(layout.logs, "audit.log"), backups: layout.backups, hasShares };
         const plan = await askSetupPlan(context, flags, defaults);

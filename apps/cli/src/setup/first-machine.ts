@@ -14,9 +14,9 @@ import type { Machine, PlanRows } from "./machine.ts";
 import { JOIN_CONFIG_FILE, originOfConfig } from "./node-config.ts";
 import { publicSeal } from "./node-questions.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
-import { finalConditions, reportConditions, setUpCluster } from "./set-up-cluster.ts";
+import { reportFinished, type SetupWishes, setUpCluster } from "./set-up-cluster.ts";
 
-export interface Founding {
+export interface Founding extends Pick<SetupWishes, "amend"> {
   /** The number of nodes, with this one. */
   readonly nodes: number;
   readonly joinTtl: string | undefined;
@@ -37,7 +37,7 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
   if (phase === "rejoining" || (hasData && phase === "joining"))
     throw new LocalError("This machine has begun to join a cluster. Finish that with: strongroom setup -join");
   if (hasData && phase === undefined) throw otherData(machine);
-  if (phase === "finished") return runFinished(machine, founding.token);
+  if (phase === "finished") return runFinished(machine, founding.token, founding.amend);
 
   const choices = await machine.askChoices({ hasData });
   if (isKept && choices !== undefined && choices.seal?.type !== machine.node.keyService?.type)
@@ -65,11 +65,15 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
     addMembers: async (api) => `${await addMembers(machine, founding, api)}${usageText(machine)}`,
     lostDataText: () => lostDataText(machine),
   };
-  return setUpCluster(terminal, host, async () => plan);
+  return setUpCluster(terminal, host, { askPlan: async () => plan, amend: founding.amend });
 }
 
 /** Starts the server of a machine that is set up, unless it runs, and reports its conditions. */
-export async function runFinished(machine: Machine, token: string | undefined): Promise<number> {
+export async function runFinished(
+  machine: Machine,
+  token: string | undefined,
+  amend?: SetupWishes["amend"],
+): Promise<number> {
   const { terminal, layout } = machine;
   if (originOfConfig(layout) !== "written" && machine.isChangedBy(await machine.askChoices({ hasData: true })))
     throw new LocalError(
@@ -77,7 +81,7 @@ export async function runFinished(machine: Machine, token: string | undefined): 
     );
   const connection = await machine.connect();
   terminal.out(`This machine is set up already.\n${usageText(machine)}`);
-  return reportConditions(terminal, await finalConditions({ ...connection, token }));
+  return reportFinished(terminal, { ...connection, token }, amend);
 }
 
 export function otherData({ dataDirectory }: Machine): LocalError {

@@ -1,9 +1,10 @@
 /** The audit device and the backup schedule of a new cluster. */
+import { RemoteError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { patiently, read, write } from "./cluster-calls.ts";
 import type { SetupPlan } from "./plan.ts";
 
-const SCHEDULE = "sys/storage/raft/snapshot-auto/config/main";
+export const SCHEDULE = "sys/storage/raft/snapshot-auto/config/main";
 const STATUS = "sys/storage/raft/snapshot-auto/status/main";
 const EARLIER_TIMEOUT_MS = 30_000;
 
@@ -18,6 +19,17 @@ export interface FirstBackup {
   /** False if the schedule of an earlier run stays as it is. */
   readonly isNew: boolean;
   readonly failure: string | undefined;
+}
+
+/** True if the schedule exists and has never saved a backup. Undefined if the node does not say, as to a client without a token. */
+export async function awaitsFirstBackup(api: ServerApi): Promise<boolean | undefined> {
+  try {
+    const status = await read(api, STATUS);
+    return status !== undefined && !status["last_success_start"];
+  } catch (error) {
+    if (error instanceof RemoteError) return undefined;
+    throw error;
+  }
 }
 
 /** Keeps a schedule that has saved a backup. */

@@ -29,17 +29,24 @@ interface Run {
   readonly plan: SetupPlan;
 }
 
+/** What the operator has asked for. */
+export interface SetupWishes {
+  /** Is called at most once, and only if a step is missing. */
+  readonly askPlan: () => Promise<SetupPlan>;
+  /** Is called instead if the cluster is set up already. Returns false if the first backup has failed. */
+  readonly amend: (connection: Connection) => Promise<boolean>;
+}
+
 const RETRIES = 5;
 
 /**
- * Sets the cluster up, or resumes. `askPlan` is called at most once, and only if a step is missing. Returns the exit code: 3
- * if a critical condition is open or the first backup has failed. Throws `LocalError` for a cluster that the host has not
- * begun, and for lost data.
+ * Sets the cluster up, or resumes. Returns the exit code: 3 if a critical condition is open or the first backup has failed.
+ * Throws `LocalError` for a cluster that the host has not begun, and for lost data.
  */
 export async function setUpCluster(
   terminal: Terminal,
   host: SetupHost,
-  askPlan: () => Promise<SetupPlan>,
+  { askPlan, amend }: SetupWishes,
 ): Promise<number> {
   const phase = await host.readPhase();
   // A node that has just started or was just unsealed may refuse a request once.
@@ -55,7 +62,7 @@ export async function setUpCluster(
   }
   if (phase === "finished") {
     terminal.out("The cluster is set up already.\n");
-    return reportConditions(terminal, await finalConditions(connection));
+    return reportFinished(terminal, connection, amend);
   }
   const run: Run = { terminal, steps: new Steps(terminal), host, plan: await askPlan() };
   if (initialized && !(phase === "begun" && (await isUnused(connection, host)))) {
@@ -69,6 +76,17 @@ export async function setUpCluster(
     connection = await connect();
   }
   return finish(run, { ...connection, token: await begin(run, anonymous(connection)) });
+}
+
+/** Ends a run on a cluster that is set up already, and returns the exit code. */
+export async function reportFinished(
+  terminal: Terminal,
+  connection: Connection,
+  amend?: SetupWishes["amend"],
+): Promise<number> {
+  const isSound = (await amend?.(connection)) ?? true;
+  const code = reportConditions(terminal, await finalConditions(connection));
+  return isSound ? code : EXIT_INCOMPLETE;
 }
 
 /** A node that has just started or changed its certificate may miss a request, so this asks again for a while. */
@@ -130,7 +148,10 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
         ? `Schedule backups: the first ${first.failure === undefined ? "is saved and verified" : "has FAILED"}`
         : "Schedule backups: the schedule of the interrupted run stays",
   );
-  if (failure !== undefined) terminal.error(`The first backup has failed: ${failure}\n`);
+  if (failure !== undefined) {
+    const again = "To correct the bucket's options, log in as the administrator and run this command again.\n";
+    terminal.error(`The first backup has failed: ${failure}\n${plan.backups["storage_type"] === "local" ? "" : again}`);
+  }
   const members = await host.addMembers(api);
   const report = await finalConditions(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(api));

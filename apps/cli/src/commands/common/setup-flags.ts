@@ -69,7 +69,7 @@ export interface SetupDefaults {
   readonly hasShares: boolean;
 }
 
-const BUCKET = "s3://";
+export const BUCKET = "s3://";
 const SHARES_MAX = 255;
 const PASSWORD_LENGTH = { min: 12, maxBytes: 1024 } as const;
 
@@ -138,7 +138,8 @@ async function askShares({ terminal }: Context, flags: SetupFlags): Promise<Shar
   return { shares, threshold, custodians, pgpKeys };
 }
 
-async function askBackups(
+/** Returns the fields of the backup schedule. Throws `LocalError`. */
+export async function askBackups(
   context: Context,
   flags: SetupFlags,
   fallback: string | undefined,

@@ -4,7 +4,9 @@ import { LocalError } from "../../errors.ts";
 import { table } from "../../output/output.ts";
 import { Steps } from "../../output/steps.ts";
 import { releaseHost, setupPhaseOf } from "../../pods/release-host.ts";
+import type { SetupPlan } from "../../setup/plan.ts";
 import { setUpCluster } from "../../setup/set-up-cluster.ts";
+import { amendSetup } from "../common/setup-again.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "../common/setup-flags.ts";
 import { operatorToken, POD_FLAGS, withPods } from "./release-flags.ts";
 
@@ -41,7 +43,8 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
     return withPods(context, flags, (cluster) => {
       const { release } = cluster;
       const options = { publicAddress, token: operatorToken(context), memberUnseal: flags["member-unseal"] };
-      return setUpCluster(terminal, releaseHost(cluster, { ...options, steps: new Steps(terminal) }), async () => {
+      const setupFlags = { ...flags, n: undefined, t: undefined };
+      const askPlan = async (): Promise<SetupPlan> => {
         await requirePermissions(release);
         const audit = release.folderOf("audit");
         const defaults = {
@@ -49,9 +52,14 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
           backups: release.folderOf("backups") ?? "/var/lib/strongroom/backups",
           hasShares: (await setupPhaseOf(release)) === "handed-over",
         };
-        const plan = await askSetupPlan(context, { ...flags, n: undefined, t: undefined }, defaults);
+        const plan = await askSetupPlan(context, setupFlags, defaults);
         terminal.out(`${table(["Setting", "Value"], setupPlanRows(plan, defaults))}\n`);
         return plan;
+      };
+      const host = releaseHost(cluster, { ...options, steps: new Steps(terminal) });
+      return setUpCluster(terminal, host, {
+        askPlan,
+        amend: (connection) => amendSetup(context, setupFlags, connection),
       });
     });
   },
