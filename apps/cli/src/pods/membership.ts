@@ -49,6 +49,7 @@ export async function membersIn(api: Caller): Promise<PodMember[]> {
 export async function requireCapabilities(
   api: Caller,
   used: Readonly<Partial<Record<keyof typeof CAPABILITIES, boolean>>>,
+  refusal = "Nothing was changed",
 ): Promise<void> {
   const needs = Object.entries(CAPABILITIES)
     .filter(([name]) => used[name as keyof typeof CAPABILITIES])
@@ -63,7 +64,7 @@ export async function requireCapabilities(
     return `\n  path "${path}" { capabilities = ["${capabilities.join('", "')}"] }`;
   });
   if (rules.length > 0)
-    throw new LocalError(`Nothing was changed, because the token's policies lack these rules:${rules.join("")}`);
+    throw new LocalError(`${refusal}, because the token's policies lack these rules:${rules.join("")}`);
 }
 
 /** Sends a change of a member until `isDone` holds for it. A response may be lost, so the members decide. */

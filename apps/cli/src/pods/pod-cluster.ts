@@ -126,10 +126,18 @@ export class PodCluster {
       throw new LocalError("This command needs an administrator. Give -username=NAME, or log in first.");
   }
 
-  /** Revokes the token of the command's own login, and closes the ports. */
-  async close(): Promise<void> {
+  /** Revokes the token of the command's own login. The next call logs in again. */
+  async logOut(): Promise<void> {
+    if (this.#credentials.user === undefined) return;
     // The token expires in any case.
-    if (this.#credentials.user && this.#server) await write(this.#server, "auth/token/revoke-self").catch(() => {});
+    if (this.#server) await write(this.#server, "auth/token/revoke-self").catch(() => {});
+    this.#server = undefined;
+    this.#token = undefined;
+  }
+
+  /** Logs out, and closes the ports. */
+  async close(): Promise<void> {
+    await this.logOut();
     for (const tunnel of this.#tunnels.values()) (await tunnel).close();
   }
 

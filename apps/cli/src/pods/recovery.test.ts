@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { EMPTY, SEALED, scriptedRelease } from "../testing/scripted-release.ts";
+import { EMPTY, SEALED, scriptedRelease, serving } from "../testing/scripted-release.ts";
 import { Recovery, type RecoveryOptions } from "./recovery.ts";
 
 const DISCARD = "Delete the data claim of s-1";
@@ -54,5 +54,37 @@ describe("a repeated recovery", () => {
   it("never gives up the first node, and cannot be aborted once there is one", async () => {
     await expect(stepsAfter(prepared, { lost: ["s-0"] })).rejects.toThrow("s-0 is the first node");
     await expect(Recovery.planAbort((await interrupted(prepared)).cluster)).rejects.toThrow("changed the volumes");
+  });
+});
+
+describe("the login of a recovery", () => {
+  const refusing = { ...serving(), "GET /v1/sys/storage/raft/configuration": [403, { errors: [] }] } as const;
+  const capabilities = (granted: readonly string[]) =>
+    ({
+      ...serving(),
+      "POST /v1/sys/capabilities-self": [200, { data: { "sys/storage/raft/join-token": granted } }],
+    }) as const;
+  const restore = { lost: [] as readonly string[], snapshot: { file: "b.snap", id: "b" } } as RecoveryOptions;
+
+  it.each([
+    ["that the cluster refuses", refusing, "Nothing was changed, because the cluster refuses your login"],
+    ["that may not let pods join", capabilities(["read"]), "Nothing was changed, because the token's policies lack"],
+  ])("is refused before the first step while a pod serves, for a token %s", async (_, routes, reason) => {
+    const { cluster } = await scriptedRelease([routes, routes, routes]);
+    await expect((await Recovery.plan(cluster, restore)).authorize?.()).rejects.toThrow(reason);
+  });
+
+  it("is accepted if it may let pods join", async () => {
+    const { cluster } = await scriptedRelease([capabilities(["update", "sudo"]), EMPTY, EMPTY]);
+    await expect((await Recovery.plan(cluster, restore)).authorize?.()).resolves.toBeUndefined();
+  });
+
+  it("is otherwise checked as soon as the first node is unsealed, which the plan says", async () => {
+    const { cluster, server } = await interrupted({ first: "s-0", isPrepared: true, isJoining: true });
+    const unsealer = { one: async () => Object.assign(server("s-0"), { routes: refusing }) };
+    const options = { lost: [], unsealer } as unknown as RecoveryOptions;
+    const { steps, notice } = await Recovery.plan(cluster, options);
+    expect(notice).toContain("No pod can check your login");
+    await expect(steps[0]?.run()).rejects.toThrow(/the recovery has stopped.*-username=NAME/);
   });
 });

@@ -14,8 +14,8 @@ import {
   requirePermissions,
 } from "@strongroom/kubernetes/release";
 import { asError, present } from "@strongroom/runtime";
-import { LocalError } from "../errors.ts";
-import { joinPods, untilOthersHoldData } from "./membership.ts";
+import { LocalError, RemoteError } from "../errors.ts";
+import { joiningOf, joinPods, membersIn, requireCapabilities, untilOthersHoldData } from "./membership.ts";
 import type { Plan, Step } from "./plan.ts";
 import { describe, type PodCluster } from "./pod-cluster.ts";
 import type { Unsealer } from "./unseal.ts";
@@ -54,6 +54,8 @@ interface Progress {
 }
 
 const NOTE = "recovery";
+const UNCHECKED =
+  "No pod can check your login before the first node is unsealed. If it is refused then, run the command again with another.";
 
 export class Recovery {
   readonly #cluster: PodCluster;
@@ -92,12 +94,20 @@ export class Recovery {
     const notice = noted
       ? "This resumes an interrupted recovery."
       : "No client is served until the new cluster is unsealed. Each volume keeps its old data directory.";
-    return {
-      steps: recovery.#steps(),
-      notice,
-      hold,
-      authorize: () => requirePermissions(release, { isOffline: true }),
+    const views = await Promise.all((await release.wantedPods()).map((pod) => cluster.look(pod)));
+    const canCheck =
+      new Set(views.flatMap(({ state, clusterId }) => (state === "serving" ? [clusterId] : []))).size === 1;
+    const authorize = async (): Promise<void> => {
+      await requirePermissions(release, { isOffline: true });
+      if (!canCheck) return;
+      const other = options.snapshot
+        ? "\nIf only the backup knows your login, scale the StatefulSet to zero first."
+        : "";
+      await recovery.#checkLogin("Nothing was changed", other);
+      // The new cluster may not know the token of this login.
+      await cluster.logOut();
     };
+    return { steps: recovery.#steps(), notice: canCheck ? notice : `${notice}\n${UNCHECKED}`, hold, authorize };
   }
 
   /** Plans the start of the old cluster. Throws `LocalError` if a volume may have been changed. */
@@ -246,6 +256,23 @@ export class Recovery {
     await this.#untilFirst(["sealed", "serving"]);
     await this.#options.unsealer.one(this.#progress.first ?? "");
     await this.#untilFirst(["serving"]);
+    await this.#checkLogin("The first node serves, but the recovery has stopped");
+  }
+
+  /** Throws `LocalError` unless the operator may do what the last steps need. */
+  async #checkLogin(refusal: string, advice = ""): Promise<void> {
+    const cluster = this.#cluster;
+    await membersIn(cluster).catch((cause: unknown) => {
+      if (!(cause instanceof RemoteError) || (cause.status !== 400 && cause.status !== 403)) throw cause;
+      const again = cluster.release.command("recover", "-username=NAME");
+      throw new LocalError(
+        `${cause.message}\n\n${refusal}, because the cluster refuses your login. Give an administrator's: ${again}${advice}`,
+        { cause },
+      );
+    });
+    const { needsTokens } = await joiningOf(cluster.release);
+    const used = { "join-token": needsTokens, "autopilot/state": this.#progress.lost.length > 0 };
+    await requireCapabilities(cluster, used, refusal);
   }
 
   async #discardLost(): Promise<void> {
