@@ -54,12 +54,24 @@ export function verdictAbout(listing: Listing, { acceptsReaders }: { readonly ac
   });
 }
 
-/** `mayAccept` is true if only readers and gaps are in the way. */
-export function verdictText(verdict: Verdict, { mayAccept }: { readonly mayAccept: boolean }): string {
+interface Advice {
+  /** True if only readers and gaps are in the way. */
+  readonly mayAccept: boolean;
+}
+
+export function verdictText(verdict: Verdict, advice: Advice): string {
   if (verdict.answer === "yes") return "Finished: nothing known speaks against it.";
   const title = verdict.answer === "no" ? "Not finished:" : "Not known to be finished:";
+  return reasonsText(title, verdict.reasons, advice);
+}
+
+export function waitingText(reasons: readonly string[], advice: Advice): string {
+  return `${reasonsText("Still waiting:", reasons, advice)}\n`;
+}
+
+function reasonsText(title: string, reasons: readonly string[], { mayAccept }: Advice): string {
   const advice = mayAccept ? ["If the readers that do not report cannot matter, add -accept-readers."] : [];
-  return [title, ...verdict.reasons.map((reason) => `- ${withoutControls(reason)}`), ...advice].join("\n");
+  return [title, ...reasons.map((reason) => `- ${withoutControls(reason)}`), ...advice].join("\n");
 }
 
 /** Describes the readers to a token that may not list them. */

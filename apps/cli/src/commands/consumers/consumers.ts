@@ -20,6 +20,7 @@ import {
   readersText,
   verdictAbout,
   verdictText,
+  waitingText,
 } from "./consumers-text.ts";
 
 const POLL_MS = 500;
@@ -87,13 +88,10 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     const unreported = since === "0" ? undefined : await readersOf(api, listing, { path, since });
     const text = (): string => {
       const isDenied = unreported?.gaps.some(({ kind }) => kind === "denied") === true;
-      const { current, outdated, silent } = listing.counts;
-      const isOpen = listing.readers == null || listing.readers.old + listing.readers.gaps.length > 0;
-      const mayAccept = !acceptsReaders && isOpen && current + (listing.hidden ?? 0) > 0 && outdated + silent === 0;
       return [
         consumersText(path, listing, { all }),
         isDenied && listing.readers ? readerCountsText(listing.readers) : readersText(unreported),
-        ...(flags.wait ? ["", verdictText(verdict, { mayAccept })] : []),
+        ...(flags.wait ? ["", verdictText(verdict, adviceAbout(listing, acceptsReaders))] : []),
         "",
       ].join("\n");
     };
@@ -104,6 +102,16 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     return flags.wait ? exitCodeOf(verdict) : EXIT.ok;
   },
 });
+
+function adviceAbout(
+  { counts, readers, hidden = 0 }: Listing,
+  acceptsReaders: boolean,
+): { readonly mayAccept: boolean } {
+  const isOpen = readers == null || readers.old + readers.gaps.length > 0;
+  return {
+    mayAccept: !acceptsReaders && isOpen && counts.current + hidden > 0 && counts.outdated + counts.silent === 0,
+  };
+}
 
 /** Takes the paths that read a secret too, such as `secret/data/app` and `database/static-creds/app`. */
 async function consumedPath(api: ServerApi, given: string): Promise<string> {
@@ -138,17 +146,27 @@ async function waitForAll(
 ): ReturnType<Ask> {
   const endMs = nodeClock.monotonicMs() + timeoutMs;
   let bar: ProgressBar | undefined;
+  let announced = "";
   try {
     for (let searches = true; ; ) {
       const startMs = nodeClock.monotonicMs();
       const body = await ask({ searches });
       const listing = body.data as unknown as Listing;
       const { current, outdated, silent } = listing.counts;
-      const { answer } = verdictAbout(listing, { acceptsReaders });
+      const verdict = verdictAbout(listing, { acceptsReaders });
+      const { answer } = verdict;
       const nowMs = nodeClock.monotonicMs();
       const mayClose = answer === "unknown" && listing.readers?.gaps.some((kind) => PASSING_GAPS.has(kind)) === true;
       const isOver = nowMs >= endMs || (answer !== "no" && !mayClose);
       if (isOver && searches) return body;
+      // The bar is full by now, and does not show what is left.
+      const isFull = searches && outdated + silent === 0 && verdict.answer !== "yes";
+      const text = isFull ? waitingText(verdict.reasons, adviceAbout(listing, acceptsReaders)) : announced;
+      if (text !== announced) {
+        bar?.end();
+        terminal.error(text);
+        announced = text;
+      }
       searches = isOver || outdated + silent === 0;
       if (isOver) continue;
       // Consumers come and go, so each count gets a bar of its own.
