@@ -68,6 +68,10 @@ export async function accessTo(api: Api, folder: Folder): Promise<Access> {
     if (share.isEdited) notes.push(editedText(share));
     if (!givesAccess(share)) continue;
     const { to, role, name: policy, login } = share;
+    if (end !== "over" && (await state.directory.people()).get(to.id)?.disabled)
+      notes.push(
+        `${named(to)} is disabled, so the share of ${share.folder} gives nothing until they are enabled again.`,
+      );
     shares.push({
       ...to,
       role,

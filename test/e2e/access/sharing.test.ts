@@ -61,6 +61,20 @@ describe("sharing at a terminal", () => {
     expect(await runScript(line.replace("PROGRAM", "printenv NAME PORT"), {})).toBe("one\ntwo\n");
   });
 
+  it("puts the CA's fingerprint into that line", async () => {
+    const fingerprint = "ab".repeat(32);
+    const out = await done(`kv share -ca-fingerprint=${fingerprint} -app=token secret/pinned pinned viewer`);
+    expect(out).toContain(` STRONGROOM_CA_FINGERPRINT=${fingerprint} `);
+  });
+
+  it("says that the share of an offboarded person gives nothing", async () => {
+    await done("invite dora");
+    await done("kv share secret/left dora editor");
+    expect((await root("kv share secret/left")).err).not.toContain("disabled");
+    await root("offboard -yes dora");
+    expect((await root("kv share secret/left")).err).toContain("dora is disabled, so the share of secret/left/");
+  });
+
   it("lets the colleague find and watch the folder, and offers to mark what was read", async () => {
     for (const name of ["team/a/key", "team/b/key"]) await done(`kv put secret/${name} password=first-value`);
     expect(await root("kv share -for=8h secret/team/a anna viewer")).toMatchObject({

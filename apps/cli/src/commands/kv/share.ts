@@ -102,6 +102,7 @@ The command writes an ordinary policy and a group, and can be repeated. It keeps
       VAULT_ADDR: addressesOf(connection)
         .map(({ href }) => href.replace(/\/$/, ""))
         .join(","),
+      ...(connection.caFingerprint !== undefined && { STRONGROOM_CA_FINGERPRINT: connection.caFingerprint }),
       ...(namespace !== "" && { VAULT_NAMESPACE: namespace }),
     };
     const asked = { ...wish, method: method as Method, mount: flags.path, subject, environment };
