@@ -93,7 +93,9 @@ describe("a node with key shares, step by step", () => {
     const drill = (given: string[]) =>
       drillSnapshot({ open: opening(snapshot), configFiles: [], overrides: {}, readShares: async () => given });
     expect(JSON.stringify((await drill(shares)).report)).toContain("kv/");
-    await expect(drill([randomBytes(32).toString("hex")])).rejects.toThrow("the root key could not be opened");
+    await expect(drill([randomBytes(32).toString("hex")])).rejects.toThrow(
+      "A key share does not belong to this snapshot",
+    );
   });
 
   it("admits a node with a token, which unseals itself and later replaces its damaged table", async () => {

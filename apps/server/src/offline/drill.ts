@@ -13,7 +13,7 @@ import { inspectSnapshot, SnapshotRefusedError, snapshotMacInput } from "@strong
 import { Drill, type DrillReport } from "@strongroom/core";
 import { present, type SecretBytes, silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
-import { decodeSealRecord, openShares, parseShare, type SealRecord } from "@strongroom/seal";
+import { decodeSealRecord, findCommitment, openShares, parseShare, type SealRecord } from "@strongroom/seal";
 import { CLUSTER_KEY, decodeRow, KEYRING_KEY, mapKey } from "@strongroom/storage";
 import { type ConfigOverrides, parseServerConfigs, readConfigFiles } from "../config/index.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
@@ -30,7 +30,7 @@ export interface DrillArguments {
 
 export type DrilledSnapshot = Awaited<ReturnType<typeof inspectSnapshot>> & { readonly report: DrillReport };
 
-/** Throws the errors of `inspectSnapshot` and of the seal, and `SnapshotRefusedError` for a wrong signature. */
+/** Throws the errors of `inspectSnapshot` and of the seal, and `SnapshotRefusedError` for a wrong share or signature. */
 export async function drillSnapshot(given: DrillArguments): Promise<DrilledSnapshot> {
   const records = new Map([KEYRING_KEY, CLUSTER_KEY].map((key) => [mapKey(key), undefined as Uint8Array | undefined]));
   const { sealRecord } = await inspectSnapshot(given.open(), (rows) => {
@@ -72,6 +72,11 @@ async function rootKeyOf(record: SealRecord, given: DrillArguments): Promise<Sec
   }
   const shares = (await given.readShares(record.threshold)).map((text) => parseShare(utf8(text)));
   try {
+    if (shares.some((share) => findCommitment(share, record, record.commitments) === undefined)) {
+      throw new SnapshotRefusedError(
+        "A key share does not belong to this snapshot. Use the shares from the time when it was saved.",
+      );
+    }
     const { sharesKey, rootKey } = await openShares(shares, record, createKeyWrap({ entropy: nodeEntropy }));
     sharesKey.wipe();
     return present(rootKey, "these shares open the seal");
