@@ -18,6 +18,8 @@ describe("hintFor", () => {
     [{ path: "sys/policies/explain" }, "need update on sys/policies/explain"],
     [{ subcode: "invalid_token" }, "A token of a namespace needs -namespace"],
     [{ subcode: "invalid_token", path: "shop/auth/userpass/login/mia" }, "disabled or locked out"],
+    [{ subcode: "invalid_token", path: "auth/sso/oidc/auth_url" }, "Check the login's"],
+    [{ method: "POST", path: "sys/mfa/validate" }, "Log in again."],
     [{ status: 400, code: "invalid_request", subcode: "root_namespace_only" }, "unset VAULT_NAMESPACE"],
     [{ status: 503, code: "sealed", subcode: undefined }, "operator init"],
   ])("answers %j with %j", (refused, hint) => {

@@ -30,7 +30,7 @@ interface Refused {
 }
 
 const EXPLAIN = "sys/policies/explain";
-const LOGIN = /(?:^|\/)auth\/.{1,500}\/login(?:\/|$)/;
+const LOGIN = /(?:^|\/)auth\/.{1,500}\/(?:login|oidc\/(?:auth_url|callback|poll))(?:\/|$)/;
 const OPERATIONS: Readonly<Record<string, string>> = { GET: "read", LIST: "list", PATCH: "patch", DELETE: "delete" };
 
 /** Returns the next step after an error response, if there is a usual one. */
@@ -50,6 +50,9 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
 
 function denialHint({ method, path, namespace, subcode }: Refused, advice: Advice): string {
   if (LOGIN.test(path)) return "Check the login's credential and role. Its account may also be disabled or locked out.";
+  // No policy decides about the second step of a login.
+  if (path.endsWith("sys/mfa/validate"))
+    return "Log in again. After several wrong codes, wait before the next attempt.";
   // The other advice is about the token of another server, which `policy explain` would not use.
   if (advice.token !== DEFAULT_ADVICE.token) return advice.token;
   if (subcode === "invalid_token")
