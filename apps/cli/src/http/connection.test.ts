@@ -200,10 +200,10 @@ describe("VAULT_CLIENT_TIMEOUT", () => {
     const server = createServer(() => undefined);
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-    for (const timeout of ["1", "1s"]) {
+    for (const [timeout, seconds] of Object.entries({ 1: 1, "100ms": 0.1 })) {
       const environment = { VAULT_ADDR: address, VAULT_CLIENT_TIMEOUT: timeout };
       const { code, err } = await run(["read", "a"], { environment });
-      expect([code, err]).toEqual([2, expect.stringContaining("no response within 1 s;")]);
+      expect([code, err]).toEqual([2, expect.stringContaining(`no response within ${seconds} s;`)]);
     }
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));

@@ -6,7 +6,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { followKeyPair, type KeyPair } from "@strongroom/network/tls";
-import { asError, parseDuration } from "@strongroom/runtime";
+import { asError, parseDurationMs } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { findVariable, fromEnvironment, type Variable } from "../input/environment.ts";
@@ -330,11 +330,11 @@ function withoutPassword(proxy: URL): string {
 
 /** Returns milliseconds; 0, no limit, for a time that exceeds Node's timers. */
 function parseTimeout({ name, value }: Variable): number {
-  const seconds = parseDuration(value);
-  if (seconds === undefined || seconds < 0) {
+  const ms = parseDurationMs(value);
+  if (ms === undefined || ms < 0) {
     throw new LocalError(`Invalid ${name} "${value}": give a number of seconds, or a duration such as 2m.`);
   }
-  return seconds * 1000 > MAX_TIMER_MS ? 0 : seconds * 1000;
+  return ms > MAX_TIMER_MS ? 0 : Math.ceil(ms);
 }
 
 function parseRetries({ name, value }: Variable): number {

@@ -103,14 +103,17 @@ export function consumersText(path: string, listing: Listing, { all }: { readonl
   const total = current + outdated + silent;
   const versions = new Set(listing.consumers.map((each) => each.current_version));
   const [version] = versions.size === 1 && !isFolder ? versions : [];
-  const hidden = [...(isShown("current") ? [] : ["current"]), ...(stopped === 0 || all ? [] : [`${stopped} stopped`])];
+  const hidden = [
+    ...(isShown("current") ? [] : ["current ones"]),
+    ...(stopped === 0 || all ? [] : [stopped === 1 ? "stopped one" : `${stopped} stopped ones`]),
+  ];
   const lines = [
     total === 0
       ? `No consumer reports ${path}.`
       : `${current} of ${total} ${total === 1 ? "consumer has" : "consumers have"} the current version${version ? ` (${version})` : ""}.`,
     ...(listing.hidden ? [`Its followers have ${listing.hidden} more, which this token may not list.`] : []),
     ...(silent === 0 ? [] : ["A silent consumer may still use its old version. If it is gone for good, use -forget."]),
-    ...(hidden.length === 0 ? [] : [`-all also lists the ${hidden.join(" and the ")} ones.`]),
+    ...(hidden.length === 0 ? [] : [`-all also lists the ${hidden.join(" and the ")}.`]),
   ];
   return (
     (rows.length === 0 ? "" : `${clean(header, sorted(rows))}\n`) +

@@ -1,4 +1,4 @@
-import { parseDuration } from "@strongroom/runtime";
+import { parseDurationMs } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
@@ -64,9 +64,8 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
   async run(context, { flags, positional: [given = ""] }) {
     const format = formatFrom(context, flags.format);
     const { timeout = "10m", since = "24h", all } = flags;
-    const timeoutSeconds = parseDuration(timeout);
-    if (timeoutSeconds === undefined || timeoutSeconds < 0)
-      throw new LocalError("-timeout must be a duration, such as 10m.");
+    const limitMs = parseDurationMs(timeout);
+    if (limitMs === undefined || limitMs < 0) throw new LocalError("-timeout must be a duration, such as 10m.");
     if (flags.timeout !== undefined && !flags.wait) throw new LocalError("-timeout needs -wait.");
     if (flags["accept-readers"] && !flags.wait) throw new LocalError("-accept-readers needs -wait.");
     const forgets = flags.forget !== undefined || flags["forget-silent"];
@@ -81,7 +80,7 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
         ...(searches && since !== "0" && { since }),
         ...(acceptsReaders && { accept_readers: "true" }),
       });
-    const timeoutMs = timeoutSeconds * 1000 || Number.POSITIVE_INFINITY;
+    const timeoutMs = limitMs || Number.POSITIVE_INFINITY;
     const body = await (flags.wait ? waitForAll(context, ask, { timeoutMs, acceptsReaders }) : ask({ searches: true }));
     const listing = body.data as unknown as Listing;
     const verdict = verdictAbout(listing, { acceptsReaders });
