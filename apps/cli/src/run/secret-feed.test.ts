@@ -1,0 +1,87 @@
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { startTestServer } from "@strongroom/api/testing";
+import { auth } from "@strongroom/delivery";
+import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { kvFactory } from "@strongroom/secrets";
+import { MemoryStore } from "@strongroom/storage/testing";
+import { authOf, setClusterVersion } from "@strongroom/system/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import type { Connection } from "../http/connection.ts";
+import { startHarness } from "../testing/harness.ts";
+import { CacheFile } from "./cache-file.ts";
+import { SecretFeed } from "./secret-feed.ts";
+import { sourceOf } from "./sources.ts";
+
+async function open() {
+  const server = await startTestServer(kvFactory, { store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }) });
+  const { node } = server;
+  await setClusterVersion(node, 9);
+  const address = `http://127.0.0.1:${server.port}`;
+  // The feed goes on to the addresses of the members.
+  const members = node.cluster.summary.members.map((member) => ({ ...member, apiAddress: address }));
+  node.cluster.summary = { ...node.cluster.summary, members };
+  const folder = mkdtempSync(join(tmpdir(), "strongroom-feed-"));
+  onTestFinished(async () => {
+    await server.close();
+    rmSync(folder, { recursive: true });
+  });
+  const put = (data: object) => node.call("update", "secret/data/app", { body: { data } });
+  await put({ password: "first" });
+  const { token } = authOf(await node.call("update", "auth/token/create", { body: {} }));
+  const warnings: string[] = [];
+  const feedOf = ({ at = address, follows = false, cache = undefined as CacheFile | undefined }) => {
+    const connection = { address: new URL(at), caCertificates: [], token, timeoutMs: 20_000 } as Partial<Connection>;
+    const feed = new SecretFeed({
+      connection: connection as Connection,
+      login: auth.token(token),
+      sources: [sourceOf("secret/app")],
+      names: {},
+      follows,
+      cache,
+      sharesToken: false,
+      openRollout: undefined,
+      warn: (text) => warnings.push(text),
+    });
+    onTestFinished(() => feed.close());
+    return feed;
+  };
+  return { node, folder, put, warnings, feedOf };
+}
+
+describe("SecretFeed", () => {
+  it("passes each new value on, and keeps the last one with a warning when the secret is deleted", async () => {
+    const { node, put, warnings, feedOf } = await open();
+    const feed = feedOf({ follows: true });
+    const passed: unknown[] = [];
+    feed.onChange = async (variables) => void passed.push(variables.get("password"));
+    expect(feed.hasDelivered).toBe(false);
+    expect(await feed.start()).toEqual(new Map([["password", "first"]]));
+    await put({ password: "second" });
+    await expect.poll(() => passed).toEqual(["second"]);
+    await node.call("delete", "secret/data/app");
+    await expect
+      .poll(() => warnings)
+      .toEqual(["The command keeps its current secrets. No data found at secret/data/app"]);
+    expect([passed, feed.hasDelivered, feed.validForMs]).toEqual([["second"], true, Number.POSITIVE_INFINITY]);
+  });
+
+  it("starts from the cache in an outage, and removes the cache once the secret is gone", async () => {
+    const { node, folder, warnings, feedOf } = await open();
+    const failing = await startHarness();
+    onTestFinished(() => failing.close());
+    failing.routes = new Proxy({}, { get: () => [500, { errors: ["internal error"] }] });
+    const path = join(folder, "cache");
+    const options = { path, key: "a key of the cache", scopes: ["one"], maxAgeMs: Number.POSITIVE_INFINITY };
+    const cache = new CacheFile(options, { clock: nodeClock, entropy: nodeEntropy });
+    const inOutage = () => feedOf({ at: failing.address, cache }).start();
+    await expect(inOutage()).rejects.toThrow(/internal error.*\nCannot use the cache .* has not been written yet/s);
+    const variables = await feedOf({ cache }).start();
+    expect(await inOutage()).toEqual(variables);
+    expect(warnings).toEqual([expect.stringMatching(/^The cluster is unavailable. Using the secrets cached at 2/)]);
+    await node.call("delete", "secret/data/app");
+    await expect(feedOf({ cache }).start()).rejects.toThrow(/^No data found at secret.data.app$/);
+    expect(existsSync(path)).toBe(false);
+  });
+});

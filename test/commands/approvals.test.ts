@@ -1,0 +1,191 @@
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+const POLICY = `
+path "secret/data/db" {
+  capabilities = ["read", "update", "delete"]
+  control_group = { factor "security" { identity { group_names = ["security"] approvals = 1 } } }
+}
+path "sys/control-group/authorize" { capabilities = ["update"] }`;
+
+/** Ann needs the approval of Bob for `secret/db`, and to join the group `prod`. */
+async function open() {
+  const site = await Site.open();
+  await site.put("db", { password: "first" });
+  await site.write("sys/policies/acl/people", { policy: POLICY });
+  await site.policy("prod", { "secret/data/prod": "read" });
+  const people = { ann: await site.person("ann", "people"), bob: await site.person("bob", "people") };
+  const { id } = await site.write("identity/group", { name: "security", member_entity_ids: [people.bob.id] });
+  await site.write("identity/group", {
+    name: "prod",
+    policies: "prod",
+    approver_group_ids: [id],
+    max_access_ttl: "2h",
+  });
+  const ann = (line: string) => ({ line, token: people.ann.token });
+  const bob = (line: string) => ({ line, token: people.bob.token });
+  const pending = async () =>
+    (await site.read<{ requests: { id: string }[] }>("sys/approvals", people.bob.token)).requests.at(-1)?.id;
+  /** Runs a command of Ann's. Bob decides once it says that it waits. */
+  const decided = async (line: string, decision: string) => {
+    let decides: Promise<unknown> | undefined;
+    const onError = () => {
+      decides ??= pending().then((held) => site.run(bob(`approvals ${decision} ${held}`)));
+    };
+    const shown = await site.session({ ...ann(line), onError });
+    await decides;
+    return shown;
+  };
+  return { site, ann, bob, pending, decided };
+}
+
+describe("a request at a gate", () => {
+  it("is held, listed, approved, and run once", async () => {
+    const { site, ann, bob, pending } = await open();
+    expect(
+      await site.session(
+        ann("approvals list -mine"),
+        bob("approvals list"),
+        ann("kv put -approval-reason=leak secret/db password=second"),
+      ),
+    ).toMatchInlineSnapshot(`
+      "$ approvals list -mine
+      You have no requests.
+      $ approvals list
+      No request waits for your approval.
+      $ kv put -approval-reason=leak secret/db password=second
+      ! The request has not run. It needs 1 approval from the group "security".
+      ! Approvers use: strongroom approvals approve <accessor>
+      ! Then run it with: strongroom approvals run <accessor>
+      exit 2"
+    `);
+    const id = await pending();
+    const shown = await site.session(
+      bob("approvals list"),
+      bob("approvals watch -count=1"),
+      ann(`approvals run ${id}`),
+      bob(`approvals approve ${id}`),
+    );
+    expect(shown.replace(/(?<=Change ID: )\S+/, "<id>")).toMatchInlineSnapshot(`
+      "$ approvals list
+      ID | State | Requester | Request | Reason | Parameters
+      <accessor> | pending | ann | update secret/data/db | leak | {"data":{"password":"(hidden)"}}
+      $ approvals watch -count=1
+      <accessor>  pending  ann  update secret/data/db  leak  {"data":{"password":"(hidden)"}}
+      $ approvals run <accessor>
+      ! POST sys/approvals/run: 400 * the request still needs 1 approval from the group "security"
+      exit 2
+      $ approvals approve <accessor>
+      Key | Value
+      ID | <accessor>
+      State | approved
+      Requester | ann
+      Request | update secret/data/db
+      Reason | leak
+      Parameters | {"data":{"password":"(hidden)"}}
+      Approved by | bob
+      Expires | 2030-01-02T00:00:00Z
+
+      Name | Change
+      password | written
+
+      written: gets a value, which is not compared with the old one.
+
+      Change ID: <id>"
+    `);
+    expect(await site.get("db")).toEqual({ password: "first" });
+    expect(await site.run(ann(`approvals run -wait -field=version ${id}`))).toEqual({ code: 0, out: "2", err: "" });
+    expect((await site.run(ann(`approvals run ${id}`))).code).toBe(2);
+    expect(await site.get("db")).toEqual({ password: "second" });
+  });
+
+  it("waits for the decision on request", async () => {
+    const { decided } = await open();
+    const line = "kv get -approval-reason=debug -approval-wait -field=password secret/db";
+    const shown = [
+      await decided(line, "approve"),
+      await decided(line, "refuse -reason=no"),
+      await decided(line, "refuse"),
+    ];
+    expect(shown.join("\n")).toMatchInlineSnapshot(`
+      "$ kv get -approval-reason=debug -approval-wait -field=password secret/db
+      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Approvers use: strongroom approvals approve <accessor>
+      first
+      $ kv get -approval-reason=debug -approval-wait -field=password secret/db
+      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Approvers use: strongroom approvals approve <accessor>
+      ! The request was refused by "bob": "no"
+      exit 2
+      $ kv get -approval-reason=debug -approval-wait -field=password secret/db
+      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Approvers use: strongroom approvals approve <accessor>
+      ! The request was refused by "bob".
+      exit 2"
+    `);
+  });
+
+  it("says that it has run if it has no response, and cannot run once it is withdrawn", async () => {
+    const { site, ann, bob, pending } = await open();
+    const ask = async () => {
+      await site.run(ann("kv delete -approval-reason=unused secret/db"));
+      return pending();
+    };
+    const withdrawn = await ask();
+    await site.run(ann(`approvals withdraw ${withdrawn}`));
+    const approved = await ask();
+    await site.run(bob(`approvals approve ${approved}`));
+    const shown = await site.session(
+      ann(`approvals run -wait ${withdrawn}`),
+      ann(`approvals run ${approved}`),
+      bob("approvals watch -count=0"),
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ approvals run -wait <accessor>
+      ! The request was withdrawn by "ann".
+      exit 2
+      $ approvals run <accessor>
+      Success! The request has run.
+      $ approvals watch -count=0
+      ! -count must be at least 1.
+      exit 1"
+    `);
+    expect(await site.get("db")).toBeNull();
+  });
+});
+
+describe("access request", () => {
+  it("makes the requester a member after the approval", async () => {
+    const { site, ann, bob, pending, decided } = await open();
+    const may = async () => (await site.run(ann("token capabilities secret/data/prod"))).out;
+    const shown = await site.session(
+      ann("access request -for=1h prod"),
+      ann("access request -reason=outage prod"),
+      ann("access request -for=1h -reason=outage prod"),
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ access request -for=1h prod
+      ! Give -for and -reason, as in -for=2h -reason="incident 4711".
+      exit 1
+      $ access request -reason=outage prod
+      ! Give -for and -reason, as in -for=2h -reason="incident 4711".
+      exit 1
+      $ access request -for=1h -reason=outage prod
+      The request is pending. It needs 1 approval from the group "security".
+      Approvers use: strongroom approvals approve <accessor>"
+    `);
+    expect(await site.json(bob("approvals watch -count=1 -format=json"))).toMatchObject({
+      type: "request",
+      request: { reason: "outage", group: { name: "prod" } },
+    });
+    await site.run(ann(`approvals withdraw ${await pending()}`));
+    expect(await may()).toBe("deny\n");
+    expect(await decided("access request -for=1h -reason=outage -wait prod", "approve")).toMatchInlineSnapshot(`
+      "$ access request -for=1h -reason=outage -wait prod
+      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Approvers use: strongroom approvals approve <accessor>
+      Success! You are a member of prod for 1h."
+    `);
+    expect(await may()).toBe("read\n");
+  });
+});

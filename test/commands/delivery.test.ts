@@ -1,0 +1,167 @@
+import { chmodSync, existsSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { startHarness } from "@strongroom/cli/testing";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { Site } from "./site.ts";
+
+const PASSWORD = '{{ with secret "secret/db" }}{{ .Data.data.password }}{{ end }}';
+const LEASED = '{{ with secret "leased/creds/app" }}{{ len .Data.credential }}{{ end }}';
+
+async function open() {
+  const site = await Site.open();
+  await site.put("db", { password: "first" });
+  await site.write("sys/mounts/leased", { type: "lease-test" });
+  await site.write("leased/roles/app", { ttl: "1h" });
+  return site;
+}
+
+describe("render", () => {
+  it("writes a private file, and keeps the mode of an existing one unless -perms is given", async () => {
+    const site = await open();
+    const path = join(site.folder, "new/app.env");
+    const render = async (flags = "") => {
+      expect(await site.run({ line: `render ${flags}-out=${path} -`, input: PASSWORD })).toEqual({
+        code: 0,
+        out: "",
+        err: "",
+      });
+      return [readFileSync(path, "utf8"), statSync(path).mode & 0o777];
+    };
+    expect(await render()).toEqual(["first", 0o600]);
+    chmodSync(path, 0o644);
+    await site.put("db", { password: "second" });
+    expect([await render(), await render("-perms=640 ")]).toEqual([
+      ["second", 0o644],
+      ["second", 0o640],
+    ]);
+  });
+
+  it("revokes its credentials after a dry run or a failure, and writes nothing then", async () => {
+    const site = await open();
+    site.file("app.tpl", LEASED);
+    const failing = { line: "render -out=~/app.env -", input: `${LEASED}{{ secret "secret/none" }}` };
+    expect(await site.session("render -dry-run -out=~/app.env ~/app.tpl", failing)).toMatchInlineSnapshot(`
+      "$ render -dry-run -out=~/app.env ~/app.tpl
+      ! Would write ~/app.env.
+      16
+      $ render -out=~/app.env -
+      ! Cannot render: the template, line 1, column 75: secret: no secret exists at secret/none.
+      exit 1"
+    `);
+    expect([site.outside.asked.length, site.outside.live.size]).toEqual([2, 0]);
+    expect(existsSync(join(site.folder, "app.env"))).toBe(false);
+    expect(await site.run("render ~/app.tpl")).toEqual({ code: 0, out: "16", err: "" });
+    expect(site.outside.live.size).toBe(1);
+  });
+
+  it("explains bad flags, bad templates and refusals", async () => {
+    const site = await open();
+    const missingKey = PASSWORD.replace("password", "pin");
+    const shown = await site.session(
+      "render -out=~/a -perms=999 -",
+      "render -perms=0640 -",
+      "render ~/missing",
+      { line: "render -", input: "{{ end }}" },
+      {
+        line: "render -left-delimiter=< -right-delimiter=> -",
+        input: missingKey.replaceAll("{{", "<").replaceAll("}}", ">"),
+      },
+      { line: "render -error-on-missing-key -", input: missingKey },
+      { line: "render -", input: PASSWORD, token: await site.token("narrow", { "secret/data/other": "read" }) },
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ render -out=~/a -perms=999 -
+      ! Invalid -perms "999": give a mode such as 0640.
+      exit 1
+      $ render -perms=0640 -
+      ! -perms needs -out=FILE.
+      exit 1
+      $ render ~/missing
+      ! Cannot read the template: ENOENT: no such file or directory, open '~/missing'.
+      exit 1
+      $ render -
+      ! Cannot render: the template, line 1, column 1: an "end" has no "if", "range" or "with".
+      exit 1
+      $ render -left-delimiter=< -right-delimiter=> -
+      <no value>
+      $ render -error-on-missing-key -
+      ! Cannot render: the template, line 1, column 33: the map has no key "pin".
+      exit 1
+      $ render -
+      ! The request for secret/db failed: 1 error occurred:
+      ! 	* permission denied
+      exit 2"
+    `);
+  });
+});
+
+describe("run", () => {
+  it.each([
+    [
+      "-on-change=SIGKILL",
+      'Invalid -on-change "SIGKILL": use one of restart, SIGHUP, SIGUSR1, SIGUSR2, SIGINT, SIGQUIT, SIGTERM.',
+    ],
+    ["-on-change=HUP -stop-timeout=5s", "-stop-timeout needs -on-change=restart."],
+    ["-on-change=restart -stop-timeout=25h", "-stop-timeout can be at most 24h."],
+    [
+      "-on-change=restart -stop-timeout=0s",
+      'Invalid -stop-timeout "0s": give a duration of at least 1s, such as 30s or 24h.',
+    ],
+    ["-health-command=", "-health-command is empty."],
+    ["-splay=1s", "-group and -splay need -on-change."],
+    ["-cache-max-age=1h", "-cache-key-file and -cache-max-age need -cache=FILE."],
+    ["-cache=cache", "-cache needs a token or -cache-key-file."],
+    [
+      "-cache=cache -method=approle",
+      "-cache with -method needs -cache-key-file, because each login has another token.",
+    ],
+    ["-cache=cache -cache-key-file=/dev/null", "-cache-key-file must have at least 16 bytes."],
+    ["-login=role=web", "-login and -path need -method=TYPE."],
+    ["-path=web", "-login and -path need -method=TYPE."],
+    ["-method=approle -login=secret_id=", "-method=approle needs -login=secret_id=VALUE."],
+    ["-method=userpass -login=hunter2", "Invalid -login: give KEY=VALUE, where KEY is one of username, password."],
+  ])("refuses %s before it sends anything", async (flags, message) => {
+    const harness = await startHarness();
+    onTestFinished(() => harness.close());
+    const words = ["run", ...flags.split(" "), "secret/db", "--", "true"];
+    expect(await harness.run(words, { environment: { VAULT_TOKEN: "" } })).toEqual({
+      code: 1,
+      out: "",
+      err: `${message}\n`,
+    });
+    expect(harness.seen).toEqual([]);
+  });
+
+  it("starts no program without its secrets, names each line that fails, and revokes what it has got", async () => {
+    const site = await open();
+    await site.write("sys/mounts/old", { type: "kv" });
+    await site.write("old/db", { password: "first" });
+    await site.write("sys/auth/approle", { type: "approle" });
+    const references = [
+      "secret/db#pin",
+      "secret/db?version=2#password",
+      "old/db?version=1#password",
+      "secret/db#password",
+    ];
+    site.file("env", references.map((reference, n) => `V${n}=strongroom://${reference}\n`).join(""));
+    const shown = await site.session(
+      "run -env-file=~/env -- true",
+      "run -cache=~/cache leased/creds/app -- true",
+      "run -method=approle -login=role_id=web -login=secret_id=wrong secret/db -- true",
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ run -env-file=~/env -- true
+      ! ~/env, line 1: cannot resolve V0: secret/data/db has no key "pin".
+      ! ~/env, line 2: cannot resolve V1: No data found at secret/data/db in version 2
+      ! ~/env, line 3: cannot resolve V2: old/db has no versions. Only KV version 2 keeps them.
+      exit 2
+      $ run -cache=~/cache leased/creds/app -- true
+      ! leased/creds/app has a lease, which ends with the command, so -cache cannot keep it.
+      exit 1
+      $ run -method=approle -login=role_id=web -login=secret_id=wrong secret/db -- true
+      ! Cannot log in: invalid role or secret ID
+      exit 2"
+    `);
+    expect([site.outside.asked.length, site.outside.live.size]).toEqual([1, 0]);
+  });
+});

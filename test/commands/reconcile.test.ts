@@ -1,0 +1,435 @@
+/** A node starts with the rows of a backup and a hold, and is reconciled with the audit records of the old one. */
+import { mkdtempSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
+import { wrapOf } from "@strongroom/system/testing";
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+const MINUTE_MS = 60_000;
+const HOLD = "operator raft hold";
+
+type Change = (line: string) => string;
+const asWritten: Change = (line) => line;
+/** Release 0.3.0 records neither the status of a response nor what it has ended. */
+const ofOldRelease: Change = (line) =>
+  line.replace(/,"status":"\w+"(?:,"kv_version":\d+)?(?:,"ended":\{[^}]*\})?(?=,"seq")/, "");
+
+/** Makes a backup at 00:10, runs `later` at 00:20, and restores the backup at 00:30. */
+async function restored(old: Site, later: () => Promise<unknown>) {
+  old.time.jumpWall(10 * MINUTE_MS);
+  const [snapshotMs, restore] = [old.time.wallMs(), await old.backUp()];
+  old.time.jumpWall(10 * MINUTE_MS);
+  await later();
+  old.time.jumpWall(10 * MINUTE_MS);
+  const site = await restore();
+  const hold = encodeHold({ snapshotMs, restoredMs: site.time.wallMs() });
+  const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
+  await runTransaction(site.node.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
+  site.time.jumpWall(MINUTE_MS);
+  /** Writes the old node's records, with each line changed or dropped, and returns the folder. */
+  const records = (change = asWritten) => {
+    const folder = mkdtempSync(join(site.folder, "audit-"));
+    for (const [name, bytes] of old.node.auditDisk.files) {
+      const lines = bytes.toString().split(/(?<=\n)/);
+      writeFileSync(join(folder, name), lines.map(change).join(""));
+    }
+    return folder;
+  };
+  const reconcile = async (change = asWritten, flags = "", token = site.node.rootToken) =>
+    site.shown(await site.run({ line: `${HOLD} reconcile ${flags}${records(change)}`, token }));
+  const tasks = async () =>
+    (await site.read<{ tasks: Record<string, string>[] }>("sys/storage/raft/hold")).tasks.map(
+      ({ kind, path }) => `${kind} ${path}`,
+    );
+  return { site, records, reconcile, tasks };
+}
+
+const works = (request: Promise<unknown>) =>
+  request.then(
+    () => true,
+    () => false,
+  );
+
+describe("operator raft hold reconcile", () => {
+  it.each([
+    ["this release", asWritten],
+    ["release 0.3.0", ofOldRelease],
+  ])("ends tokens, secret IDs and leases again by the records of %s", async (_release, change) => {
+    const old = await Site.open();
+    const create = (body = {}, parent?: string) => old.logIn("auth/token/create", body, parent);
+    const parent = await create();
+    const tokens = {
+      revoked: await create(),
+      self: await create(),
+      byAccessor: await create(),
+      spent: await create({ num_uses: 1 }),
+      parent,
+      child: await create({}, parent.token),
+      kept: await create(),
+    };
+    const wrapped = wrapOf(
+      await old.node.call("update", "sys/wrapping/wrap", { body: { a: 1 }, wrapTtlSeconds: 7200 }),
+    );
+    await old.write("sys/auth/approle", { type: "approle" });
+    await old.write("auth/approle/role/web", { role_id: "web" });
+    const issue = (body = {}) => old.write("auth/approle/role/web/secret-id", body);
+    const ids = {
+      destroyed: await issue(),
+      named: await issue(),
+      once: await issue({ num_uses: 1 }),
+      kept: await issue(),
+    };
+    const logIn = (at: Site, id: Record<string, string>) =>
+      at.write("auth/approle/login", { role_id: "web", secret_id: id["secret_id"] });
+    const { site, reconcile } = await restored(old, async () => {
+      await old.write("auth/token/revoke", { token: tokens.revoked.token });
+      await old.write("auth/token/revoke-self", {}, tokens.self.token);
+      await old.write("auth/token/revoke-accessor", { accessor: tokens.byAccessor.accessor });
+      await old.read("sys/mounts", tokens.spent.token);
+      await old.write("auth/token/revoke-orphan", { token: parent.token });
+      expect(await works(old.write("auth/token/revoke", { token: tokens.kept.token }, "wrong"))).toBe(false);
+      await old.write("sys/wrapping/unwrap", { token: wrapped.token });
+      await old.write("auth/approle/role/web/secret-id/destroy", { secret_id: ids.destroyed["secret_id"] });
+      const { secret_id_accessor } = ids.named;
+      await old.write("auth/approle/role/web/secret-id-accessor/destroy", { secret_id_accessor });
+      for (const id of [ids.once, ids.kept]) await logIn(old, id);
+    });
+    const valid = async () => {
+      const names = [];
+      for (const [name, { accessor }] of Object.entries({ ...tokens, wrapped }))
+        if (await works(site.write("auth/token/lookup-accessor", { accessor }))) names.push(name);
+      return names;
+    };
+    const counts = ["  tokens without their children: 1", "  tokens and wrapped responses: 5", "  secret IDs: 3"];
+    const head = async (flags = "") => (await reconcile(change, flags)).split("\n\nStill to do")[0]?.split("\n");
+    const from = "The backup is from 2030-01-01T00:10:00.000Z.";
+    expect(await head("-plan ")).toEqual([from, "", "Will revoke again:", ...counts]);
+    expect(await valid()).toHaveLength(8);
+    expect(await head()).toEqual([from, "", "Revoked again:", ...counts]);
+    expect(await valid()).toEqual(["child", "kept"]);
+    expect(await Promise.all(Object.values(ids).map((id) => works(logIn(site, id))))).toEqual([
+      false,
+      false,
+      false,
+      true,
+    ]);
+    expect(await head()).toEqual([`${from} The records show nothing to revoke again.`]);
+  });
+
+  it("offboards again and revokes by prefix, but only once", async () => {
+    const old = await Site.open();
+    await old.put("bank", { password: "known-to-mia" });
+    await old.policy("staff", { "secret/*": "read" });
+    const [mia, ci] = [await old.person("mia", "staff"), await old.person("ci")];
+    await old.read("secret/data/bank", mia.token);
+    const { site, reconcile } = await restored(old, async () => {
+      await old.write("sys/offboard/mia");
+      await old.write("sys/leases/revoke-prefix/auth/userpass/login/ci");
+      await old.write("auth/token/revoke-batch", { entity_id: ci.id });
+      await old.person("new");
+      await old.write("sys/offboard/new");
+    });
+    const isValid = (token: string) => works(site.read("auth/token/lookup-self", token));
+    const later = (line: string) => (line.slice(9, 33) > "2030-01-01T00:10" ? line : "");
+    expect((await reconcile(later, "-plan ")).replace(/1 to \d+/, "1 to N")).toMatchInlineSnapshot(`
+      "The backup is from 2030-01-01T00:10:00.000Z.
+
+      Will revoke again:
+        offboarded clients: 1
+        prefixes of leases, and issuers: 1
+        batch tokens of entities: 1
+
+      Still to do:
+        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
+            This name finds no client here. If the client is older than the backup, offboard it by another name
+        access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
+            The change may have withdrawn access: make it again. Last by root
+        access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
+            The change may have withdrawn access: make it again. Last by root
+        password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
+            The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
+        no records: gap-1 (2030-01-01T00:10:00.000Z)
+            the files lack records 1 to N of the stream <stream>, before 2030-01-01T00:20:00.000Z. Find them, and reconcile again with all files
+        no records: <stream> (2030-01-01T00:20:00.000Z)
+            there are no records of <stream> from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
+    `);
+    expect([await isValid(mia.token), await isValid(ci.token)]).toEqual([true, true]);
+    expect(await reconcile()).toMatchInlineSnapshot(`
+      "The backup is from 2030-01-01T00:10:00.000Z.
+
+      Revoked again:
+        offboarded clients: 1
+        prefixes of leases, and issuers: 1
+        batch tokens of entities: 1
+
+      Still to do:
+        withdrawn: sys/offboard/new (2030-01-01T00:20:00.000Z)
+            This name finds no client here. If the client is older than the backup, offboard it by another name
+        access: auth/userpass/users/new (2030-01-01T00:20:00.000Z)
+            The change may have withdrawn access: make it again. Last by root
+        access: identity/entity/id/<id> (2030-01-01T00:20:00.000Z)
+            The change may have withdrawn access: make it again. Last by root
+        password: secret/data/bank (2030-01-01T00:20:00.000Z)
+            An offboarded client may know its value: replace it
+        no records: node-1 (2030-01-01T00:20:00.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
+    `);
+    expect([await isValid(mia.token), await isValid(ci.token)]).toEqual([false, false]);
+    await site.write(`identity/entity/id/${mia.id}`, { disabled: false });
+    const fresh = [await site.person("mia"), await site.person("ci")];
+    expect(await reconcile()).toContain("nothing to revoke again");
+    expect(await Promise.all(fresh.map(({ token }) => isValid(token)))).toEqual([true, true]);
+  });
+
+  it("revokes certificates again, also those that the backup lacks, and skips the lost versions of keys", async () => {
+    const old = await Site.open();
+    for (const type of ["pki", "transit"]) await old.write(`sys/mounts/${type}`, { type });
+    await old.write("pki/root/generate/internal", { common_name: "Root", key_type: "ec", ttl: "100h" });
+    await old.write("pki/roles/web", { allow_any_name: true, key_type: "ec", ttl: "9h" });
+    const issue = async () => (await old.write("pki/issue/web", { common_name: "example.com" }))["serial_number"] ?? "";
+    const serials = [await issue()];
+    for (const name of ["cards", "same", "reused"]) await old.write(`transit/keys/${name}`);
+    const encrypt = (at: Site, key: string) => at.write(`transit/encrypt/${key}`, { plaintext: "AAAA" });
+    const { site, reconcile } = await restored(old, async () => {
+      serials.push(await issue());
+      for (const serial_number of serials) await old.write("pki/revoke", { serial_number });
+      for (const key of ["cards", "reused"]) await old.write(`transit/keys/${key}/rotate`);
+      for (const key of ["same", "later"]) await encrypt(old, key);
+    });
+    await site.write("transit/keys/reused/rotate");
+    const revoked = async () => (await site.call<{ keys: string[] }>("list", "pki/certs/revoked/"))?.keys ?? [];
+    expect(await reconcile(ofOldRelease, "-plan ")).toMatchInlineSnapshot(`
+      "The backup is from 2030-01-01T00:10:00.000Z.
+
+      Will revoke again:
+        certificates: 1
+
+      Will publish CRLs with higher numbers:
+        pki/
+
+      Still to do:
+        revocation: pki/revoke (2030-01-01T00:20:00.000Z)
+            The certificate is not stored here: revoke it as a file
+        key: transit/keys/cards (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
+        key: transit/keys/reused (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key. These numbers were given again since: 2
+        key: transit/keys/later (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key
+        no records: node-1 (2030-01-01T00:20:00.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
+        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
+            Its certificates are valid, but not stored here: a revocation needs their files. Last by root
+        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root
+        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root"
+    `);
+    expect([await revoked(), await encrypt(site, "cards")]).toMatchObject([[], { key_version: 1 }]);
+    expect(await reconcile()).toMatchInlineSnapshot(`
+      "The backup is from 2030-01-01T00:10:00.000Z.
+
+      Revoked again:
+        certificates: 2
+
+      Published CRLs with higher numbers:
+        pki/
+
+      Still to do:
+        key: transit/keys/cards (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key
+        key: transit/keys/reused (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 2, are lost: encrypt or sign their data again, or restore a backup of the key. These numbers were given again since: 2
+        key: transit/keys/later (2030-01-01T00:20:00.000Z)
+            The versions after the backup, up to 1, are lost: encrypt or sign their data again, or restore a backup of the key
+        no records: node-1 (2030-01-01T00:20:00.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
+        credential: pki/issue/web (2030-01-01T00:20:00.000Z)
+            Its certificates are valid, but not stored here: a revocation needs their files. Last by root
+        write: transit/keys/cards/rotate (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root
+        write: transit/keys/reused/rotate (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root"
+    `);
+    expect(await revoked()).toEqual(serials.toSorted());
+    expect(await reconcile()).toContain("nothing to revoke again");
+    const keys = ["cards", "same", "later", "reused"];
+    const versions = await Promise.all(keys.map(async (key) => (await encrypt(site, key))["key_version"]));
+    expect(versions).toEqual([3, 1, 2, 3]);
+  });
+
+  it("does not end its own token", async () => {
+    const old = await Site.open();
+    const { token } = await old.logIn("auth/token/create");
+    const { site, reconcile, tasks } = await restored(old, () => old.write("auth/token/revoke", { token }));
+    expect(await reconcile(asWritten, "", token)).toMatchInlineSnapshot(`
+      "The backup is from 2030-01-01T00:10:00.000Z. The records show nothing to revoke again.
+
+      Still to do:
+        revocation: auth/token/revoke (2030-01-01T00:20:00.000Z)
+            It would end this command's token: reconcile again with another one
+        no records: node-1 (2030-01-01T00:20:00.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files
+      exit 2"
+    `);
+    await reconcile();
+    expect(await works(site.read("sys/mounts", token))).toBe(false);
+    expect(await tasks()).toEqual(["no records node-1"]);
+  });
+
+  it("names missing records, and settles that task once they are found", async () => {
+    const old = await Site.open();
+    const { site, reconcile, tasks } = await restored(old, async () => {
+      for (const name of ["a", "b", "c"]) await old.put(name, { n: 1 });
+    });
+    expect(await old.session(`${HOLD} reconcile`, `${HOLD} status`)).toMatchInlineSnapshot(`
+      "$ operator raft hold reconcile
+      ! This cluster is not on hold, and was not restored with one. Restore the backup with -hold.
+      exit 1
+      $ operator raft hold status
+      Key | Value
+      held | false"
+    `);
+    expect(await site.session(`${HOLD} reconcile ~/missing`, `${HOLD} reconcile`)).toMatchInlineSnapshot(`
+      "$ operator raft hold reconcile ~/missing
+      ! Cannot read the audit records: ENOENT: no such file or directory, stat '~/missing'.
+      exit 1
+      $ operator raft hold reconcile
+      The backup is from 2030-01-01T00:10:00.000Z. The records show nothing to revoke again.
+
+      Still to do:
+        no records: all nodes (2030-01-01T00:10:00.000Z)
+            there are no records from 2030-01-01T00:10:00.000Z to 2030-01-01T00:30:00.000Z. Find them, and reconcile again with all files
+      exit 2"
+    `);
+    expect(await reconcile((line) => (line.includes("secret/data/b") ? "" : line))).toMatch(/lack records.*exit 2$/s);
+    expect(await tasks()).toMatchInlineSnapshot(`
+      [
+        "no records gap-1",
+        "no records node-1",
+        "write secret/data/a",
+        "write secret/data/c",
+      ]
+    `);
+    expect(await reconcile()).not.toContain("exit");
+    expect(await tasks()).toMatchInlineSnapshot(`
+      [
+        "no records node-1",
+        "write secret/data/a",
+        "write secret/data/b",
+        "write secret/data/c",
+      ]
+    `);
+  });
+
+  it("takes a write without a recorded response for one that may have taken effect", async () => {
+    const old = await Site.open();
+    const { token } = await old.logIn("auth/token/create");
+    const { site, reconcile } = await restored(old, async () => {
+      await old.put("answered", { n: 1 });
+      await Promise.all([old.put("open", { n: 1 }), old.write("auth/token/revoke", { token })]);
+    });
+    const isLost = (line: string) => line.includes('"type":"response"') && /data\/open|token\/revoke/.test(line);
+    const shown = await reconcile((line) => (isLost(line) ? "" : line));
+    expect(shown.match(/^ {2}write: .*\n.*/gm)).toMatchInlineSnapshot(`
+      [
+        "  write: secret/data/answered (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root",
+        "  write: secret/data/open (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root (its outcome is unknown)",
+      ]
+    `);
+    expect(await works(site.read("sys/mounts", token))).toBe(false);
+  });
+});
+
+describe("the tasks of a hold", () => {
+  it("begin with withdrawn access, end when they are done, and hold back a release at a terminal", async () => {
+    const old = await Site.open();
+    for (const name of ["old", "older"]) await old.policy(name, { "secret/*": "read" });
+    await old.put("before", { n: 1 });
+    const { site, reconcile, tasks } = await restored(old, async () => {
+      await old.put("app/a", { n: 1 });
+      await old.policy("brief", { a: "read" });
+      await old.write("sys/mounts/brief", { type: "kv" });
+      old.time.jumpWall(1000);
+      await old.call("delete", "sys/mounts/brief");
+      for (const name of ["brief", "old", "older"]) await old.call("delete", `sys/policies/acl/${name}`);
+    });
+    await reconcile();
+    await site.call("delete", "sys/policies/acl/older");
+    await reconcile();
+    const shown = await site.session(
+      `${HOLD} status`,
+      `${HOLD} done secret/data`,
+      `${HOLD} done secret/data/ node-1`,
+      { line: `${HOLD} release`, answer: "y" },
+      `${HOLD} status -field=held`,
+      {
+        line: `${HOLD} release`,
+        token: await site.token("blind", { "sys/storage/raft/hold": "delete sudo" }),
+        answer: "",
+      },
+      { line: `${HOLD} release -yes`, answer: "" },
+      `${HOLD} status -field=held`,
+      `${HOLD} done sys/policies/acl/old`,
+      { line: `${HOLD} release`, answer: "" },
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ operator raft hold status
+      Key | Value
+      access_reconciled | false
+      held | true
+      job_count | 0
+      lease_count | 0
+      reconcile_time | 2030-01-01T00:31:01Z
+      restore_time | 2030-01-01T00:30:01Z
+      snapshot_time | 2030-01-01T00:10:00Z
+      task_count | 3
+
+      Still to do:
+        withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
+            It is back: delete it again. Last by root
+        no records: node-1 (2030-01-01T00:20:01.000Z)
+            there are no records of node-1 from 2030-01-01T00:20:01.000Z to 2030-01-01T00:30:01.000Z. If it served requests later, find those records, and reconcile again with all files
+        write: secret/data/app/a (2030-01-01T00:20:00.000Z)
+            The write is lost: make it again. Last by root
+      $ operator raft hold done secret/data
+      ! No task has the path secret/data. "operator raft hold status" lists them.
+      exit 1
+      $ operator raft hold done secret/data/ node-1
+      Success! Tasks left: 1.
+      $ operator raft hold release
+      !
+      ! Still to do:
+      !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
+      !       It is back: delete it again. Last by root
+      !
+      ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
+      ! Release the hold? Type "yes": The cluster is still on hold.
+      exit 1
+      $ operator raft hold status -field=held
+      true
+      $ operator raft hold release
+      ! Warning: this token may not read the hold, so it is unknown whether access is reconciled.
+      ! Release the hold? Type "yes": The cluster is still on hold.
+      exit 1
+      $ operator raft hold release -yes
+      !
+      ! Still to do:
+      !   withdrawn: sys/policies/acl/old (2030-01-01T00:20:01.000Z)
+      !       It is back: delete it again. Last by root
+      !
+      ! Warning: access that was withdrawn after the backup may work again. "operator raft hold reconcile" and "operator raft hold done" also work after the release.
+      Success! The cluster holds no work.
+      $ operator raft hold status -field=held
+      false
+      $ operator raft hold done sys/policies/acl/old
+      Success! Tasks left: 0.
+      $ operator raft hold release
+      Success! The cluster holds no work."
+    `);
+    expect(await tasks()).toEqual([]);
+  });
+});

@@ -1,0 +1,172 @@
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+const NAMES = ["changed", "deleted", "equal", "gone", "sub/lost"];
+
+/** Loads a snapshot of `secret/app/`, in which `gone` is deleted, and then damages that folder. */
+async function damaged() {
+  const site = await Site.open();
+  await site.write("sys/mounts/old", { type: "kv" });
+  await site.write("old/db", { value: "saved" });
+  for (const name of NAMES) await site.put(`app/${name}`, { value: "saved" });
+  await site.call("delete", "secret/data/app/gone");
+  const url = `${site.address}/v1/sys/storage/raft/snapshot-load`;
+  const loaded = await fetch(url, { method: "POST", headers: { "X-Vault-Token": site.node.rootToken }, body: "rows" });
+  const { snapshot_id: id } = ((await loaded.json()) as { data: { snapshot_id: string } }).data;
+  await site.put("app/changed", { value: "newer" });
+  await site.call("delete", "secret/data/app/deleted");
+  await site.call("delete", "secret/metadata/app/sub/lost");
+  await site.call("delete", "old/db");
+  const values = async (folder = "app") => {
+    const secrets = await Promise.all(NAMES.map((name) => site.get(`${folder}/${name}`)));
+    return secrets.map((data) => (data as { value: string } | null)?.value ?? "-").join(" ");
+  };
+  return { site, id, recover: `recover -snapshot-id=${id}`, values };
+}
+
+describe("recover", () => {
+  it("plans a folder, brings back what is missing, and then replaces newer values", async () => {
+    const { site, recover, values } = await damaged();
+    expect(
+      await site.session(`${recover} -plan secret/app/`, `${recover} -plan -missing-only secret/app/changed`),
+    ).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> -plan secret/app/
+      Would replace a newer value: secret/app/changed
+      Would recover: secret/app/deleted
+      Skipped, deleted in the snapshot too: secret/app/gone
+      Would recover: secret/app/sub/lost
+      Equal to the snapshot, and not written: 1
+      $ recover -snapshot-id=<id> -plan -missing-only secret/app/changed
+      Kept a newer value: secret/app/changed"
+    `);
+    expect(await values()).toBe("newer - saved - -");
+    expect(await site.session(`${recover} -missing-only secret/metadata/app/`)).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> -missing-only secret/metadata/app/
+      Kept a newer value: secret/app/changed
+      Success! Recovered: secret/app/deleted
+      Skipped, deleted in the snapshot too: secret/app/gone
+      Success! Recovered: secret/app/sub/lost
+      Equal to the snapshot, and not written: 1"
+    `);
+    expect(await values()).toBe("newer saved saved - saved");
+    expect(await site.json({ line: `${recover} -yes -format=json secret/data/app/`, answer: "no" })).toEqual({
+      recovered: ["secret/app/changed"],
+      replaced: ["secret/app/changed"],
+      equal: ["secret/app/deleted", "secret/app/equal", "secret/app/sub/lost"],
+      kept: [],
+      skipped: ["secret/app/gone"],
+      denied: [],
+    });
+    expect(await values()).toBe("saved saved saved - saved");
+    expect(await site.read("secret/metadata/app/equal")).toMatchObject({ current_version: 1 });
+  });
+
+  it("asks at a terminal before it replaces a newer value, and only then", async () => {
+    const { site, recover, values } = await damaged();
+    expect(await site.session({ line: `${recover} secret/app/`, answer: "y" })).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> secret/app/
+      ! Would replace a newer value: secret/app/changed
+      ! Would recover: secret/app/deleted
+      ! Skipped, deleted in the snapshot too: secret/app/gone
+      ! Would recover: secret/app/sub/lost
+      ! Equal to the snapshot, and not written: 1
+      ! Replace 1 newer value? Type "yes": Nothing was changed. -missing-only keeps the newer values.
+      exit 1"
+    `);
+    expect(await values()).toBe("newer - saved - -");
+    expect(await site.session({ line: `${recover} secret/app/sub/`, answer: "" })).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> secret/app/sub/
+      Success! Recovered: secret/app/sub/lost"
+    `);
+    await site.put("app/sub/lost", { value: "newer" });
+    const { code, err } = await site.run({ line: `${recover} secret/app/`, answer: " yes " });
+    expect([code, err.split("\n").at(-1)]).toEqual([0, 'Replace 2 newer values? Type "yes": ']);
+    expect(await values()).toBe("saved saved saved - saved");
+  });
+
+  it("recovers one secret, also without versions, and a folder under another name", async () => {
+    const { site, recover, values } = await damaged();
+    const shown = await site.session(
+      `${recover} secret/data/app/changed`,
+      `${recover} -mount=secret app/deleted`,
+      `${recover} old/db`,
+      `${recover} -from=secret/app/ secret/then/`,
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> secret/data/app/changed
+      Success! Recovered: secret/app/changed
+      $ recover -snapshot-id=<id> -mount=secret app/deleted
+      Success! Recovered: secret/app/deleted
+      $ recover -snapshot-id=<id> old/db
+      Success! Recovered: old/db
+      $ recover -snapshot-id=<id> -from=secret/app/ secret/then/
+      Success! Recovered: secret/then/changed
+      Success! Recovered: secret/then/deleted
+      Success! Recovered: secret/then/equal
+      Skipped, deleted in the snapshot too: secret/then/gone
+      Success! Recovered: secret/then/sub/lost"
+    `);
+    expect([await values(), await values("then")]).toEqual(["saved saved saved - -", "saved saved saved - saved"]);
+    expect(await site.read("old/db")).toEqual({ value: "saved" });
+  });
+
+  it("names what the token may not recover or list, and recovers the rest", async () => {
+    const { site, recover, values } = await damaged();
+    const token = await site.token("helper", { "secret/metadata/app/": "list", "secret/data/app/deleted": "recover" });
+    expect(await site.session({ line: `${recover} secret/app/`, token })).toMatchInlineSnapshot(`
+      "$ recover -snapshot-id=<id> secret/app/
+      Permission denied: secret/app/sub/ (a folder also needs list)
+      Permission denied: secret/app/changed
+      Success! Recovered: secret/app/deleted
+      Permission denied: secret/app/equal
+      Permission denied: secret/app/gone
+      exit 2"
+    `);
+    const single = await site.run({ line: `${recover} secret/app/changed`, token });
+    expect(single).toEqual({ code: 2, out: "", err: expect.stringContaining("Code: 403") });
+    expect(await values()).toBe("newer saved saved - -");
+  });
+
+  it("refuses a missing snapshot, secret or folder", async () => {
+    const { site, id, recover } = await damaged();
+    const shown = await site.session(
+      "recover secret/app/",
+      `${recover} -from=secret/app/ secret/one`,
+      `${recover} secret/app`,
+      `${recover} secret/none/`,
+      "operator raft snapshot load",
+      "operator raft snapshot load -auto-snapshot-name=daily backup.snap",
+      "operator raft snapshot load -url=backup.snap backup.snap",
+      `operator raft snapshot unload ${id}`,
+      `${recover} secret/app/changed`,
+    );
+    expect(shown).toMatchInlineSnapshot(`
+      "$ recover secret/app/
+      ! Name the snapshot with -snapshot-id. See: strongroom list sys/storage/raft/snapshot-load
+      exit 1
+      $ recover -snapshot-id=<id> -from=secret/app/ secret/one
+      ! A folder can only be recovered as a folder.
+      exit 1
+      $ recover -snapshot-id=<id> secret/app
+      ! The snapshot holds no secret at secret/app. To recover a folder, end the path with a slash.
+      exit 2
+      $ recover -snapshot-id=<id> secret/none/
+      ! The snapshot holds no secret at secret/none/.
+      exit 2
+      $ operator raft snapshot load
+      ! Give either a file, or a schedule with -auto-snapshot-name.
+      exit 1
+      $ operator raft snapshot load -auto-snapshot-name=daily backup.snap
+      ! Give either a file, or a schedule with -auto-snapshot-name.
+      exit 1
+      $ operator raft snapshot load -url=backup.snap backup.snap
+      ! Give either a file, or a schedule with -auto-snapshot-name.
+      exit 1
+      $ operator raft snapshot unload <id>
+      Success! Unloaded the snapshot (if it was loaded): <id>
+      $ recover -snapshot-id=<id> secret/app/changed
+      ! PUT secret/data/app/changed: 400 * no snapshot with this id is loaded: see sys/storage/raft/snapshot-load
+      exit 2"
+    `);
+  });
+});

@@ -1,0 +1,324 @@
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+async function open() {
+  const site = await Site.open(Date.now());
+  for (const name of ["shop/db", "shop/prod/db"]) await site.put(name, { password: "first" });
+  const [ann, bob] = [await site.person("ann"), await site.person("bob")];
+  const may = async (token: string, path = "secret/data/shop/db") =>
+    (await site.run(`token capabilities ${token} ${path}`)).out.trim();
+  return { site, ann, bob, may };
+}
+
+describe("kv share", () => {
+  it("plans a share, makes it, and lists who has access", async () => {
+    const { site, ann, bob, may } = await open();
+    await site.write("identity/group/name/support", { member_entity_ids: [bob.id] });
+    await site.token("backup", { "secret/data/*": "read" });
+    expect(await site.session("kv share -plan secret/shop ann editor")).toMatchInlineSnapshot(`
+      "$ kv share -plan secret/shop ann editor
+      Write the policy share/ann-editor-<id>
+      Write the group share/ann-editor-<id> with ann as its member
+      This is the plan. Nothing was changed."
+    `);
+    expect(await may(ann.token)).toBe("deny");
+    const shown = await site.session(
+      "kv share secret/shop ann editor",
+      "kv share -for=8h -mount=secret shop support viewer",
+      "kv share secret/shop",
+    );
+    expect(shown.replace(/\d{4}-\d\d-\d\dT[\d:]{8}Z/g, "<time>")).toMatchInlineSnapshot(`
+      "$ kv share secret/shop ann editor
+      Write the policy share/ann-editor-<id>
+      Write the group share/ann-editor-<id> with ann as its member
+      Success! Shared secret/shop/ with ann as editor.
+      $ kv share -for=8h -mount=secret shop support viewer
+      Write the policy share/support-viewer-<id>
+      Write the group share/support-viewer-<id> with the group support as its member
+      Success! Shared secret/shop/ with the group support as viewer for 8h.
+      $ kv share secret/shop
+      Name | Kind | Access | Through | Until
+      ann | person | editor | share of secret/shop/
+      support | group | viewer | share of secret/shop/ | <time>
+      root | token | read, write | policy root
+      token-backup | token | read | policy backup"
+    `);
+    expect([await may(ann.token), await may(bob.token)]).toEqual(["create, delete, patch, read, update", "read"]);
+    site.time.jumpWall(9 * 3_600_000);
+    expect(await may(bob.token)).toBe("deny");
+  });
+
+  it("gives an application a credential, and the line that starts it", async () => {
+    const { site, may } = await open();
+    expect(
+      await site.session(
+        "kv share -app=token -plan secret/shop web viewer",
+        "kv share -app=token -for=1h secret/shop web viewer",
+      ),
+    ).toMatchInlineSnapshot(`
+      "$ kv share -app=token -plan secret/shop web viewer
+      Write the policy share/web-viewer-<id>
+      Create the token token-web
+      This is the plan. Nothing was changed.
+      $ kv share -app=token -for=1h secret/shop web viewer
+      ! WARNING! The line does not name every secret below the folder. Add those that the program needs.
+      Write the policy share/web-viewer-<id>
+      Create the token token-web
+      Success! Shared secret/shop/ with the application web as viewer for 1h.
+
+      This line starts a program with the secrets. It contains the credential, and is shown only once:
+
+        VAULT_ADDR=<address> VAULT_TOKEN=<token> strongroom run secret/shop/db -- PROGRAM"
+    `);
+    const { out: token } = await site.run("kv share -app=token -field=token secret/shop/prod job editor");
+    expect([await may(token), await may(token, "secret/data/shop/prod/db")]).toEqual([
+      "deny",
+      "create, delete, patch, read, update",
+    ]);
+  });
+
+  it("shares a folder of a namespace in that namespace", async () => {
+    const { site } = await open();
+    await site.write("sys/namespaces/team");
+    await site.write("team/sys/mounts/kv", { type: "kv" });
+    const { out } = await site.run("kv share -app=token -field=command team/kv/shop web viewer");
+    expect(site.shown({ code: 0, out, err: "" })).toMatchInlineSnapshot(
+      `"VAULT_ADDR=<address> VAULT_NAMESPACE=team VAULT_TOKEN=<token> strongroom run kv/shop/SECRET -- PROGRAM"`,
+    );
+    expect((await site.run("policy list")).out).toBe("default\nroot\n");
+    expect((await site.run("policy list -namespace=team")).out).toMatch(/^share\//m);
+  });
+
+  it("refuses incomplete wishes, unknown names, and flags for a single request", async () => {
+    const { site } = await open();
+    const lines = [
+      "secret/shop ann",
+      "secret/shop ann owner",
+      "-for=1h secret/shop",
+      "-subject=a/b secret/shop ann viewer",
+      "-path=k8s secret/shop ann viewer",
+      "-app=ssh secret/shop web viewer",
+      "-for=9000h secret/shop ann viewer",
+      "-wrap-ttl=1m secret/shop ann viewer",
+      "secret/shop nobody viewer",
+    ];
+    expect(await site.session(...lines.map((line) => `kv share ${line}`))).toMatchInlineSnapshot(`
+      "$ kv share secret/shop ann
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      exit 1
+      $ kv share secret/shop ann owner
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      exit 1
+      $ kv share -for=1h secret/shop
+      ! Give a name and a role: strongroom kv share FOLDER NAME viewer|editor
+      exit 1
+      $ kv share -subject=a/b secret/shop ann viewer
+      ! -subject and -path need -app=METHOD.
+      exit 1
+      $ kv share -path=k8s secret/shop ann viewer
+      ! -subject and -path need -app=METHOD.
+      exit 1
+      $ kv share -app=ssh secret/shop web viewer
+      ! Invalid -app "ssh": use one of token, approle, kubernetes, github, gitlab.
+      exit 1
+      $ kv share -for=9000h secret/shop ann viewer
+      ! Invalid value "9000h" for flag -for: use a duration from 1s to 8784h0m0s, such as 90s.
+      exit 1
+      $ kv share -wrap-ttl=1m secret/shop ann viewer
+      ! This command sends several requests, so they cannot be wrapped, printed or held for approval. -plan shows its steps.
+      exit 1
+      $ kv share secret/shop nobody viewer
+      ! No person or group of this namespace is named "nobody". Invite the person first, or give a login with its auth method, such as userpass-mia.
+      exit 1"
+    `);
+  });
+});
+
+describe("kv unshare", () => {
+  it("takes a share back, names what was read, and marks it as due on request", async () => {
+    const { site, ann, may } = await open();
+    await site.run("kv share secret/shop ann viewer");
+    for (const name of ["shop/prod/db", "shop/db"]) await site.read(`secret/data/${name}`, ann.token);
+    site.time.jumpWall(1000);
+    expect(await site.session({ line: "kv unshare -plan secret/shop ann", answer: "y" })).toMatchInlineSnapshot(`
+      "$ kv unshare -plan secret/shop ann
+      Delete the group share/ann-viewer-<id>
+      Delete the policy share/ann-viewer-<id>
+      This is the plan. Nothing was changed.
+      Read by ann:
+        secret/data/shop/db
+        secret/data/shop/prod/db"
+    `);
+    expect(await may(ann.token)).toBe("read");
+    const declined = { line: "kv unshare secret/shop ann", answer: "no" };
+    expect(await site.session("kv unshare secret/shop ann", declined)).toMatchInlineSnapshot(`
+      "$ kv unshare secret/shop ann
+      Delete the group share/ann-viewer-<id>
+      Delete the policy share/ann-viewer-<id>
+      Success! Took back the share of secret/shop/ with ann.
+      No other way to the folder remains.
+      Read by ann:
+        secret/data/shop/db
+        secret/data/shop/prod/db
+      To mark them as due, repeat the command with -mark-due.
+      $ kv unshare secret/shop ann
+      ! WARNING! secret/shop/ itself was not shared with ann.
+      ! Mark them as due, so that they get new values? [y/N]
+      Nothing was changed.
+      No other way to the folder remains.
+      Read by ann:
+        secret/data/shop/db
+        secret/data/shop/prod/db"
+    `);
+    expect(await may(ann.token)).toBe("deny");
+    const due = async () => (await site.run("expiring")).out.match(/secret\/\S+/g) ?? [];
+    expect(await due()).toEqual([]);
+    await site.put("shop/db", { password: "second" });
+    expect(await site.session({ ...declined, answer: "Y" })).toMatchInlineSnapshot(`
+      "$ kv unshare secret/shop ann
+      ! WARNING! secret/shop/ itself was not shared with ann.
+      ! Mark them as due, so that they get new values? [y/N]
+      Nothing was changed.
+      No other way to the folder remains.
+      Read by ann:
+        secret/data/shop/db
+        secret/data/shop/prod/db
+      1 secret needs new values: see \`strongroom expiring\`."
+    `);
+    expect(await due()).toEqual([expect.stringContaining("shop/prod/db")]);
+    await site.put("shop/prod/db", { password: "second" });
+    expect((await site.run("kv unshare -mark-due secret/shop ann")).out.split("\n").at(-2)).toBe(
+      "None of them still has a value that was read.",
+    );
+  });
+
+  it("says that another way remains, and ends the credential of an application", async () => {
+    const { site } = await open();
+    await site.policy("wide", { "secret/data/*": "read" });
+    await site.person("cy", "wide");
+    await site.run("kv share -copy-rights secret/shop cy viewer");
+    const { out: token } = await site.run("kv share -app=token -field=token secret/shop web viewer");
+    await site.read("secret/data/shop/db", token);
+    site.time.jumpWall(1000);
+    expect(await site.session("kv unshare secret/shop cy", "kv unshare secret/shop web")).toMatchInlineSnapshot(`
+      "$ kv unshare secret/shop cy
+      Delete the group share/cy-viewer-<id>
+      Delete the policy share/cy-viewer-<id>
+      Success! Took back the share of secret/shop/ with cy.
+      Another way remains:
+        the token userpass-cy can still read through the policy wide
+        the role auth/userpass/users/cy can still read through the policy wide
+      The audit trail has no read by cy here.
+      exit 3
+      $ kv unshare secret/shop web
+      Revoke the tokens with the policy share/web-viewer-<id>
+      Delete the policy share/web-viewer-<id>
+      Success! Took back the share of secret/shop/ with the application web.
+      No other way to the folder remains.
+      Read by the application web:
+        secret/data/shop/db
+      To mark them as due, repeat the command with -mark-due and the name application:web."
+    `);
+    expect((await site.run({ line: "token lookup", token })).code).toBe(2);
+    expect(await site.json({ line: "kv unshare -format=json secret/shop application:web", answer: "y" })).toEqual({
+      data: expect.objectContaining({ steps: [], read: ["secret/data/shop/db"] }),
+    });
+  });
+});
+
+describe("kv protect", () => {
+  it("holds the changes of editors, names who can still write, and is lifted again", async () => {
+    const { site, ann } = await open();
+    await site.run("kv share secret/shop ann editor");
+    await site.token("deploy", { "secret/data/*": "update" });
+    const put = async () => (await site.run({ line: "kv put secret/shop/prod/db a=b", token: ann.token })).code;
+    expect(await site.session("kv protect -plan secret/shop/prod bob")).toMatchInlineSnapshot(`
+      "$ kv protect -plan secret/shop/prod bob
+      Write the policy share/bob-approver-<id>
+      Write the policy share/ann-editor-<id>
+      Write the group share/bob-approver-<id> with bob as its member
+      This is the plan. Nothing was changed."
+    `);
+    expect(await put()).toBe(0);
+    expect(await site.session("kv protect secret/shop/prod bob")).toMatchInlineSnapshot(`
+      "$ kv protect secret/shop/prod bob
+      Write the policy share/bob-approver-<id>
+      Write the policy share/ann-editor-<id>
+      Write the group share/bob-approver-<id> with bob as its member
+      Success! secret/shop/prod/ requires approval for changes.
+      Changes in secret/shop/prod/ need the approval of bob.
+      These can still write without it:
+        token root, through policy root
+        token token-deploy, through policy deploy"
+    `);
+    expect(await put()).toBe(2);
+    expect(await site.session("kv unprotect secret/shop/prod")).toMatchInlineSnapshot(`
+      "$ kv unprotect secret/shop/prod
+      Delete the group share/bob-approver-<id>
+      Delete the policy share/bob-approver-<id>
+      Write the policy share/ann-editor-<id>
+      Success! secret/shop/prod/ itself does not require approval for changes."
+    `);
+    expect(await put()).toBe(0);
+  });
+});
+
+describe("the shares of a folder", () => {
+  it("go along with kv move and secrets move", async () => {
+    const { site, ann, may } = await open();
+    await site.run("kv share secret/shop ann viewer");
+    expect(await site.session("kv move secret/shop/ secret/store/", "secrets move secret/ kv/")).toMatchInlineSnapshot(`
+      "$ kv move secret/shop/ secret/store/
+      Success! 2 secrets were moved.
+      Moved the share with ann as viewer of secret/shop/.
+      $ secrets move secret/ kv/
+      Success! Moved secret/ to kv/"
+    `);
+    expect([await may(ann.token), await may(ann.token, "kv/data/store/db")]).toEqual(["deny", "read"]);
+  });
+
+  it("stay behind or follow later, as -shares says", async () => {
+    const { site, ann, may } = await open();
+    await site.run("kv share secret/shop ann viewer");
+    const move = (choice: string) => `kv move -shares=${choice} secret/shop/ secret/store/`;
+    expect(await site.session(move("all"), move("leave"))).toMatchInlineSnapshot(`
+      "$ kv move -shares=all secret/shop/ secret/store/
+      ! Invalid -shares "all": use one of take, leave, only.
+      exit 1
+      $ kv move -shares=leave secret/shop/ secret/store/
+      ! WARNING! The share with ann as viewer of secret/shop/ stays behind.
+      Success! 2 secrets were moved."
+    `);
+    expect(await may(ann.token, "secret/data/store/db")).toBe("deny");
+    expect(await site.session(move("only"), move("only"))).toMatchInlineSnapshot(`
+      "$ kv move -shares=only secret/shop/ secret/store/
+      ! WARNING! secret/store/ has other secrets, which the shares of secret/shop/ would open too.
+      Moved the share with ann as viewer of secret/shop/.
+      $ kv move -shares=only secret/shop/ secret/store/
+      ! WARNING! The share of secret/store/ gives ann access to secret/store/.
+      There is no share to move."
+    `);
+    expect(await may(ann.token, "secret/data/store/db")).toBe("read");
+  });
+
+  it("do not shed a gate or a deny by a move", async () => {
+    const { site, ann } = await open();
+    await site.run("kv share secret/shop ann editor");
+    await site.run("kv protect secret/shop/prod bob");
+    await site.policy("closed", { "secret/data/shop/db": "deny" });
+    await site.write(`identity/entity/id/${ann.id}`, { policies: ["closed"] });
+    expect(
+      await site.session("kv move secret/shop/prod/db secret/shop/free", "secrets move secret/ kv/"),
+    ).toMatchInlineSnapshot(`
+      "$ kv move secret/shop/prod/db secret/shop/free
+      ! Changes in secret/shop/prod/ need approval, and those of secret/shop/free would not.
+      ! Nothing was moved. To move anyway, give -shares=take or -shares=leave.
+      exit 1
+      $ secrets move secret/ kv/
+      ! The rule "secret/data/shop/db" of the policy closed restricts ann in secret/shop/, and has no counterpart for kv/data/shop/.
+      ! Nothing was changed. Add rules for the new paths, or take these shares back, and repeat the command.
+      exit 1"
+    `);
+    expect(await site.get("shop/prod/db")).toEqual({ password: "first" });
+  });
+});
