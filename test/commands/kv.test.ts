@@ -194,6 +194,18 @@ describe("a secret whose current version is deleted", () => {
     `);
   });
 
+  it("is named by leaks scan -match if the token may not read it", async () => {
+    const site = await open();
+    const token = await site.token("narrow", { "secret/metadata/*": "list", "secret/data/app/destroyed": "read" });
+    site.file("notes", "Zq7-first-deleted-9xK");
+    expect(await site.session({ line: "leaks scan -match=secret/app ~/notes", token })).toMatchInlineSnapshot(`
+      "$ leaks scan -match=secret/app ~/notes
+      ! Matching 1 value of 1 secret.
+      ! Skipped: -match: the token may not read 3 secrets or folders, such as secret/app/deleted
+      0 findings in 1 file (0.0 MiB); 1 skipped: the result covers only the rest."
+    `);
+  });
+
   it("gives no value to a program, a template or a comparison", async () => {
     const site = await open();
     site.file("env", "A=strongroom://secret/app/live#password\nB=strongroom://secret/app/deleted#password\n");
