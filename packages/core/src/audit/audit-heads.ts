@@ -18,6 +18,11 @@ export async function readAuditHeads(tx: Transaction, barrier: Barrier): Promise
   return (await rows.list(PREFIX)).flatMap((stream) => ROW.read(rows, PREFIX + stream) ?? []);
 }
 
+/** Returns the `member` of the streams that a node of this cluster writes. */
+export function memberOf(barrier: Barrier, nodeId: number): string {
+  return `${toUuid(barrier.clusterId)}/${nodeId}`;
+}
+
 /** Commits what one node reports about its streams. */
 export class AuditHeadWriter {
   readonly #store: ReplicatedStore;
@@ -62,7 +67,7 @@ export class AuditHeadWriter {
   #write(tx: Transaction, updates: readonly HeadUpdate[]): boolean {
     const rows = this.#barrier.view(tx, SYSTEM_SCOPE);
     const time = new Date(Math.floor(this.#store.logTimeMs())).toISOString();
-    const origin = { node: this.#node.name, member: `${toUuid(this.#barrier.clusterId)}/${this.#node.id}` };
+    const origin = { node: this.#node.name, member: memberOf(this.#barrier, this.#node.id) };
     let added = false;
     for (const [stream, ofStream] of Map.groupBy(updates, (update) => update.stream)) {
       const known = ROW.read(rows, PREFIX + stream);

@@ -1,3 +1,3 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { readAuditHeads } from "./audit-heads.ts";
+export { memberOf, readAuditHeads } from "./audit-heads.ts";

@@ -1,6 +1,7 @@
 /** The names that a search prints and accepts, for the tokens of this release and for those of the previous one. */
 import { type FoundRequest, NO_NAMES, type SearchGap, type SearchQuery } from "@strongroom/audit";
 import { approleFactory, userpassFactory } from "@strongroom/auth";
+import { AuditHeadWriter } from "@strongroom/core";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { liveTokens } from "@strongroom/core/token";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -148,6 +149,29 @@ describe("sys/audit-search", () => {
     expect(await search({ path: "hidden/199" })).toMatchObject({ complete: false, gaps: [{ kind: "counted" }] });
     expect(await search({ path: "hidden/199", client: "web" })).toMatchObject({ complete: true });
     expect(await search({ errors: "true" }, "other")).toMatchObject({ requests: [], complete: true });
+  });
+
+  it("names a node that has left the cluster, for the periods in which it wrote records", async () => {
+    const { node, search } = await world();
+    const report = (id: number, name: string) =>
+      new AuditHeadWriter({ id, name }, node).commit(
+        [{ stream: `stream-${id}`, head: { seq: 1, hash: "00" } }],
+        new AbortController().signal,
+      );
+    await report(1, "node-1");
+    expect(await search({ path: DB })).toMatchObject({ complete: true, gaps: [] });
+
+    // The node that has replaced it has the same name.
+    await report(2, "node-1");
+    const untilMs = Math.floor(node.store.logTimeMs()) + 15_000;
+    const gap = { node: "node-1", kind: "departed", message: expect.stringContaining(new Date(untilMs).toISOString()) };
+    const since = (ms: number) => search({ path: DB, since: new Date(ms).toISOString() });
+    expect(await search({ path: DB })).toMatchObject({ complete: false, gaps: [gap] });
+    expect(await since(untilMs - 1)).toMatchObject({ complete: false, gaps: [gap] });
+    expect(await since(untilMs)).toMatchObject({ complete: true, gaps: [] });
+    expect(bodyOf(await node.call("read", "sys/offboard/userpass-mia"))).toMatchObject({
+      verdict: { reasons: expect.arrayContaining([expect.stringContaining("have left the cluster")]) },
+    });
   });
 
   it("lists what a member of the previous release finds, and says that it cannot follow a client", async () => {

@@ -91,7 +91,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     description:
       "It needs no rule of its own, but read and sudo on sys/audit-tail. In a namespace it finds only the requests to that " +
       'namespace and those below it. The read of a follower is listed under its source, with "via". "verdict" answers whether the ' +
-      'list is complete, and "gaps" names the members that did not answer and the periods that have expired.',
+      'list is complete, and "gaps" names the members that did not answer or have left, and the periods that have expired.',
   });
 }
 

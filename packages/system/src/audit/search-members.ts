@@ -3,6 +3,7 @@ import { EVERY_REQUEST, type FoundRequest, type SearchGap, type SearchPage, type
 import { type Namespace, outermost } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Client } from "../clients/client.ts";
+import { departedMembers } from "./departed-members.ts";
 import { visibleNamespaces } from "./visible-namespaces.ts";
 
 const UNNAMED = { token: "", parent: "", role: "", created: "" };
@@ -18,13 +19,14 @@ export function tenantOf(
   return ids && { path: namespace.path, ids, outermostId: outermost(namespace).id };
 }
 
-/** Returns a page of each member. */
+/** Returns a page of each member, and one with the gaps that former members leave. */
 export async function searchMembers(
   { dependencies }: Pick<CoreServices, "dependencies">,
   query: SearchQuery,
 ): Promise<SearchPage[]> {
   const members = await dependencies.auditMembers();
-  return await Promise.all(
+  const departed = { requests: [], more: false, gaps: await departedMembers(dependencies, members, query.since) };
+  const pages = await Promise.all(
     members.map(async (member) => {
       let page = await member.search(query);
       if (query.alsoRead !== undefined && !page.hasAlsoRead && page.gaps.length === 0) {
@@ -43,6 +45,7 @@ export async function searchMembers(
       return { ...page, requests: page.requests.map(complete), gaps: [...page.gaps, ...gaps] };
     }),
   );
+  return [...pages, departed];
 }
 
 /**

@@ -88,10 +88,10 @@ export class History {
   async #search(conditions: Partial<SearchQuery>): Promise<readonly FoundRequest[]> {
     const tenant = tenantOf(this.#services, this.#within);
     const pages = await searchMembers(this.#services, { ...EVERY_REQUEST, tenant, ...conditions });
-    // The search for reads reports expired records, as far as they matter.
+    // The search for reads reports expired and departed records, as far as they matter.
     this.#add(
       [],
-      pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired")),
+      pages.flatMap(({ gaps }) => gaps.filter(({ kind }) => kind !== "expired" && kind !== "departed")),
     );
     return pages.flatMap(({ requests }) => requests).sort((a, b) => (a.time < b.time ? -1 : 1));
   }
