@@ -5,7 +5,7 @@ import { isWrite, placeOf, type RequestRecord } from "./recorded-request.ts";
 import { isSweeping, type Revocation, revocationOf, spentToken } from "./revocations.ts";
 
 /** The clocks of the nodes differ from the log's, and repeating the revocation of one credential does no harm. */
-const OVERLAP_MS = 60_000;
+export const OVERLAP_MS = 60_000;
 /** The errors after which a request may have taken effect. */
 const UNCERTAIN = /outcome_unknown|deadline/;
 const KEY_PATH = /^(?:(?:encrypt|rewrap|sign|keys)|datakey\/[^/]+)\/([^/]+)/;

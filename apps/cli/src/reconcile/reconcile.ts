@@ -3,7 +3,7 @@ import type { AuditHeads } from "@strongroom/audit";
 import { asError } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, put, Selection, UNAVAILABLE } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
-import { type History, readHistory } from "./history.ts";
+import { type History, OVERLAP_MS, readHistory } from "./history.ts";
 import { type LostWrite, TASK_KINDS } from "./lost-writes.ts";
 import type { Task } from "./recorded-request.ts";
 import { HOLD, Repeater } from "./repeater.ts";
@@ -50,7 +50,8 @@ export async function reconcile(
   });
   const run = { api, isPlan, restoreTime, failures: new Failures(undefined, UNAVAILABLE) };
   const earlier = Array.isArray(hold["repeated"]) ? new Set<string>(hold["repeated"]) : undefined;
-  const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths, earlier });
+  const since = new Date(Date.parse(backupTime) + OVERLAP_MS).toISOString();
+  const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths, earlier, since });
   const bar = progress("Repeating revocations", history.revocations.length);
   await repeater.repeat(history.revocations, (count) => bar.add(count));
   bar.end();

@@ -16,6 +16,8 @@ interface RepeaterOptions {
   readonly readPaths: ReadonlySet<string>;
   /** The IDs of the revocations that earlier reconciliations have applied. Undefined if the server keeps none. */
   readonly earlier: ReadonlySet<string> | undefined;
+  /** The start of an offboarding's search. Earlier records have left with the old nodes, so the files are read instead. */
+  readonly since: string;
 }
 
 export class Repeater {
@@ -29,14 +31,16 @@ export class Repeater {
   readonly #isPlan: boolean;
   readonly #readPaths: ReadonlySet<string>;
   readonly #earlier: ReadonlySet<string> | undefined;
+  readonly #since: string;
   /** The names in a folder by their HMACs, for each folder that was listed. */
   readonly #names = new Map<string, ReadonlyMap<string, string>>();
 
-  constructor(api: Api, { isPlan, readPaths, earlier }: RepeaterOptions) {
+  constructor(api: Api, { isPlan, readPaths, earlier, since }: RepeaterOptions) {
     this.#api = api;
     this.#isPlan = isPlan;
     this.#readPaths = readPaths;
     this.#earlier = earlier;
+    this.#since = since;
   }
 
   /** Throws `RemoteError` if the server is unavailable. */
@@ -122,13 +126,13 @@ export class Repeater {
   async #offboarding(revocation: Revocation): Promise<boolean> {
     const { path, time } = revocation;
     const remind = (remedy: string): void => void this.followUps.push({ kind: "withdrawn", path, time, remedy });
-    const plan = await this.#read(path);
+    const plan = await this.#read(path, { since: this.#since });
     if (plan === undefined) {
       remind("This name finds no client here. If the client is older than the backup, offboard it by another name");
       return false;
     }
     const held = ["logins", "tokens", "leases", "standing"].flatMap((list) => plan[list] as readonly Data[]);
-    const { problems } = this.#isPlan ? plan : await this.#put(path, {});
+    const { problems } = this.#isPlan ? plan : await this.#put(path, { since: this.#since });
     const reasons = problems as readonly string[];
     if (reasons.length > 0) remind(`Run strongroom offboard until it is clean: ${reasons.join("; ")}`);
     return held.some(({ state }) => state !== "disabled" && state !== "stopped");
@@ -180,8 +184,8 @@ export class Repeater {
     this.tasks.push({ kind: "revocation", path, time, remedy });
   }
 
-  async #read(path: string): Promise<Data | undefined> {
-    const { status, json } = await this.#api.call({ method: "GET", path }, [400, 404]);
+  async #read(path: string, query: Readonly<Record<string, string>> = {}): Promise<Data | undefined> {
+    const { status, json } = await this.#api.call({ method: "GET", path, query }, [400, 404]);
     return status === 200 ? (json?.data ?? {}) : undefined;
   }
 
