@@ -219,6 +219,21 @@ describe("a leased secret", () => {
     expect([values, new Set(errors)]).toEqual([cluster.live("db"), new Set(["disk", "sink"])]);
   });
 
+  it("is saved as soon as the disk works again", async () => {
+    const states: string[] = [];
+    let isFull = true;
+    const save = async (state: string) => {
+      if (isFull) throw new Error("disk");
+      states.push(state);
+    };
+    const { cluster, follow } = start({ save, onError: () => {} });
+    const { values } = follow(user);
+    await cluster.pass(10);
+    isFull = false;
+    await cluster.pass(120);
+    expect(states).toEqual([expect.stringContaining(String(values[0]))]);
+  });
+
   it("is revoked if the delivery closes while it is being issued", async () => {
     const cluster = new ModelCluster();
     const client = cluster.parts.http();

@@ -58,6 +58,12 @@ describe("a rule with control_group", () => {
     expect(aclOf(GATED, 'path "secret/*" { capabilities = ["deny"] }').check(READ).reason.type).toBe("explicit-deny");
   });
 
+  it("gates an effect with wildcards only on the paths that the effect reaches", () => {
+    const acl = aclOf(GATED, 'path "secret/+/config" { capabilities = ["read"] }');
+    expect(acl.gateOn([{ ...READ, path: "secret/+/config" }])).toBeUndefined();
+    expect(acl.gateOn([{ ...READ, path: "secret/+/config*" }])).toMatchObject({ factors: [{ name: "sec" }] });
+  });
+
   it("means the same in JSON", () => {
     const factor = {
       sec: { controlled_capabilities: ["read"], identity: { group_names: ["security"], approvals: 2 } },

@@ -199,6 +199,18 @@ describe("a link", () => {
     expect(steps()).toContain("read secret/data/app/hidden permission denied");
   });
 
+  it("does not retire a secret that returns during its deletion", async () => {
+    await world.put("app/a", { value: "first" });
+    await push({ delete: true });
+    await world.call("delete", "secret/data/app/a");
+    vault.beforeAnswer = async ({ url }) => {
+      if (url.pathname.endsWith(":access")) await world.write("secret/undelete/app/a", { versions: [1] });
+    };
+    await world.pass(2);
+    expect([await world.secret("app/a"), vault.value("a")]).toEqual([{ value: "first" }, "first"]);
+    expect(vault.secrets.get("a")).toHaveLength(1);
+  });
+
   it("stops when the entity of its creator is disabled", async () => {
     await world.policy("admin", LINK_ADMIN);
     await world.write("auth/token/roles/people", { allowed_entity_aliases: "ada" });
@@ -355,6 +367,15 @@ describe("a link to Azure", () => {
     expect(await mirror({ client_secret: "env://LINK_SECRET" })).toMatchObject({
       last_error: expect.stringContaining("invalid_client"),
     });
+  });
+
+  it("counts a secret as denied once its creator cannot list it, although it is in step", async () => {
+    await world.policy("admin", LINK_ADMIN);
+    await world.put("app/a", { value: "first" });
+    await push({}, await world.token(["admin", "link"]));
+    expect(await world.pass(3600)).toMatchObject({ secrets: { unchanged: 1 } });
+    await world.policy("admin", rule("secret/links/*", "update", "sudo"));
+    expect(await world.pass(3600)).toMatchObject({ secrets: { denied: 1 } });
   });
 
   it("recovers a deleted secret only if it has created it", async () => {

@@ -145,6 +145,8 @@ describe("parseAgentConfig", () => {
   it("only warns of settings whose purpose is met", () => {
     const settings = 'template_config { lease_renewal_threshold = 0.9 }\ntelemetry { statsd_address = "" }';
     expect(parse([LOGIN, TEMPLATE, settings]).warnings).toHaveLength(2);
+    const { warnings } = parse([LOGIN, TEMPLATE, "template_config { max_connections_per_host = 10 }"]);
+    expect(warnings).toEqual([expect.stringContaining("no effect: the agent keeps at most 64 connections")]);
   });
 
   it("names the blocks that a reload cannot apply", () => {

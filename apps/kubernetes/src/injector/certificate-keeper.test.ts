@@ -11,9 +11,11 @@ const HOUR_MS = 3_600_000;
 it.each([
   ["serves a stored certificate that is valid", -1, true],
   ["replaces a stored certificate that is not valid yet", 1, false],
+  // The life is counted without the five minutes by which a certificate is backdated.
+  ["replaces a stored certificate in the middle of its life", -(9 + 5 / 60) / 2, false],
 ])("%s", async (_, startHours, isServed) => {
   const clock = new VirtualTime();
-  const notBeforeMs = clock.wallMs() + startHours * HOUR_MS;
+  const notBeforeMs = clock.wallMs() + Math.round(startHours * HOUR_MS);
   const stored = createIdentity(
     { title: "Hook", hosts: ["hook"], validity: { notBeforeMs, notAfterMs: notBeforeMs + 9 * HOUR_MS } },
     entropy,

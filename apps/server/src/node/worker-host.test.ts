@@ -92,7 +92,9 @@ describe("a node with key shares, step by step", () => {
   it("has a snapshot that a drill opens with the right share alone", async () => {
     const drill = (given: string[]) =>
       drillSnapshot({ open: opening(snapshot), configFiles: [], overrides: {}, readShares: async () => given });
-    expect(JSON.stringify((await drill(shares)).report)).toContain("kv/");
+    expect((await drill(shares)).report.mounts).toContainEqual(
+      expect.objectContaining({ path: "kv/", secrets: 2, leases: 0 }),
+    );
     await expect(drill([randomBytes(32).toString("hex")])).rejects.toThrow(
       "A key share does not belong to this snapshot",
     );

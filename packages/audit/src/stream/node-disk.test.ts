@@ -27,3 +27,12 @@ it("removes the names of segments at once, and frees their space after the calle
   expect(openFiles(directory)).toBe(2);
   await expect.poll(() => openFiles(directory)).toBe(0);
 });
+
+it("syncs a file that it has created", async () => {
+  const directory = mkdtempSync(join(tmpdir(), "strongroom-audit-"));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const file = new NodeAuditDisk(directory).create("a");
+  onTestFinished(() => file.close());
+  file.append(Buffer.from("record"));
+  await expect(file.sync()).resolves.toBeUndefined();
+});

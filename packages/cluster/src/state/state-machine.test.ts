@@ -315,6 +315,14 @@ describe("exactly once", () => {
     expect(outcomes(bench.apply(bench.packed([registration(1)])))).toEqual(["0 rejected"]);
   });
 
+  it("registers a proposer only by a command whose sequence and floor are both 0", () => {
+    const bench = new Bench();
+    bench.apply(bench.packed([{ ...registration(1), sequence: 1 }]));
+    expect(bench.state.isRegistered({ node: NODE, incarnation: 1 })).toBe(false);
+    bench.apply(bench.packed([registration(1)]));
+    expect(bench.state.isRegistered({ node: NODE, incarnation: 1 })).toBe(true);
+  });
+
   it("holds for any order of duplicates and any restarts", () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {

@@ -189,6 +189,17 @@ describe("rekey", () => {
     }
   });
 
+  it("does not continue when a former collector leads again", async () => {
+    const cluster = await openCluster();
+    await begin(cluster.node(1).service, NEW_SEAL, true);
+    await approve(cluster);
+    for (const leader of [2, 1]) {
+      cluster.leader = leader;
+      for (const { service } of cluster.nodes.values()) service.collectorChanged();
+    }
+    expect((await cluster.node(1).service.operations.rekeyStatus()).nonce).toHaveLength(0);
+  });
+
   it("reports a new seal that the cluster did not commit, and returns no useless share", async () => {
     const cluster = await openCluster();
     const { record } = cluster;

@@ -73,6 +73,10 @@ describe("a request for access", () => {
     await expect(read()).rejects.toThrow("permission denied");
   });
 
+  it("cannot be given to approvers that do not exist", async () => {
+    await expect(world.write(GROUP, { approver_group_ids: ["none"] })).rejects.toThrow('approver group ID "none"');
+  });
+
   it("waits for the cluster version", async () => {
     const old = await ApprovalWorld.open(8);
     const { id } = await old.read("identity/group/name/security");

@@ -198,6 +198,12 @@ describe("a policy that expires", () => {
     expect(await numbers("reader")).toEqual([1]);
   });
 
+  it("may last until the end of the year 9999", async () => {
+    const lastSecond = Date.UTC(10_000, 0) / 1000 - 1;
+    expect(await put("brief", READ, { expiration: lastSecond })).toBe("ok");
+    expect(await put("brief", READ, { expiration: lastSecond + 1 })).toContain("before the year 10000");
+  });
+
   it("is known to who-can, and to expiring for those who may read it", async () => {
     await put("brief", READ, { ttl: "1h" });
     const token = await tokenWith("brief");

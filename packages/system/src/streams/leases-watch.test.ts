@@ -1,5 +1,5 @@
 import { LiveStream } from "@strongroom/core/streams";
-import { present } from "@strongroom/runtime";
+import { present, sleep } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -65,6 +65,19 @@ describe("sys/leases/watch", () => {
     await first.close();
     await revoke(id);
     expect(await second.take(1)).toEqual([{ type: "ended", lease_id: id }]);
+  });
+
+  it("reports a change once a node that lags behind has applied it", async () => {
+    const token = await newToken();
+    const id = await grant(token);
+    const client = await open(token);
+    await client.take(1);
+    store.lagBehind();
+    const next = client.take(1);
+    await revoke(id);
+    await sleep(nodeTimers, 5);
+    store.catchUp();
+    expect(await next).toEqual([{ type: "ended", lease_id: id }]);
   });
 
   it("ends with its token", async () => {

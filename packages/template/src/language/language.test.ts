@@ -59,6 +59,10 @@ describe("a template", () => {
     expect(await render(source, DATA)).toBe(expected);
   });
 
+  it("names the type of a null value as Go does", async () => {
+    await expect(render("{{ call .z }}", DATA)).rejects.toThrow("type <nil> is not a function");
+  });
+
   it("takes other delimiters", () => {
     const template = parseTemplate("{{ a }} <% .a -%> !", { functions: {}, leftDelimiter: "<%", rightDelimiter: "%>" });
     expect(renderText(template, toValue({ a: 1 }), { context: null })).toBe("{{ a }} 1!");

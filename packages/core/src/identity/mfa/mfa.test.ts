@@ -77,6 +77,12 @@ describe("a login with a second factor", () => {
     expect(authOf(await validate(await requestId(), appCode())).token).not.toBe("");
   });
 
+  it("names the field that a validation lacks", async () => {
+    const send = (body: object) => wireCode(world.nodes[0].call("update", "sys/mfa/validate", { token: null, body }));
+    expect(await send({ mfa_payload: { [methodId]: [appCode()] } })).toContain("missing request ID");
+    expect(await send({ mfa_request_id: await requestId() })).toContain("missing mfa_payload");
+  });
+
   it("expires after five minutes", async () => {
     const id = await requestId();
     world.time.advance(300_000);

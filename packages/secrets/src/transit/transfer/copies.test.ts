@@ -65,6 +65,15 @@ describe("a backup", () => {
     expect(await material(other, "copy")).toEqual(await material(mount, "k"));
   });
 
+  it("lists the versions that decrypt as its keys, which are those that Vault uses", async () => {
+    const mount = new TransitMount();
+    await mount.create("k", BACKED_UP);
+    for (let i = 0; i < 2; i++) await mount.ask("POST keys/k/rotate");
+    await mount.ask("POST keys/k/config", { min_decryption_version: 2 });
+    const { policy } = JSON.parse(atob(await mount.get("backup", "GET backup/k"))) as { policy: { keys: object } };
+    expect(Object.keys(policy.keys)).toEqual(["2", "3"]);
+  });
+
   it("replaces an existing key only by force", async () => {
     const mount = new TransitMount();
     await mount.create("k", BACKED_UP);

@@ -28,6 +28,8 @@ describe("connection_url for MySQL", () => {
     ["ada@unix(/run/mysqld/mysqld.sock)/", { socketPath: "/run/mysqld/mysqld.sock", user: "ada", password: "" }],
     ["ada@tcp4(db:3307)/?tls=0\n", { host: "db", port: 3307, tls: "false" }],
     ["ada@tcp6([::1])/?tls=False&allowCleartextPasswords=1", { host: "::1", tls: "false", cleartextPasswords: true }],
+    ["ada@tcp(db:1)/", { port: 1 }],
+    ["ada@tcp(db:65535)/", { port: 65_535 }],
     ["ada@/?tls=1", { tls: "true" }],
     ["ada@/", { host: "127.0.0.1", port: 3306 }],
     ["ada@/?parseTime=true&wait_timeout=60", { variables: new Map([["wait_timeout", "60"]]) }],
@@ -42,7 +44,8 @@ describe("connection_url for MySQL", () => {
     "ada:s3cret@tcp($HOST)/",
     "ada:s3cret@udp(db.example:3306)/",
     "ada:s3cret@tcp(db.example:s3cret)/",
-    "ada:s3cret@tcp(db.example:70000)/",
+    "ada:s3cret@tcp(db.example:0)/",
+    "ada:s3cret@tcp(db.example:65536)/",
     "ada:s3cret@tcp(db.example:3306)/?tls=s3cret",
     "ada:s3cret@tcp(db.example:3306)/%s3cret",
   ])("refuses %j without repeating it", (url) => {
