@@ -97,6 +97,19 @@ describe("a login with a second factor", () => {
   });
 });
 
+describe("a TOTP method", () => {
+  it.each([
+    [{ issuer: "" }, "issuer must be set"],
+    [{ period: 0 }, "period must be greater than zero"],
+    [{ key_size: 9 }, "key_size must be between"],
+    [{ qr_size: 4097 }, "qr_size must be between"],
+    [{ skew: 2 }, "skew can only be"],
+  ])("is refused with %j", async (settings, message) => {
+    const written = world.call("update", "identity/mfa/method/totp", { issuer: "Test", ...settings });
+    await expect(written).rejects.toThrow(message);
+  });
+});
+
 describe("a method of another provider", () => {
   const shown = async (type: string, settings: Readonly<Record<string, unknown>>) => {
     const method = await world.call("update", `identity/mfa/method/${type}`, settings);
