@@ -268,7 +268,8 @@ describe("an incident", () => {
     for (const name of ["a", "b", "c", "d", "e"]) tokens.push(await tokenWith(`app-${name}`, SHOP));
     const [busy = ""] = tokens;
     for (const token of tokens) await read(token);
-    await Promise.all(Array.from({ length: 220 }, () => read(busy)));
+    // On a busy machine, 220 handshakes at once take longer than the listener waits.
+    for (let round = 0; round < 22; round++) await Promise.all(Array.from({ length: 10 }, () => read(busy)));
     const ada = await user("ada", ["shop"]);
     for (const { client_token: token } of [ada, await user("ada", ["shop"])]) await read(token);
     await read(ada.client_token, "vendor");

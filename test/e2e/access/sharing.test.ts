@@ -68,11 +68,11 @@ describe("sharing at a terminal", () => {
   });
 
   it("says that the share of an offboarded person gives nothing", async () => {
-    await done("invite dora");
-    await done("kv share secret/left dora editor");
+    await done("invite lena");
+    await done("kv share secret/left lena editor");
     expect((await root("kv share secret/left")).err).not.toContain("disabled");
-    await root("offboard -yes dora");
-    expect((await root("kv share secret/left")).err).toContain("dora is disabled, so the share of secret/left/");
+    await root("offboard -yes lena");
+    expect((await root("kv share secret/left")).err).toContain("lena is disabled, so the share of secret/left/");
   });
 
   it("lets the colleague find and watch the folder, and offers to mark what was read", async () => {

@@ -71,7 +71,7 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const line = /srsetup\.\S+/.exec(printed)?.[0] ?? "";
     expect(Buffer.from(line.split(".")[1] ?? "", "base64url").toString()).not.toContain(KEY);
     const joined = await setUp("b", `-join -address=127.0.0.1:${(await basePort()) + 10}`, line);
-    expect(joined, joined.err).toMatchObject({ code: 0 });
+    expect(joined, joined.out + joined.err).toMatchObject({ code: 0 });
     await stop("b");
     await setUp("b", "");
     const admin = await clientOf(printed);
@@ -84,7 +84,10 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const line = printed.match(/srsetup\.\S+/g)?.[1] ?? "";
     const flags = `-join -address=127.0.0.1:${(await basePort()) + 40} -seal-option current_key=-`;
     const joined = await setUp("c", flags, line, "6b".repeat(32));
-    expect(joined, joined.err).toMatchObject({ code: 3, out: expect.stringContaining("] key_service_failing") });
+    expect(joined, joined.out + joined.err).toMatchObject({
+      code: 3,
+      out: expect.stringContaining("] key_service_failing"),
+    });
   });
 });
 

@@ -172,7 +172,7 @@ describe("setup -join", { timeout: 180_000 }, () => {
     expect(failed.err).toContain(`does not reach this node at 127.0.0.1:${(await basePort()) + 21}`);
     expect(await voters()).toEqual(expect.arrayContaining([expect.stringMatching(/ false +\S+$/)]));
     const joined = await setUp("b", `-join ${right}`, line(0));
-    expect(joined, joined.err).toMatchObject({ code: 0, out: expect.stringContaining("voting member") });
+    expect(joined, joined.out + joined.err).toMatchObject({ code: 0, out: expect.stringContaining("voting member") });
     await expect.poll(voters).toEqual(Array(2).fill(expect.stringMatching(/ true +false$/)));
     expect(filesWith([line(0).replace(/.*srjoin/, "")])).toEqual([]);
     expect((await setUpHere("b", "-join", { typed: line(1) })).out).toContain("no join line was read");
