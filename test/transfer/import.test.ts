@@ -200,7 +200,7 @@ describe("imports of a whole server, one after the other", () => {
     expect(report["reasons"]).toEqual({
       "sys/mounts/plain": has("max_lease_ttl; -replace brings the change"),
       "auth/approle/role/web": "it differs in token_ttl; -replace brings the change",
-      "auth/approle/role/twin": has("it was made here, and differs in token_ttl, role_id. To take the source's"),
+      "auth/approle/role/twin": has("it was made here, and differs in token_ttl, role_id. Deleting it ends the access"),
       "pki/roles/web": "it was changed here, and pki/roles/web differs in ttl",
       "sys/quotas/rate-limit/slow": "it was deleted here",
       "transit/keys/backed": has("-replace brings the change"),

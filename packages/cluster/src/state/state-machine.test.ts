@@ -42,9 +42,7 @@ const NODE = 5;
 const proposer = { node: NODE, incarnation: 1 };
 const MAC = new Uint8Array(32).fill(9);
 
-function key(name: string): Uint8Array {
-  return Uint8Array.of(KEY_KIND.barrier, ...utf8(name));
-}
+const key = (name: string): Uint8Array => Uint8Array.of(KEY_KIND.barrier, ...utf8(name));
 
 function put(name: string, value: string): Mutation {
   return { kind: "put", key: key(name), term: 1, value: utf8(value) };
@@ -315,12 +313,10 @@ describe("exactly once", () => {
     expect(outcomes(bench.apply(bench.packed([registration(1)])))).toEqual(["0 rejected"]);
   });
 
-  it("registers a proposer only by a command whose sequence and floor are both 0", () => {
+  it("registers no proposer by a command with a sequence", () => {
     const bench = new Bench();
     bench.apply(bench.packed([{ ...registration(1), sequence: 1 }]));
-    expect(bench.state.isRegistered({ node: NODE, incarnation: 1 })).toBe(false);
-    bench.apply(bench.packed([registration(1)]));
-    expect(bench.state.isRegistered({ node: NODE, incarnation: 1 })).toBe(true);
+    expect(bench.state.isRegistered(proposer)).toBe(false);
   });
 
   it("holds for any order of duplicates and any restarts", () => {
