@@ -123,6 +123,17 @@ describe("a share", () => {
     ]);
   });
 
+  it("is refused if the gate that it keeps would hold what an enclosing share allows", async () => {
+    const office = await withAnn();
+    await office.policy("careful", rule("secret/data/*", ["read"], GATE));
+    await office.person("bob");
+    await office.group("support", [], "bob");
+    await share(office.api, viewer("support"));
+    await office.group("watched", ["careful"], "bob");
+    await expect(share(office.api, editor("bob", PROD))).rejects.toThrow("would then also hold what the share of");
+    expect(await office.tries("bob", "read", PROD_DB)).toBe("allowed");
+  });
+
   it.each([
     ["a plain rule", "secret/data/*"],
     ["a rule with +", "secret/data/+/prod/*"],

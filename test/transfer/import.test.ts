@@ -259,6 +259,14 @@ describe("imports of a whole server, one after the other", () => {
     expect([await to.keys("plain/"), await to.keys("secret/metadata/")]).toEqual([["own"], ["other"]]);
     expect([await to.keys("identity/group/name"), await to.keys("pki/roles")]).toEqual([["staff"], ["web"]]);
   });
+
+  it("does not advise deleting a mount that was made here, which would destroy its data", async () => {
+    await from.write("sys/mounts/twin", { type: "kv", config: { max_lease_ttl: "1h" } });
+    await to.write("sys/mounts/twin", { type: "kv", config: { max_lease_ttl: "2h" } });
+    expect((await imported("-only=twin/"))["reasons"]).toEqual({
+      "sys/mounts/twin": "it was made here, and differs in default_lease_ttl, max_lease_ttl",
+    });
+  });
 });
 
 describe("an import that cannot bring a restriction", () => {
@@ -312,6 +320,7 @@ describe("an import that cannot bring a restriction", () => {
     expect(out).toContain("ERROR: access gained:\n  auth/approle/role/fenced: read on secret/data/payroll\n");
     expect(out).toContain("entity bob through auth/userpass/users/bob: read on secret/data/payroll\n");
     expect(out).toContain("Access lost:\n  auth/approle/role/fenced: read on secret/data/lunch\n");
+    expect(out).toContain("without a restriction of the source:\n  auth/approle/role/fenced: ");
   });
 
   it("withholds every new login if it cannot read the entities, and deletes none of them", async () => {

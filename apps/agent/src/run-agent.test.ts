@@ -106,6 +106,14 @@ describe("runAgent", () => {
     expect([await exited, log.at(-1)]).toEqual([1, expect.stringMatching(/ERROR.* the login failed: .*secret-id/)]);
   });
 
+  it("exits at a mistake in a template with exit_on_retry_failure", async () => {
+    const { configure, run } = hostWith(await newSecretId());
+    configure(`template_config { exit_on_retry_failure = true }
+      template { contents = "{{ len 1 }}", destination = "@/out" }`);
+    const { exited, log } = run();
+    expect([await exited, log.at(-1)]).toEqual([1, expect.stringMatching(/the template for .*out failed/)]);
+  });
+
   it.each([
     [`${ROLE}/secret-id`, 0],
     ["auth/approle/role/other/secret-id", 1],

@@ -49,6 +49,15 @@ describe("status", () => {
     expect((await harness.run(["status"])).out).toMatch(/^Version +0\.2\.0\nVault API Version +1\.17\.0$/m);
   });
 
+  it("shows why a node cannot unseal itself, and no such row otherwise", async () => {
+    const shown = async (seal: object) => {
+      harness.routes = { "GET /v1/sys/seal-status": [200, seal], "GET /v1/sys/leader": [200, LEADER] };
+      return (await harness.run(["status"])).out;
+    };
+    expect(await shown({ ...SEALED, unseal_problem: "no key" })).toMatch(/^Unseal Problem +no key$/m);
+    expect(await shown(SEALED)).not.toContain("Unseal Problem");
+  });
+
   it("exits 2 when it is sealed, in every format", async () => {
     harness.routes = { "GET /v1/sys/seal-status": [200, SEALED], "GET /v1/sys/leader": [200, LEADER] };
     const { code, out } = await harness.run(["status"]);

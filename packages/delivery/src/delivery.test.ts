@@ -1,10 +1,12 @@
 import { execFileSync } from "node:child_process";
-import { auth } from "@strongroom/client/http";
+import { auth, CallError } from "@strongroom/client/http";
 import { sleep } from "@strongroom/runtime";
+import { VirtualTime } from "@strongroom/runtime/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { Consumer, Handover } from "./consumer.ts";
 import { Delivery } from "./delivery.ts";
+import { Outage } from "./outage.ts";
 import { ModelCluster } from "./testing/model-cluster.ts";
 import type { DeliveryOptions, Reader } from "./types.ts";
 
@@ -415,5 +417,18 @@ describe("a delivery that is put off", () => {
     await cluster.pass(60);
     expect([values.length, subscription.validForMs]).toEqual([1, 0]);
     expect(subscription.status).toMatchObject({ failures: 0, doubt: { message: expect.stringContaining("expired") } });
+  });
+});
+
+describe("an outage", () => {
+  it("begins when a stream has found no node for ten seconds", () => {
+    const time = new VirtualTime();
+    const outage = new Outage(time);
+    const error = new CallError("no response", { code: "unavailable", address: "", grpcStatus: 14 });
+    outage.note({}, error);
+    time.advance(9999);
+    expect(outage.error).toBeUndefined();
+    time.advance(1);
+    expect(outage.error).toBe(error);
   });
 });

@@ -43,6 +43,13 @@ describe("PeriodicDuty", () => {
     expect(duty.passes).toBe(1);
   });
 
+  it("leaves no timer behind when it is closed", async () => {
+    const { time, duty } = started();
+    duty.lookIn(10);
+    await duty.close();
+    expect(time.step(1000)).toBe(false);
+  });
+
   it("runs at its interval, also after a failure, until it is closed", async () => {
     const { time, duty } = started();
     duty.work = () => Promise.reject(new Error("no leader"));

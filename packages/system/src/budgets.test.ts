@@ -178,6 +178,15 @@ describe("a batch of writes", () => {
 });
 
 describe("the audit bytes of a second", () => {
+  it("include the records of requests that fail", async () => {
+    const { world, a } = await tenants({ limits: { audit: MIB / 8 } });
+    const fail = () =>
+      world.call("update", "a/sys/policies/acl/x", { ...a, body: { policy: "{" } }).catch((error) => {
+        if (error.code !== "invalid_policy") throw error;
+      });
+    expect((await exhaust(fail)).error).toMatchObject(overloaded("limits.audit_rate"));
+  });
+
   it("refuse only the tenant that has used its share, until the next second", async () => {
     const { world, a, b } = await tenants({ limits: { audit: MIB } });
     await world.write("a/secret/x", { value: "small" });

@@ -11,6 +11,7 @@ import { partsOf, writeCsr } from "./certificate.ts";
 import { crlEntry, readCrl, revokedMsOf, writeCrl } from "./crl.ts";
 import { X509Error } from "./errors.ts";
 import { altNames, caConstraints, EXTENSION, extendedKeyUsage, keyUsage } from "./extensions.ts";
+import { checkNames } from "./limits.ts";
 import { nameConstraints } from "./name-constraints.ts";
 import { loadLibrary, parse, parseCertificate, parseCsr } from "./parse.ts";
 import { encodeSubject } from "./subject.ts";
@@ -159,5 +160,13 @@ describe("hostile input", () => {
     for (const [sample, read] of readers) {
       expect(parseMutations({ samples: [sample], parse: read, refusal: X509Error }).refused).toBeGreaterThan(0);
     }
+  });
+});
+
+describe("the names of a client", () => {
+  it("may have 64 KiB together", () => {
+    const half = "a".repeat(32_768);
+    expect(() => checkNames([half, half])).not.toThrow();
+    expect(() => checkNames([half, half, "a"])).toThrow(X509Error);
   });
 });

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { silentLogger, utf8 } from "@strongroom/runtime";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { KeptFiles } from "./kept-files.ts";
 import { LogFile } from "./log-file.ts";
 import { writeOutput } from "./output-file.ts";
 import { PersistentCache } from "./persistent-cache.ts";
@@ -102,5 +103,19 @@ describe("LogFile", () => {
         .sort()
         .map((name) => fs.readFileSync(join(folder, name), "utf8")),
     ).toEqual(["c", "d", "e"]);
+  });
+});
+
+describe("KeptFiles", () => {
+  it("does not save the digests again that an earlier run has saved", () => {
+    const texts: string[] = [];
+    for (const content of ["one", "one", "two"]) {
+      const kept = new KeptFiles(
+        { logger: silentLogger },
+        { restored: texts.at(-1), save: (text) => texts.push(text) },
+      );
+      kept.write(new Map([["owner", [{ path, bytes: utf8(content) }]]]));
+    }
+    expect(texts).toHaveLength(2);
   });
 });

@@ -28,6 +28,10 @@ describe("the server's certificate", () => {
     expect(await read({ VAULT_CACERT: fileWith(intermediate.cert) })).toBe("read");
   });
 
+  it("is not left to the system's authorities if VAULT_CAPATH is empty", async () => {
+    expect(await read({ VAULT_CAPATH: temporaryDirectory() })).toContain("There is no CA certificate in");
+  });
+
   it("may come from an authority of the system, unless a CA is given", async () => {
     expect(await read({})).toContain("cannot be trusted");
     vi.stubEnv("SSL_CERT_FILE", fileWith(root.cert));

@@ -71,6 +71,11 @@ describe("a response", () => {
     expect([code, out, err]).toEqual([1, "", 'Field "a" not present in the response. It has: b.\n']);
   });
 
+  it("with a token has its warnings printed once, also for a single field", async () => {
+    for (const line of ["write -force p", "write -force -field=token p"])
+      expect((await run(line, [200, { auth: AUTH, warnings: ["careful"] }])).err, line).toBe("WARNING! careful\n");
+  });
+
   it("with only warnings still reports that the write succeeded", async () => {
     const { out, err } = await run("write -force p", [200, { data: null, warnings: ["careful"] }]);
     expect([out, err]).toEqual(["Success! Data written to: p\n", "WARNING! careful\n"]);

@@ -1,5 +1,5 @@
 import { ModelCluster } from "@strongroom/delivery/testing";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
 import type { WithStatus } from "../cluster/conditions.ts";
 import { ModelController } from "../testing/model-controller.ts";
 
@@ -76,6 +76,32 @@ describe("the controller", () => {
     for (const tenant of [shop, bank]) await tenant.addExternalSecret("web", SPEC);
     await pass();
     expect([await shop.data("web"), await bank.data("web"), await bank.ready("web")]).toEqual([APP, undefined, ""]);
+  });
+
+  it("writes no Secret again after a restart", async () => {
+    const { model, shop, pass } = await start();
+    await shop.addExternalSecret("web", SPEC);
+    await pass();
+    const before = structuredClone(await shop.get("Secret", "web"));
+    await model.stop();
+    await model.start();
+    await pass();
+    expect([await shop.data("web"), await shop.get("Secret", "web")]).toEqual([APP, before]);
+  });
+
+  it("leaves no timer for a deleted ExternalSecret when it stops", async () => {
+    const { model, shop, pass } = await start();
+    await shop.addExternalSecret("web", SPEC);
+    await pass();
+    const { time } = model.cluster;
+    const [after, cancel] = [time.after.bind(time), vi.fn()];
+    // A replacement is awaited for ten minutes.
+    vi.spyOn(time, "after").mockImplementation((ms, callback) => (ms === 600_000 ? cancel : after(ms, callback)));
+    await shop.delete("ExternalSecret", "web");
+    await pass();
+    expect(cancel).not.toHaveBeenCalled();
+    await model.stop();
+    expect(cancel).toHaveBeenCalledOnce();
   });
 
   it("warns once about each object that no controller answers, or has stopped answering", async () => {

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { status } from "@grpc/grpc-js";
 import { silentLogger, type Timers } from "@strongroom/runtime";
@@ -13,7 +14,10 @@ const node = new TestNode([kvFactory]);
 const bodies = testBodies(4 * MIB);
 /** Timers for clients that stopped in the middle of a message. */
 const stalls = new Set<() => void>();
+/** Timers for the longest duration of a call. */
+const limits: (() => void)[] = [];
 const after: Timers["after"] = (delayMs, callback) => {
+  if (delayMs === 90_000) limits.push(callback);
   if (delayMs !== 10_000) return nodeTimers.after(delayMs, callback);
   stalls.add(callback);
   return () => void stalls.delete(callback);
@@ -100,5 +104,24 @@ describe("a long message", () => {
       })
       .toBeDefined();
     expect(bodies.usedBytes).toBe(0);
+  });
+});
+
+describe("a stream of reflection requests, which needs no token,", () => {
+  it("is ended after the longest duration of a call", async () => {
+    limits.length = 0;
+    const stream = session.request({
+      ":method": "POST",
+      ":path": "/grpc.reflection.v1.ServerReflection/ServerReflectionInfo",
+      "content-type": "application/grpc",
+      te: "trailers",
+    });
+    const closed = new Promise((resolve) => stream.on("error", () => {}).once("close", resolve));
+    // The message asks for the list of services.
+    stream.write(Uint8Array.of(0, 0, 0, 0, 2, 0x3a, 0));
+    await once(stream, "data");
+    expect(limits).toHaveLength(1);
+    limits[0]?.();
+    await closed;
   });
 });

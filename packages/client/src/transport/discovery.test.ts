@@ -106,6 +106,10 @@ describe("a client that watches", () => {
     await call();
     await pass(140_000);
     expect(new Set(reached).size).toBe(3);
+    // Without a further call it rests again.
+    reached.length = 0;
+    await pass(300_000);
+    expect(reached).toEqual([]);
   });
 
   it.each([

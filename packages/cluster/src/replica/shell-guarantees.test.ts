@@ -4,7 +4,7 @@ import { toNodeId } from "@strongroom/raft";
 import { MetricsRegistry, silentLogger, sleep, utf8 } from "@strongroom/runtime";
 import { nodeClock, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
 import { type Invalidation, KEY_KIND, makeKey, type Table, type TableOp } from "@strongroom/storage";
-import { afterEach, describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { endlessSpace } from "../disk/disk-space.ts";
 import { DEFAULT_DISK } from "../disk/disk-watch.ts";
 import { MemoryIncarnations } from "../disk/incarnations.ts";
@@ -150,6 +150,27 @@ describe("a worker", () => {
     expect(snapshot.appliedIndex).toBeGreaterThanOrEqual(exchange?.index ?? 0);
     expect(Buffer.from(snapshot.get(row)?.value ?? []).toString()).toBe("119");
     snapshot.release();
+  });
+
+  it("keeps its state if a snapshot has an unknown key, and its node logs the sender", async () => {
+    const warn = vi.fn();
+    const logger: typeof silentLogger = { ...silentLogger, warn, child: () => logger };
+    cluster = new TestCluster({ logger });
+    await cluster.startVoters(3, { tailLimits: { maxBytes: 64 * 1024, maxEntries: 40 } });
+    const leader = await cluster.leader();
+    const lagging = cluster.nodes.find((node) => node !== leader) as TestNode;
+    const heard: Invalidation["type"][] = [];
+    cluster.network.partition([cluster.nodes.filter((node) => node !== lagging).map(({ id }) => id), [lagging.id]]);
+    for (let i = 0; i < 120; i++) await put(leader, `${i}`);
+    lagging.store.onInvalidation(({ type }) => heard.push(type));
+    const sign = vi.spyOn(cluster.keys, "sign").mockReturnValue({ keyId: 2, mac: new Uint8Array(32) });
+    cluster.network.heal();
+    await expect
+      .poll(() => warn.mock.calls)
+      .toContainEqual(["rejected a snapshot that is not signed by this cluster", { from: leader.id }]);
+    expect(heard).not.toContain("all");
+    sign.mockRestore();
+    await cluster.until(() => heard.includes("all"));
   });
 
   it("receives the changed keys before the commit is acknowledged, on every worker of its node", async () => {

@@ -6,6 +6,7 @@ import { openInlineWal } from "./inline-wal.ts";
 import { MemoryWalDisk } from "./memory-wal-disk.ts";
 import { executeOperations } from "./operations.ts";
 import { createWal, recoverWal } from "./recovery.ts";
+import { TermMap } from "./term-map.ts";
 import {
   applyToModel,
   confState,
@@ -244,3 +245,13 @@ function isCutOf(contents: WalContents, model: Model): boolean {
   const entries = model.entries.filter((each) => each.index > base.index);
   return keyOf(seen(contents)) === keyOf({ ...model, base: base.index, entries });
 }
+
+describe("the map of terms", () => {
+  it("forgets the indices below a compaction, and keeps the terms of the others", () => {
+    const terms = new TermMap({ index: toIndex(0), term: toTerm(0) });
+    for (const term of [1, 2, 2, 2, 3]) terms.push(term);
+    terms.compact(3);
+    expect([terms.baseIndex, terms.at(3), terms.at(4), terms.at(5)]).toEqual([3, 2, 2, 3]);
+    expect(() => terms.at(2)).toThrow("the index is in the log");
+  });
+});

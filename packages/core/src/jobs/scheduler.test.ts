@@ -1,8 +1,9 @@
 import { metricsText } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { SealWorld, type TestNode } from "@strongroom/system/testing";
-import { beforeEach, describe, expect, it } from "vitest";
-import { SWITCH_KEY } from "./job-keys.ts";
+import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
+import { LeaderStore } from "../background/leader-store.ts";
+import { FAILING_JOBS, SWITCH_KEY } from "./job-keys.ts";
 
 let seals: SealWorld;
 let world: SealWorld["world"];
@@ -250,5 +251,14 @@ describe("the index of jobs", () => {
     const { path } = JSON.parse(texts[0] ?? "") as { path: { term: number; value: string } };
     const sealed = { term: path.term, value: Buffer.from(path.value, "hex") };
     expect(() => barrier.openValue(jobs[0]?.key.subarray(2) ?? SWITCH_KEY, "job-path", sealed)).toThrow();
+  });
+});
+
+describe("the keeper of jobs", () => {
+  it("counts their rows only every ten seconds", async () => {
+    const count = vi.spyOn(LeaderStore.prototype, "countLocal");
+    onTestFinished(() => count.mockRestore());
+    await pass(20);
+    expect(count.mock.calls.filter(([range]) => range === FAILING_JOBS)).toHaveLength(2);
   });
 });

@@ -1,5 +1,6 @@
 import { IdentityWorld, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
+import { RateLimiter } from "./rate-limiter.ts";
 
 interface Burst {
   readonly path?: string;
@@ -83,6 +84,20 @@ describe("a rate limit", () => {
     expect(perSecond[0]).toBe(40);
     expect(mean).toBeGreaterThan(17);
     expect(mean).toBeLessThan(23);
+  });
+
+  it("gives a worker the part of the rate that it has of a client's requests", () => {
+    const limiter = new RateLimiter();
+    const quota = { name: "all", rate: 20, intervalSeconds: 1, blockSeconds: 0 } as Parameters<
+      RateLimiter["decide"]
+    >[0];
+    const allowedAt = (nowMs: number): number =>
+      Array.from({ length: 40 }, () => limiter.decide(quota, "10.0.0.2", nowMs)).filter(({ allowed }) => allowed)
+        .length;
+    expect(allowedAt(0)).toBe(20);
+    const own = [...limiter.measure(1_000)];
+    limiter.share(new Map(own.map(([key, usage]) => [key, { ...usage, perSecond: 3 * usage.perSecond }])));
+    expect(allowedAt(1_000)).toBe(5);
   });
 
   it("with a long interval counts the requests that other workers have allowed", async () => {

@@ -212,3 +212,11 @@ describe("Masker", () => {
     expect(masked(values, "value-0. value-1. value-2. value-101.").toString()).toBe("*** value-1. *** ***");
   });
 });
+
+describe("a part of a value that is not named as a password", () => {
+  it("is masked from eight bytes on", () => {
+    const values = valuesOf('{"first":"k7Qz2mXw","second":"p4Rv9sT"}');
+    expect(masked(values, "is k7Qz2mXw\n").toString()).not.toContain("k7Qz2mXw");
+    expect(masked(values, "is p4Rv9sT\n").toString()).toBe("is p4Rv9sT\n");
+  });
+});

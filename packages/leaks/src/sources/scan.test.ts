@@ -6,7 +6,10 @@ import { join } from "node:path";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { withoutRepeats } from "../search/repeats.ts";
 import { base64, found, generated, SEED, scanned } from "../testing/scanning.ts";
+import { isRandom } from "../text/randomness.ts";
+import { type PipeOptions, scanInput } from "./push.ts";
 
 const MIB = 1024 * 1024;
 const VALUE = 'k9/Zq"7 &<x>+é\\Tt4';
@@ -49,6 +52,28 @@ describe("without a server", () => {
       "Unseal Key 1: …",
     ];
     expect(await found(lines.join("\n"))).toEqual([]);
+  });
+
+  it("takes the first and the last capital for letters when it judges a text", () => {
+    expect(["AddAnAreaAtAllAges", "ZipZoneZeroZapZenZoo"].map(isRandom)).toEqual([false, false]);
+  });
+
+  it("reports only the better of two forms that overlap in part, whichever begins first", () => {
+    const [first, second] = [
+      { rule: "a", offset: 0, value: "abcd" },
+      { rule: "b", offset: 2, value: "cdef" },
+    ];
+    const kept = (rank: number) =>
+      withoutRepeats("abcdef", [
+        { ...first, rank },
+        { ...second, rank: 1 },
+      ]).map(({ rule }) => rule);
+    expect([kept(0), kept(2)]).toEqual([["a"], ["b"]]);
+  });
+
+  it("refuses other input than git's list of refs in a pre-push hook", async () => {
+    const options = { isPush: true, remote: "origin" } as PipeOptions;
+    await expect(scanInput(await scanned(""), "-", [Buffer.from("text\n")], options)).rejects.toThrow("pre-push hook");
   });
 
   it("finds a private key across two chunks once, at its line", async () => {

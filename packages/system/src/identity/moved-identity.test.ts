@@ -128,6 +128,10 @@ describe("identity/import/oidc-key", () => {
     await expect(send({ algorithm: "RS256" })).rejects.toThrow("must be a private JWK for RS256");
     await expect(send({ signing_key: { ...jwk("a"), d: undefined } })).rejects.toThrow("must be a private JWK");
     await expect(send({ retired_keys: [jwk("b")] })).rejects.toThrow("with kid, alg and exp");
+    const retired = { ...jwk("b"), d: undefined, exp: 4_000_000_000 };
+    for (const retired_keys of [retired, Array.from({ length: 1001 }, () => retired)])
+      await expect(send({ retired_keys })).rejects.toThrow("a list of at most 1000");
+    await send({ retired_keys: [retired] });
     await send({});
     await expect(send({ imported_from: "other/identity/" })).rejects.toThrow("another source");
     await world.call("update", "identity/oidc/key/apps/pause", { paused: false });

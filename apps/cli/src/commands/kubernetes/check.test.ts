@@ -315,3 +315,11 @@ describe("kubernetes check", () => {
     expect((await harness.run(["kubernetes", "check", join(folder, "none")])).code).toBe(1);
   });
 });
+
+describe("-external-secrets=false", () => {
+  it("is refused with a flag that needs ExternalSecrets", async () => {
+    const flags = ["-external-secrets=false", "-push-secrets"];
+    const { code, err } = await harness.run(["kubernetes", "check", ...flags, "-"], { input: "" });
+    expect([code, err]).toEqual([1, expect.stringContaining("-push-secrets does not work with")]);
+  });
+});

@@ -64,6 +64,8 @@ describe("kv diff", () => {
     const hidden = await run("diff", "secret/app", "secret/none");
     expect(hidden.out).toMatch(/^a +changed +\*+ +\*+\nc +removed +\*+\nd +added +\*+\n$/m);
     expect(hidden.out).not.toContain("secret-");
+    const { out } = await run("diff", "-format=json", "secret/app", "secret/none");
+    expect(JSON.parse(out)).toEqual({ added: ["d"], changed: ["a"], removed: ["c"] });
     expect((await run("diff", "-show-values", "secret/app", "secret/none")).out).toMatch(
       /^a +changed +secret-1 +secret-2$/m,
     );

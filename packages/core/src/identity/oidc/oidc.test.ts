@@ -67,6 +67,21 @@ describe("identity tokens", () => {
     expect(claimsOf(String(fresh?.["token"]), last as unknown as KeySet)).toBeUndefined();
   });
 
+  it("keep their key after a change of its settings, until a whole period has passed", async () => {
+    const world = await IdentityWorld.open();
+    const publishedAfter = async (seconds: number) => {
+      world.time.advance(seconds * 1000);
+      for (const node of world.nodes) await node.core.background.run("scheduler");
+      return world.call("read", "identity/oidc/.well-known/keys");
+    };
+    await world.call("update", "identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*" });
+    await world.call("update", "identity/oidc/role/r", { key: "k", ttl: 60 });
+    const before = await publishedAfter(0);
+    await world.call("update", "identity/oidc/key/k", { rotation_period: 600, verification_ttl: 600 });
+    expect(await publishedAfter(590)).toEqual(before);
+    expect(await publishedAfter(20)).not.toEqual(before);
+  });
+
   it("cannot have claims that only the server sets", async () => {
     const world = await IdentityWorld.open();
     const write = (template: string): Promise<string> =>
