@@ -202,7 +202,8 @@ class MemoryPeerTransport implements PeerTransport {
   }
 
   openSnapshotStream(to: NodeId): Writable {
-    const stream = new PassThrough();
+    // A small snapshot fits the buffer, so its sender may have stopped listening when the refusal comes.
+    const stream = new PassThrough().on("error", () => undefined);
     const target = this.#peer(to);
     this.#network.later(() => {
       if (target === undefined || !target.accepts(this.id))
