@@ -15,7 +15,7 @@ const ATTRIBUTES: Readonly<Record<string, readonly [id: string, tag?: number]>> 
   serialNumber: ["2.5.4.5", PRINTABLE_STRING],
   emailAddress: ["1.2.840.113549.1.9.1", IA5_STRING],
 };
-/** In the order of their bits. */
+/** The key usages, in the order of their bits. */
 const USAGES = "digitalSignature nonRepudiation keyEncipherment dataEncipherment keyAgreement keyCertSign cRLSign";
 const IDS: Readonly<Record<string, string>> = {
   serverAuth: "1.3.6.1.5.5.7.3.1",
