@@ -48,6 +48,7 @@ export type { NodeCertificate } from "./identity/node-certificates.ts";
 export {
   adoptCertificate,
   certificateSource,
+  lastingHttpsCa,
   listenerPublicKey,
   needsCertificate,
   ownHttpsCa,

@@ -173,6 +173,7 @@ describe("setup -join", { timeout: 180_000 }, () => {
     expect(await voters()).toEqual(expect.arrayContaining([expect.stringMatching(/ false +\S+$/)]));
     const joined = await setUp("b", `-join ${right}`, line(0));
     expect(joined, joined.out + joined.err).toMatchObject({ code: 0, out: expect.stringContaining("voting member") });
+    expect(joined.out).toContain(/STRONGROOM_CA_FINGERPRINT=\w+/.exec(printed)?.[0] ?? "the first machine's CA");
     await expect.poll(voters).toEqual(Array(2).fill(expect.stringMatching(/ true +false$/)));
     expect(filesWith([line(0).replace(/.*srjoin/, "")])).toEqual([]);
     expect((await setUpHere("b", "-join", { typed: line(1) })).out).toContain("no join line was read");

@@ -2,7 +2,7 @@
 import { rmSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { caFingerprint, decodeJoinToken } from "@strongroom/cluster";
+import { caFingerprint, decodeJoinToken, lastingHttpsCa } from "@strongroom/cluster";
 import { hasSnapshotState, NodeIdentity, parseHostPort } from "@strongroom/cluster/node";
 import type { ConditionReport } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
@@ -185,7 +185,13 @@ async function untilUnsealed(
   const endMs = nodeClock.monotonicMs() + patienceMs;
   const ask = async (connection: Connection) => {
     const { sealed } = await sealStateOf(new ServerApi(connection));
-    return sealed && nodeClock.monotonicMs() < endMs ? undefined : { ...connection, isSealed: sealed };
+    const isReady = !sealed && trustsClusterCa(machine, connection);
+    return isReady || nodeClock.monotonicMs() >= endMs ? { ...connection, isSealed: sealed } : undefined;
   };
   return machine.poll("the node to be unsealed", ask, 2 * patienceMs + DIAL_TIMEOUT_MS);
+}
+
+/** A node that joins starts with a CA of its own, and may be unsealed before it has exchanged that for the cluster's. */
+function trustsClusterCa({ node, dataDirectory }: Machine, { caCertificates }: Connection): boolean {
+  return node.caFile === undefined || caCertificates[0] === lastingHttpsCa(dataDirectory, nodeClock.wallMs());
 }

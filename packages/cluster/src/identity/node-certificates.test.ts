@@ -10,6 +10,7 @@ import { createServerCertificates } from "./certificates-files.ts";
 import {
   adoptCertificate,
   certificateSource,
+  lastingHttpsCa,
   listenerPublicKey,
   needsCertificate,
   ownHttpsCa,
@@ -48,6 +49,18 @@ describe("the certificate of a new node", () => {
     expect(certificateSource(directory)).toBe("cluster");
     expect(ownHttpsCa(directory)).toBeUndefined();
     expect(read()).toMatchObject({ certPem, keyPem: founding.keyPem, caPem: ca.caPem });
+  });
+
+  it("has no CA to tell clients about until the replacement is complete", () => {
+    const lasting = () => lastingHttpsCa(directory, world.clock.wallMs());
+    const founding = read();
+    expect(lasting()).toBeUndefined();
+    const { ca, certPem } = certify();
+    // All but the CA's certificate is written.
+    adoptCertificate(directory, { certPem, caPem: founding.caPem });
+    expect(lasting()).toBeUndefined();
+    adoptCertificate(directory, { certPem, caPem: ca.caPem });
+    expect(lasting()).toBe(ca.caPem);
   });
 
   it("fits its key after a crash between any two steps of the replacement", () => {

@@ -65,6 +65,12 @@ export function storedHttpsCa(directory: string): string | undefined {
   return readTextIfPresent(directory, FILES.caPem);
 }
 
+/** The same, but undefined while the node has its founding CA, or is in the middle of replacing it. */
+export function lastingHttpsCa(directory: string, nowMs: number): string | undefined {
+  const isReplaced = certificateSource(directory) === "founding" || needsCertificate({ directory, hosts: [] }, nowMs);
+  return isReplaced ? undefined : storedHttpsCa(directory);
+}
+
 /** The node's own CA, if it has one. */
 export function ownHttpsCa(directory: string): HttpsCa | undefined {
   const caPem = readTextIfPresent(directory, FILES.caPem);
