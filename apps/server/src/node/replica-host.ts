@@ -193,6 +193,10 @@ export class ReplicaHost {
     this.#shell.attach(channel).catch((error: Error) => this.#onFatal(error));
   }
 
+  updateMetrics(): void {
+    this.#shell.updateMetrics();
+  }
+
   /** True if the table is known to be damaged, and the cluster has another member that may send the state. */
   canBeHealed(): boolean {
     const { dataDamaged, members } = this.#shell.status();

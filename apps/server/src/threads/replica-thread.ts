@@ -52,6 +52,7 @@ try {
         tell({ type: host.canBeHealed() ? "damaged" : "nothing-to-heal" });
         return;
       case "metrics":
+        host.updateMetrics();
         tell({ type: "metrics", id: message.id, snapshot: metrics.snapshot() });
         return;
       case "close":

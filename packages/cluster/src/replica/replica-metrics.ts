@@ -16,6 +16,7 @@ const TIME_BOUNDS = [0.25, 0.5, 1, 2, 5, 10, 25, 50, 100, 250, 500, 1000];
 /** A response is to an earlier heartbeat if it comes sooner than this share of the fastest ping, less a millisecond. */
 const LEAST_TRIP_SHARE = 0.9;
 const COUNT_BOUNDS = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
+const LOOK_TICKS = 4;
 
 export class ReplicaMetrics {
   readonly #metrics: Metrics;
@@ -46,6 +47,7 @@ export class ReplicaMetrics {
   #seenMembers: ClusterStatus["members"] = [];
   #leaderId = 0;
   #leaderTerm = 0;
+  #lookAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(metrics: Metrics) {
     this.#metrics = metrics;
@@ -160,6 +162,13 @@ export class ReplicaMetrics {
 
   stalled(gapMs: number): void {
     this.#stalls.observe(gapMs);
+  }
+
+  /** True once in a few ticks, so that the counters also see what happens between two scrapes. */
+  isLookDue(nowMs: number, tickMs: number): boolean {
+    if (nowMs < this.#lookAtMs) return false;
+    this.#lookAtMs = nowMs + LOOK_TICKS * tickMs;
+    return true;
   }
 
   look(status: ClusterStatus): void {

@@ -51,7 +51,6 @@ interface Standby {
 }
 
 const STALL_TICKS = 4;
-const METRICS_TICKS = 4;
 const HAND_OVER_POLL_MS = 10;
 
 export class ReplicaShell {
@@ -79,7 +78,6 @@ export class ReplicaShell {
   #receiving = false;
   #nextWorker = 1;
   #scheduled = false;
-  #lookAtMs = Number.NEGATIVE_INFINITY;
   /** Running operations that use the table; closing waits for them. */
   #underWay = 0;
   #onQuiet: (() => void) | undefined;
@@ -162,6 +160,11 @@ export class ReplicaShell {
     return this.#replica.status();
   }
 
+  /** Gives the gauges the present state. Without a call, they lag by a few ticks. */
+  updateMetrics(): void {
+    this.#metrics.look(this.status());
+  }
+
   /** Reports a row that could not be read. Without a `proof`, such as a wrong checksum, a scrub decides. */
   damageMet(proof: string | undefined): void {
     if (proof === undefined) this.#scrubber.hurry();
@@ -228,10 +231,7 @@ export class ReplicaShell {
   #tick(nowMs: number): void {
     const { tickMs } = this.#options;
     const gapMs = Math.round(tickMs + this.#ticker.advance(nowMs));
-    if (nowMs >= this.#lookAtMs) {
-      this.#lookAtMs = nowMs + METRICS_TICKS * tickMs;
-      this.#metrics.look(this.#replica.status());
-    }
+    if (this.#metrics.isLookDue(nowMs, tickMs)) this.updateMetrics();
     if (gapMs <= STALL_TICKS * tickMs) return;
     this.#metrics.stalled(gapMs);
     this.#stallWarning.blocked(gapMs, nowMs);
