@@ -7,7 +7,7 @@ import { parseHeads, type VerifyReport } from "@strongroom/audit/auditor";
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { afterAll, expect, it } from "vitest";
-import { commandAt, threeNodes } from "../three-nodes.ts";
+import { commandAt, environmentAt, threeNodes } from "../three-nodes.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "strongroom-signed-"));
 const [device, headsFile] = [join(folder, "audit.log"), join(folder, "heads.json")];
@@ -60,6 +60,9 @@ it("verifies streams and a later device after a crash, a key rotation and a remo
   for (const path of [streamsOf(0), streamsOf(2), device]) {
     expect(await commandAt(cluster, 1, `audit verify -online ${path}`)).toMatch(/valid signatures.*no problems found/s);
   }
+  const search = await run(["audit", "search", "-since=1h"], { environment: environmentAt(cluster, 0) });
+  expect(search.err).toMatch(/node-2.*have left the cluster/);
+  expect(search.code).not.toBe(0);
 }, 180_000);
 
 it("finds a cut tail and a missing stream, in a node's directory and in the device's file", async () => {
