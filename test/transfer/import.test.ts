@@ -287,6 +287,32 @@ describe("an import that cannot bring a restriction", () => {
     await from.write("identity/entity-alias", alias);
   });
 
+  it("says in its plan what it will withhold, and does not count that as new", async () => {
+    const { id } = await from.read("identity/entity/name/bob");
+    const withoutPolicies = ["-plan", "-only=auth/approle", "-only=auth/userpass", "-only=identity"];
+    const plan = await imported(...withoutPolicies);
+    expect(plan["will_withhold"]).toEqual({
+      "auth/approle/role/fenced": has("the policy sys/policies/acl/fence is not the same here"),
+      [`identity/entity/id/${String(id)} (bob)`]: has("It is disabled here, because it would gain access"),
+    });
+    expect(plan["plan"]).toEqual(
+      expect.arrayContaining(["roles", "entities"].map((what) => ({ what, new: 1, existing: 0 }))),
+    );
+    expect((await printed(...withoutPolicies)).out).toContain("gains access:\n  identity/entity/id/");
+    expect((await imported("-plan"))["will_withhold"]).toEqual({});
+  });
+
+  it("says in its plan that a role has a setting which Strongroom refuses", async () => {
+    await from.write("auth/token/roles/bound", {});
+    from.amend("read auth/token/roles/bound", (role) => ({ ...role, token_strictly_bind_ip: true }));
+    const plan = await imported("-plan");
+    from.answers.clear();
+    await from.remove("auth/token/roles/bound");
+    expect(plan["will_withhold"]).toEqual({
+      "auth/token/roles/bound": "Strongroom lacks its settings token_strictly_bind_ip",
+    });
+  });
+
   it("withholds the role and disables the entity that it restricted", async () => {
     to.refuse("update sys/policies/acl/fence", 400);
     const report = await imported("-keep-ids");

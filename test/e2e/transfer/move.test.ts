@@ -336,15 +336,24 @@ describe("a restriction that cannot move", () => {
     policy: rule(path, capability).policy.replace(/\}\s*$/, '\n expiration = "2099-01-01T00:00:00Z" }'),
   });
 
+  /** Imports a namespace, and expects that its plan has named all that it withholds. */
+  async function asPlanned(name: string, flags = "", token = "root") {
+    const all = `-remote-namespace=${name} -ns=${name} ${flags}`.trim();
+    const plan = await imported(`-plan ${all}`, { token });
+    const report = await imported(all, { token });
+    expect(plan.will_withhold).toEqual(report.withheld);
+    return report;
+  }
+
   it("leaves the members of its group disabled, until it has arrived", async () => {
     const { id } = await team("t1");
     await there("t1/sys/policies/acl/not-pay", endingRule("kv/pay", "deny"));
     await there("t1/identity/group", { name: "temps", policies: ["not-pay"], member_entity_ids: [id] });
-    expect(await importedNamespace("t1")).toMatchObject({ code: 2, access: { gains: [] } });
+    expect(await asPlanned("t1")).toMatchObject({ code: 2, access: { gains: [] } });
     expect(await read("t1/identity/entity/name/ada")).toMatchObject({ disabled: true, aliases: [{ name: "ada" }] });
     await bao.ask("DELETE", "t1/sys/policies/acl/not-pay");
     await there("t1/sys/policies/acl/not-pay", rule("kv/pay", "deny"));
-    expect(await importedNamespace("t1")).toMatchObject({ code: 0, withheld: {} });
+    expect(await asPlanned("t1")).toMatchObject({ code: 0, withheld: {} });
     expect(await read("t1/identity/entity/name/ada")).toMatchObject({ disabled: false });
   });
 
@@ -356,7 +365,7 @@ describe("a restriction that cannot move", () => {
     await there(`t2/sys/policies/acl/${extra}`, rule("other", "read"));
     await there("t2/auth/people/users/bo", { password: SECRET, token_policies: `reader,${narrow}` });
     await there("t2/auth/people/users/cy", { password: SECRET, token_policies: `reader,${extra}` });
-    const { withheld, access } = await importedNamespace("t2");
+    const { withheld, access } = await asPlanned("t2");
     expect(Object.keys(withheld)).toEqual(["auth/people/users/bo"]);
     expect(access).toMatchObject({ gains: [], losses: [{ subject: "auth/people/users/cy", path: "other" }] });
     expect(await ours.ask("LIST", "t2/auth/people/users")).toMatchObject({ keys: ["ada", "cy"] });
@@ -372,7 +381,7 @@ describe("a restriction that cannot move", () => {
     await team("t4");
     await there("t4/identity/entity/name/ada", { disabled: true });
     for (const name of ["t3", "t4"]) {
-      const { code, withheld } = await importedNamespace(name, "-only=auth/people -only=policies");
+      const { code, withheld } = await asPlanned(name, "-only=auth/people -only=policies");
       expect([code, Object.keys(withheld), await read(`${name}/auth/people/users/ada`)]).toEqual([
         2,
         ["auth/people/users/ada"],
@@ -387,7 +396,7 @@ describe("a restriction that cannot move", () => {
       policy: `path "t5/*" { capabilities = ["read", "list", "sudo"] }\n${rule("t5/identity/group/*", "deny").policy}`,
     });
     await there("auth/token/create", { id: "mover", policies: ["mover"] });
-    const { withheld } = await imported("-remote-namespace=t5 -ns=t5", { token: "mover" });
+    const { withheld } = await asPlanned("t5", "", "mover");
     expect(withheld).toEqual({ "auth/people/users/ada": expect.stringContaining("could not be read") });
   });
 });

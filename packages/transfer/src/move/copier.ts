@@ -256,9 +256,11 @@ export class Copier {
     // `setup` and `invite` offer their auth method on the login page, and the people of this cluster need it there.
     const isListed = isOwnMount && found.body["listing_visibility"] === "unauth";
     const body = { ...without(settings, own), ...(isListed && { listing_visibility: "unauth" }) };
-    if (kind.write !== undefined || (this.#plans && found === undefined)) return { body, lost: [] };
+    if (kind.write !== undefined) return { body, lost: [] };
     const apart = fieldsApart(kind);
-    const split = await this.#writable.split(kind, found?.path ?? creationPath(item), without(body, apart));
+    // In a plan, the mount of a new object may not exist yet.
+    const path = found?.path ?? (this.#plans ? undefined : creationPath(item));
+    const split = await this.#writable.split(kind, path, without(body, apart));
     // A field that cannot be written is not lost if it has the same value here.
     const lost = differences(found?.body ?? {}, pick(body, split.unknown));
     return { body: { ...split.body, ...pick(body, apart) }, lost };

@@ -3,10 +3,10 @@ import { type Policy, replacementGrantsNoMore } from "@strongroom/policy";
 import { AccessModel, parsed, policiesOf, UNPACED } from "./access-model.ts";
 import type { Copies, Ends } from "./copier.ts";
 import { looserSettings } from "./inherited.ts";
-import { mountPathOf } from "./inventory.ts";
+import { type Inventory, mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, GROUPS, POLICY } from "./system-kinds.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
 
 /** The paths that say who has which access in a namespace, which is the group. */
 const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))/;
@@ -191,6 +191,20 @@ export class Guard {
     if (!this.#plainPolicies.has(path)) this.#plainPolicies.set(path, withoutTemplates(policy, String(body["policy"])));
     return [this.#plainPolicies.get(path) ?? []].flat();
   }
+}
+
+export function withheldBecause(objection: string): string {
+  return `It would grant more than at the source: ${objection}`;
+}
+
+export function disabledBecause(hazard: string): string {
+  return `It is disabled here, because ${hazard}`;
+}
+
+/** The IDs of the entities that have an alias. Only `-replace` disables an earlier copy of one, since a client may use it. */
+export function entitiesInUse({ items }: Inventory): ReadonlySet<unknown> {
+  const aliases = [...items.values()].filter(({ kind }) => kind === ENTITY_ALIASES);
+  return new Set(aliases.map(({ body }) => body["canonical_id"]));
 }
 
 function withoutLoginMembers(items: ReadonlyMap<string, Item>): ReadonlyMap<string, Item> {

@@ -25,7 +25,10 @@ const KEEP_SOURCE = `\nKeep the old server until \`${command("bridge", "status")
 
 export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const { ends, copier, secrets, certificates } = plan;
-  const counted = Map.groupBy(having(ends, copier, "new", "changed", "equal", "different"), ({ kind }) => kind.what);
+  // An entity arrives all the same, disabled.
+  const arrives = ({ kind, path }: Item): boolean => kind.stage !== "login" || !plan.withheld.has(path);
+  const arriving = having(ends, copier, "new", "changed", "equal", "different").filter(arrives);
+  const counted = Map.groupBy(arriving, ({ kind }) => kind.what);
   const counts = [...counted].map(([what, items]) => {
     const created = items.filter(({ path }) => copier.results.get(path)?.state === "new").length;
     return { what, new: created, existing: items.length - created };
@@ -35,7 +38,10 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   }
   const unread = new Map([...secrets.unread, ...certificates.flatMap((one) => [...one.unread])]);
   const report = planReport(withSettings({ ...secrets, unread }, ends, copier), table, counts);
-  const changed = having(ends, copier, "changed").map(({ path }) => path);
+  const changed = having(ends, copier, "changed")
+    .filter(arrives)
+    .map(({ path }) => path);
+  const withheld = withheldOf(ends, copier, plan.withheld);
   const kept = reasons(ends, copier, "different");
   const credentials = commandsOf(ends, copier);
   const doomed = doomedBy(plan);
@@ -47,6 +53,7 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
     ...effects.data,
     will_change: changed,
     will_delete: doomed.map(({ path }) => path),
+    will_withhold: Object.fromEntries(withheld),
     deleted_at_source: staying.map(({ path }) => path),
     different: Object.fromEntries(kept),
     not_compared: Object.fromEntries(uncompared),
@@ -56,6 +63,7 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
   const text = (): string =>
     report.table() +
     actions +
+    listed("Will withhold, so that no client gains access", reasonLines(withheld)) +
     listed("Different, and will be kept", reasonLines(kept)) +
     listed(STILL_HERE, staying.map(deletionLine)) +
     effects.text +
@@ -85,11 +93,7 @@ export function moveReport(
   const { ends, secrets: secretsPlan, deletions } = movePlan;
   const effects = effectsReport(movePlan);
   const plan = withSettings({ ...secretsPlan, leftOut: certificates.leftOut }, ends, copier);
-  const nameOf = (path: string): string => labelOf(ends.from.items.get(path), path);
-  const withheld = new Map([
-    ...reasons(ends, copier, "withheld"),
-    ...[...disabled].map(([path, reason]) => [nameOf(path), reason] as const),
-  ]);
+  const withheld = withheldOf(ends, copier, disabled);
   const kept = reasons(ends, copier, "different");
   const removed = deletions.filter(({ path }) => !deleter.deleted.has(path));
   const usable = new Map([
@@ -218,6 +222,12 @@ function reasons(ends: Ends, copier: Copier, state: State): ReadonlyMap<string, 
   return new Map(
     having(ends, copier, state).map((item) => [labelOf(item, item.path), copier.results.get(item.path)?.reason ?? ""]),
   );
+}
+
+/** The objects that the copier withholds, and the `further` ones, with the reasons. */
+function withheldOf(ends: Ends, copier: Copier, further: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const named = [...further].map(([path, reason]) => [labelOf(ends.from.items.get(path), path), reason] as const);
+  return new Map([...reasons(ends, copier, "withheld"), ...named]);
 }
 
 /** Adds the name to a path that has only an ID. */

@@ -20,16 +20,18 @@ import {
 import { type AccessReport, compareAccess } from "./compare-access.ts";
 import { Copier, type Ends } from "./copier.ts";
 import { comesFirst, Deleter, type Deletion, planDeletions } from "./deletions.ts";
+import { foreseeWithheld } from "./forecast.ts";
 import { Gaps } from "./gaps.ts";
-import { Guard } from "./guard.ts";
+import { disabledBecause, entitiesInUse, Guard, withheldBecause } from "./guard.ts";
 import { inventoryOf } from "./inventory.ts";
 import { type Body, type Item, pick, put, type Stage } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
 import { type Affected, otherEffects } from "./other-effects.ts";
 import { ImportRecord } from "./record.ts";
 import { RecordedTarget } from "./recorded-target.ts";
+import { itemsOf, STAGES } from "./stages.ts";
 import { markUnfinished, storeGaps } from "./store-gaps.ts";
-import { ENTITIES, ENTITY_ALIASES, POLICY } from "./system-kinds.ts";
+import { ENTITIES } from "./system-kinds.ts";
 
 export interface MoveOptions extends Pick<Ends, "source" | "target" | "replace" | "keepIds"> {
   /** Applies the source's deletions. */
@@ -47,6 +49,8 @@ export interface MovePlan {
   readonly selection: Selection;
   /** Has the state of each object, as far as it is known without writing. */
   readonly copier: Copier;
+  /** The logins that the guard will withhold, and the entities that it will disable, with the reasons. */
+  readonly withheld: ReadonlyMap<string, string>;
   readonly secrets: Plan;
   readonly certificates: readonly MountCertificates[];
   /** What the source has deleted. It is deleted here only with `deletes`. */
@@ -73,8 +77,6 @@ export interface MoveOutcome {
   /** What a complete move has proven, copied and left. */
   readonly carriage: Carriage | undefined;
 }
-
-const STAGES: readonly Stage[] = ["namespace", "mount", "identity", "alias", "setting", "login", "last"];
 
 /** Reads both ends, and writes nothing. Throws `LocalError` if a selected part does not exist. */
 export async function planMove(
@@ -111,7 +113,8 @@ export async function planMove(
   const secrets = await planTransfer(listed, new RecordedTarget(ends, originals), selection);
   const [certificates, deletions] = [await planCertificates(ends), await planDeletions(ends, copier, secrets)];
   const affected = await otherEffects(ends, copier);
-  return { ends, selection, copier, secrets, certificates, deletions, deletes, affected, accepted, complete };
+  const withheld = await foreseeWithheld(ends, copier);
+  return { ends, selection, copier, withheld, secrets, certificates, deletions, deletes, affected, accepted, complete };
 }
 
 /** Counts what a complete move would bring from the snapshot, and writes nothing. Returns undefined for another import. */
@@ -181,9 +184,7 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const exposed = new Map<string, string>();
   await run("login", async (item) => {
     const objection = await guard.objection(item);
-    const result = await copier.copy(item, {
-      withhold: objection && `It would grant more than at the source: ${objection}`,
-    });
+    const result = await copier.copy(item, { withhold: objection && withheldBecause(objection) });
     guard.note(item);
     const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
     const hazard = objection ?? (result.state === "withheld" ? result.reason : undefined);
@@ -252,17 +253,10 @@ async function eachUntilComplete(
   for (const item of items) if (copier.results.get(item.path)?.partial) await copy(item);
 }
 
-function itemsOf({ from }: Ends, stage: Stage): readonly Item[] {
-  const items = [...from.items.values()].filter(({ kind }) => (kind.stage ?? "setting") === stage);
-  // A policy may name the entities and groups of any namespace.
-  return [...items.filter(({ kind }) => kind !== POLICY), ...items.filter(({ kind }) => kind === POLICY)];
-}
-
 /** Disables the entities that would gain access, and enables those for which the reason is gone. */
 async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promise<Map<string, string>> {
   const disabled = new Map<string, string>();
-  const aliases = [...ends.to.items.values()].filter(({ kind }) => kind === ENTITY_ALIASES);
-  const inUse = new Set(aliases.map(({ body }) => body["canonical_id"]));
+  const inUse = entitiesInUse(ends.to);
   for (const entity of ends.from.items.values()) {
     if (entity.kind !== ENTITIES || !entity.selected) continue;
     const hazard = await guard.hazardOf(entity);
@@ -271,8 +265,7 @@ async function disableEntities(ends: Ends, copier: Copier, guard: Guard): Promis
       continue;
     }
     await copier.copy(entity, { override: { disabled: true }, force: !inUse.has(copier.found(entity)?.id) });
-    if (copier.found(entity)?.body["disabled"] === true)
-      disabled.set(entity.path, `It is disabled here, because ${hazard}`);
+    if (copier.found(entity)?.body["disabled"] === true) disabled.set(entity.path, disabledBecause(hazard));
   }
   await ends.record.save();
   return disabled;

@@ -20,9 +20,16 @@ export class Writable {
     this.#api = api;
   }
 
-  /** Splits settings into those that `path` takes, and the names of the others that have a value besides Vault's default. */
-  async split(kind: Kind, path: string, settings: Body): Promise<{ body: Body; unknown: readonly string[] }> {
-    const fields = this.#fields.get(kind) ?? (await this.#read(path));
+  /**
+   * Splits settings into those that `path` takes, and the names of the others that have a value besides Vault's default.
+   * Without a `path`, the destination is not asked, and the others may be only those that the kind declares as refused.
+   */
+  async split(
+    kind: Kind,
+    path: string | undefined,
+    settings: Body,
+  ): Promise<{ body: Body; unknown: readonly string[] }> {
+    const fields = this.#fields.get(kind) ?? (path === undefined ? undefined : await this.#read(path));
     if (fields !== undefined) this.#fields.set(kind, fields);
     const body: Record<string, unknown> = {};
     const unknown: string[] = [];
