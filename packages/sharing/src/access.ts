@@ -216,7 +216,7 @@ function summarized(found: readonly Found[]): readonly OtherAccess[] {
 /** Says so if repeating a share would change its policies, or would be refused. */
 async function staleness(state: State, folder: Folder, share: StoredShare): Promise<readonly string[]> {
   const layout = layoutOf(folder, share, state.shares);
-  const { rules, kept, obstacles } = await draftOf({ state, share, layout, all: state.shares, copiesRights: false });
+  const { rules, kept, obstacles } = await draftOf({ state, share, layout, all: state.shares });
   const subject = `The share of ${share.folder} with ${named(share.to)}`;
   if (obstacles[0] !== undefined) return [`${subject} would be refused today: ${obstacles[0]}.`];
   const wanted = [

@@ -1,7 +1,7 @@
 /** Fits the rules of a share to those that its recipient has, so that it lifts no deny or gate and takes no right away. */
 import { type Gate, type MergedRule, mergeRules, type PathRule, RuleSet } from "@strongroom/policy/rules";
 import { type Keeping, KeptRights, type KeptShare } from "./kept-rights.ts";
-import { type Layout, mayOverride, type PlacedRule } from "./layout.ts";
+import { mayOverride, type PlacedRule } from "./layout.ts";
 import { isSharedRole, type Login, Logins, meets } from "./logins.ts";
 import {
   addsGate,
@@ -27,7 +27,6 @@ export interface Draft {
 }
 
 interface Drafting extends Keeping {
-  readonly layout: Layout;
   /** The shares of the namespace as they are to be. */
   readonly all: readonly NamedShare[];
 }

@@ -3,6 +3,7 @@
  * these rights under the share's pattern. It goes to the group that gives them, and so ends with that membership.
  */
 import type { MergedRule, RuleSet } from "@strongroom/policy/rules";
+import type { Layout, PlacedRule } from "./layout.ts";
 import type { Login, Logins } from "./logins.ts";
 import { hasConditions, lostTo, type Overrides, overridesOf, type WantedRule } from "./overrides.ts";
 import { type NamedShare, named, type Recipient, type Rule, type Share } from "./share.ts";
@@ -17,8 +18,9 @@ export interface Keeping {
   readonly state: State;
   /** The share whose rules would override the rights. */
   readonly share: NamedShare;
-  /** Allows copies of a person's own rights. */
-  readonly copiesRights: boolean;
+  readonly layout: Layout;
+  /** The folder in which the operator allows copies of a person's own rights. */
+  readonly copiesIn?: string | undefined;
 }
 
 export class KeptRights {
@@ -35,7 +37,7 @@ export class KeptRights {
   }
 
   /** Keeps what each login would lose to a rule. Returns the reason if that is not possible, and then keeps nothing. */
-  async keep(wanted: WantedRule, losing: readonly (Login & Overrides)[]): Promise<string | undefined> {
+  async keep(wanted: PlacedRule, losing: readonly (Login & Overrides)[]): Promise<string | undefined> {
     const copies: (readonly [Recipient, Rule])[] = [];
     for (const { who, met, replaced, hasGap } of losing) {
       const old = replaced.find((rule) => lostTo(wanted, rule).length > 0);
@@ -43,7 +45,7 @@ export class KeptRights {
       const copy = copyOf(wanted, old);
       // A copy of a rule for a part of the folder would grant it for the whole.
       const isWhole = !hasGap && met.length === 1;
-      const to = isWhole ? ((await this.#groupOf(who, wanted, old)) ?? this.#personOf(who)) : undefined;
+      const to = isWhole ? ((await this.#groupOf(who, wanted, old)) ?? this.#personOf(who, wanted)) : undefined;
       if (to === undefined) {
         const source = `the rule ${JSON.stringify(old.pattern.key)} of the policy ${old.sources[0]?.policy}`;
         const loss = `${named(who)} would lose rights that ${source} gives`;
@@ -89,11 +91,14 @@ export class KeptRights {
     return undefined;
   }
 
-  /** A copy for a person outlives the policy that it came from, so the operator must have asked for it. */
-  #personOf(who: Recipient): Recipient | undefined {
-    const { state, share, copiesRights } = this.#keeping;
-    const wasAllowed = state.shares.some(({ of, to }) => of === share.name && to.id === who.id);
-    return who.kind === "person" && (copiesRights || wasAllowed) ? who : undefined;
+  /** A copy for a person outlives the policy that it came from, so the operator must have allowed it in that folder. */
+  #personOf(who: Recipient, { folder }: PlacedRule): Recipient | undefined {
+    const { state, share, layout, copiesIn } = this.#keeping;
+    const copies = state.shares.filter(({ of, to }) => of === share.name && to.id === who.id);
+    const copied = new Set(copies.flatMap(({ name }) => state.policy(name).rules.map(({ pattern }) => pattern)));
+    const earlier = layout.rules.filter(({ pattern }) => copied.has(pattern)).map((rule) => rule.folder);
+    const isAllowed = [copiesIn ?? [], earlier].flat().some((allowed) => folder.startsWith(allowed));
+    return who.kind === "person" && isAllowed ? who : undefined;
   }
 }
 
