@@ -213,22 +213,6 @@ describe("a share", () => {
     expect(await office.tries("bob", "update", DB)).toBe("denied");
   });
 
-  it("copies rights only in the folder for which that was allowed, also when the enclosing share is written again", async () => {
-    const office = await withAnn();
-    await office.policy("writer", rule("secret/data/*", ["read", "update"]));
-    await office.person("bob", "writer");
-    await share(office.api, viewer("bob"));
-    await office.policy("writer", rule("secret/data/*", ["update"]));
-    for (const name of ["prod", "test"])
-      await share(office.api, { ...viewer("bob", folder(`secret/shop/${name}`)), copiesRights: true });
-    await expect(share(office.api, viewer("bob"))).rejects.toThrow("allow a copy of these rights");
-    await office.policy("writer");
-    expect([await office.tries("bob", "update", PROD_DB), await office.tries("bob", "update", DB)]).toEqual([
-      "allowed",
-      "denied",
-    ]);
-  });
-
   it("of a subfolder takes nothing from the editor of the folder, in either order", async () => {
     for (const order of [1, -1]) {
       const office = await withAnn();

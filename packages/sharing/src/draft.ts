@@ -29,6 +29,8 @@ export interface Draft {
 interface Drafting extends Keeping {
   /** The shares of the namespace as they are to be. */
   readonly all: readonly NamedShare[];
+  /** The share is written again only because another one changes. It then gives the same paths as before. */
+  readonly isNeighbour?: boolean;
 }
 
 /** A set of rules, with what a new rule does to it. */
@@ -59,6 +61,8 @@ class Drafter {
   readonly #logins: readonly Login[];
   readonly #kept: KeptRights;
   readonly #rules: Rule[] = [];
+  /** The patterns, without their `*`, of the rules that stay although wider rules give as much. */
+  readonly #staying: string[] = [];
   readonly #obstacles = new Set<string>();
   readonly #conflicts = new Set<string>();
   readonly #notes = new Set<string>();
@@ -71,7 +75,11 @@ class Drafter {
   }
 
   async draft(): Promise<Draft> {
-    for (const wanted of this.#drafting.layout.rules) {
+    const { state, share, layout, isNeighbour } = this.#drafting;
+    const stored = state.policy(share.name).rules.map(({ pattern }) => pattern);
+    const isGiven = ({ pattern }: PlacedRule): boolean =>
+      stored.some((old) => (old.endsWith("*") ? pattern.startsWith(old.slice(0, -1)) : pattern === old));
+    for (const wanted of isNeighbour ? layout.rules.filter(isGiven) : layout.rules) {
       const bySet = new Map<RuleSet, Overrides>();
       const met: Met[] = [];
       for (const login of this.#logins) {
@@ -119,12 +127,9 @@ class Drafter {
       firstOf(met, (old) => addsGate(gates, wanted, old)) ??
       (gates.length > 0 ? await this.#slowedShare(gates, wanted) : undefined);
     const losing = met.filter(({ replaced }) => replaced.some((old) => lostTo(wanted, old).length > 0));
-    if (denial === undefined && (limit ?? slowed ?? losing[0]) && met.every((each) => covers(each, wanted))) {
-      const policies = policiesOf(met.flatMap((each) => each.met));
-      const whom = named(this.#drafting.share.to);
-      this.#notes.add(`The share leaves out what ${whom} has through ${policies}. Share again if that is taken away.`);
-      return;
-    }
+    const isCovered =
+      denial === undefined && (limit ?? slowed ?? losing[0]) && met.every((each) => covers(each, wanted));
+    if (isCovered && (await this.#settleCovered(rule, met))) return;
     let obstacle: string | undefined;
     if (denial) obstacle = `${denial.rule} denies that to ${denial.who}`;
     else if (limit) obstacle = `${limit.rule} sets conditions for ${limit.who}, which the share would lift`;
@@ -139,8 +144,7 @@ class Drafter {
         this.#notes.add(`The share leaves out ${asked.pattern}, so that other policies still apply there.`);
     } else if (asked.place === "own") {
       this.#obstacles.add(obstacle);
-      const stored = this.#drafting.state.policy(this.#drafting.share.name).rules;
-      if (stored.some(({ pattern }) => pattern === asked.pattern)) this.#rules.push(rule);
+      if (this.#isStored(asked)) this.#rules.push(rule);
     } else if (
       !met.every((each) => each.met.every(forbids) && !each.hasGap) &&
       (await this.#isOverridden(asked.folder))
@@ -149,12 +153,62 @@ class Drafter {
     }
   }
 
+  /**
+   * Leaves the paths of a rule to the wider rules that give as much. A stored rule stays if the recipient's rights would
+   * change without it, and so do those of its subfolders. Returns false for a new rule that is needed all the same.
+   */
+  async #settleCovered(rule: PlacedRule, met: readonly Met[]): Promise<boolean> {
+    const { share, isNeighbour = false } = this.#drafting;
+    const replaced = met.flatMap((each) => each.replaced.map(({ pattern }) => pattern.key));
+    const isInside = (start: string): boolean =>
+      rule.pattern.startsWith(start) && !replaced.some((pattern) => pattern.startsWith(start));
+    const isNarrowed = await this.#isNarrowed(rule);
+    if (this.#staying.some(isInside) || (this.#isStored(rule) && (isNeighbour || isNarrowed))) {
+      this.#rules.push(rule);
+      this.#staying.push(rule.pattern.slice(0, -1));
+      return true;
+    }
+    if (isNarrowed) return false;
+    const policies = policiesOf(met.flatMap((each) => each.met));
+    this.#notes.add(
+      `The share leaves out what ${named(share.to)} has through ${policies}. Share again if that is taken away.`,
+    );
+    return true;
+  }
+
+  #isStored({ pattern }: PlacedRule): boolean {
+    const { state, share } = this.#drafting;
+    return state.policy(share.name).rules.some((rule) => rule.pattern === pattern);
+  }
+
+  /** True if other shares of one of the logins override the wider rules there, and give less than this one would. */
+  async #isNarrowed(wanted: PlacedRule): Promise<boolean> {
+    const { state, share, all } = this.#drafting;
+    const held = new Map<string, readonly string[]>();
+    for (const { name, of, folder, to } of all) {
+      if (name === share.name || of === share.name || !wanted.folder.startsWith(folder)) continue;
+      const { people, groups } = await state.directory.membersOf(to);
+      for (const id of [...people, ...groups]) held.set(id, [...(held.get(id) ?? []), name]);
+    }
+    const sets = this.#logins.map(({ who }) => held.get(who.id) ?? []);
+    for (const names of new Map(sets.map((each) => [each.join(), each])).values()) {
+      const overrides = await overridesOf(this.#rulesOf(names), wanted);
+      if (!covers({ ...overrides, hasGap: false }, wanted)) return true;
+    }
+    return false;
+  }
+
+  #rulesOf(policies: readonly string[]): RuleSet {
+    const rules = policies.flatMap((name) => this.#drafting.state.policy(name).rules);
+    return new RuleSet(mergeRules(rules.map((rule) => [rule.pattern, rule])));
+  }
+
   /** Finds another share of one of the logins whose rights the gates would hold, and do not hold now. */
   async #slowedShare(gates: readonly Gate[], wanted: PlacedRule): Promise<ReturnType<typeof firstOf>> {
     const { state, share } = this.#drafting;
     for (const other of state.shares) {
       if (other.name === share.name || !givesAccess(other) || !wanted.folder.startsWith(other.folder)) continue;
-      const rules = new RuleSet(mergeRules(state.policy(other.name).rules.map((rule) => [rule.pattern, rule])));
+      const rules = this.#rulesOf([other.name]);
       if (!(await overridesOf(rules, wanted)).met.some((old) => addsGate(gates, wanted, old))) continue;
       const { people, groups } = await state.directory.membersOf(other.to);
       const login = this.#logins.find(({ who }) => people.has(who.id) || groups.has(who.id));

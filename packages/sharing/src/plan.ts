@@ -92,7 +92,8 @@ export async function planOf(state: State, done: ReadonlySet<string>, change: Ch
     }
     // The permission reaches a neighbour only where its rules make room for the wanted share of a subfolder.
     const permitted = isWanted ? share : wanted.find(({ folder }) => folder.length > share.folder.length);
-    const draft = await draftOf({ state, share, layout, all, copiesIn: copiesRights ? permitted?.folder : undefined });
+    const copiesIn = copiesRights ? permitted?.folder : undefined;
+    const draft = await draftOf({ state, share, layout, all, copiesIn, isNeighbour: !isWanted });
     const [refusal] = isWanted ? draft.obstacles : wanted.some(givesAccess) ? draft.conflicts : [];
     if (refusal !== undefined) {
       const whom = isWanted ? share : (wanted[0] ?? share);

@@ -1,0 +1,79 @@
+/** Shares whose recipient has got or lost a wider policy since they were made. */
+import { requireApproval, share } from "@strongroom/sharing";
+import { describe, expect, it } from "vitest";
+import { ALL, folder, Office, rule } from "./office.ts";
+import { DB, editor, PROD, PROD_DB, viewer } from "./shop.ts";
+
+/** Bob has the policy `wide`, with these capabilities on all values. */
+async function withBob(...capabilities: string[]) {
+  const office = await Office.open();
+  const widen = (...now: string[]) => office.policy("wide", ...(now.length > 0 ? [rule("secret/data/*", now)] : []));
+  await widen(...capabilities);
+  await office.person("bob", "wide");
+  const writes = async () => [await office.tries("bob", "update", DB), await office.tries("bob", "update", PROD_DB)];
+  return { office, api: office.api, widen, writes };
+}
+
+describe("the share of a subfolder", () => {
+  it("does not give what the enclosing share had left to a policy that is gone", async () => {
+    const { office, api, widen, writes } = await withBob(...ALL);
+    await share(api, editor("bob"));
+    await widen();
+    await share(api, viewer("bob", PROD));
+    expect(await writes()).toEqual(["denied", "denied"]);
+    expect(await office.tries("bob", "read", PROD_DB)).toBe("allowed");
+    await share(api, editor("bob"));
+    expect(await writes()).toEqual(["allowed", "allowed"]);
+  });
+
+  it("copies rights only in its own folder, and the enclosing share does not inherit that permission", async () => {
+    const { api, widen, writes } = await withBob();
+    await share(api, viewer("bob"));
+    await widen("update");
+    for (const at of [PROD, folder("secret/shop/test")]) await share(api, { ...viewer("bob", at), copiesRights: true });
+    await expect(share(api, viewer("bob"))).rejects.toThrow("allow a copy of these rights");
+    await widen();
+    expect(await writes()).toEqual(["denied", "allowed"]);
+  });
+
+  it("does not leave its paths to a wider policy that the enclosing share overrides", async () => {
+    const { api, widen, writes } = await withBob();
+    await share(api, viewer("bob"));
+    await widen(...ALL);
+    await expect(share(api, editor("bob", PROD))).rejects.toThrow("allow a copy of these rights");
+    await share(api, { ...editor("bob", PROD), copiesRights: true });
+    expect(await writes()).toEqual(["denied", "allowed"]);
+  });
+
+  it("leaves its paths to a wider policy if the enclosing share gives no less", async () => {
+    const { api, widen } = await withBob();
+    await share(api, editor("bob"));
+    await widen(...ALL);
+    expect((await share(api, viewer("bob", PROD))).notes).toContainEqual(expect.stringContaining("leaves out what"));
+  });
+});
+
+describe("an approval that is required in a subfolder", () => {
+  it("holds the editor of the folder, also after a wider policy has come and gone", async () => {
+    const { office, api, widen, writes } = await withBob();
+    await office.person("ann");
+    await share(api, editor("bob"));
+    await widen(...ALL);
+    await requireApproval(api, { folder: PROD, approvers: ["ann"] });
+    await widen();
+    expect(await writes()).toEqual(["allowed", "gated"]);
+  });
+});
+
+describe("an editor's share that is repeated after a wider policy has come", () => {
+  it.each([
+    ["inside it", [viewer("bob", PROD), editor("bob")], ["allowed", "allowed"]],
+    ["around it", [viewer("bob"), editor("bob", PROD)], ["denied", "allowed"]],
+  ] as const)("keeps its rights beside a viewer's share %s", async (_, [viewing, editing], expected) => {
+    const { api, widen, writes } = await withBob();
+    for (const wish of [viewing, editing]) await share(api, wish);
+    await widen(...ALL);
+    await share(api, editing);
+    expect(await writes()).toEqual(expected);
+  });
+});
