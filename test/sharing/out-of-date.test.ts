@@ -36,6 +36,14 @@ describe("the share of a subfolder", () => {
     expect(await writes()).toEqual(["denied", "allowed"]);
   });
 
+  it("does not widen the copy that the enclosing share has made", async () => {
+    const { office, api, widen, writes } = await withBob("update");
+    await share(api, { ...viewer("bob"), copiesRights: true });
+    await widen("update", "delete");
+    await share(api, { ...viewer("bob", PROD), copiesRights: true });
+    expect([await writes(), await office.tries("bob", "delete", DB)]).toEqual([["allowed", "allowed"], "denied"]);
+  });
+
   it("does not leave its paths to a wider policy that the enclosing share overrides", async () => {
     const { api, widen, writes } = await withBob();
     await share(api, viewer("bob"));
@@ -61,6 +69,17 @@ describe("an approval that is required in a subfolder", () => {
     await widen(...ALL);
     await requireApproval(api, { folder: PROD, approvers: ["ann"] });
     await widen();
+    expect(await writes()).toEqual(["allowed", "gated"]);
+  });
+
+  it("leaves the editor able to ask for it when a viewer's share of the subfolder follows", async () => {
+    const { office, api, writes } = await withBob();
+    await office.person("ann");
+    await office.policy("wide", rule("secret/data/shop/*", ALL));
+    await requireApproval(api, { folder: PROD, approvers: ["ann"] });
+    await share(api, editor("bob"));
+    await office.policy("wide");
+    await share(api, viewer("bob", PROD));
     expect(await writes()).toEqual(["allowed", "gated"]);
   });
 });

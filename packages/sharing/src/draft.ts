@@ -29,7 +29,7 @@ export interface Draft {
 interface Drafting extends Keeping {
   /** The shares of the namespace as they are to be. */
   readonly all: readonly NamedShare[];
-  /** The share is written again only because another one changes. It then gives the same paths as before. */
+  /** The share is written again only because another one changes. It then gives what it gave before. */
   readonly isNeighbour?: boolean;
 }
 
@@ -61,8 +61,10 @@ class Drafter {
   readonly #logins: readonly Login[];
   readonly #kept: KeptRights;
   readonly #rules: Rule[] = [];
-  /** The patterns, without their `*`, of the rules that stay although wider rules give as much. */
-  readonly #staying: string[] = [];
+  /** The patterns that the share has now. */
+  readonly #stored: readonly string[];
+  /** Those that stay with their copies, whatever the recipient's wider rules have become. */
+  readonly #staying: string[];
   readonly #obstacles = new Set<string>();
   readonly #conflicts = new Set<string>();
   readonly #notes = new Set<string>();
@@ -72,13 +74,14 @@ class Drafter {
     this.#all = all;
     this.#logins = logins;
     this.#kept = new KeptRights(drafting, all);
+    this.#stored = drafting.state.policy(drafting.share.name).rules.map(({ pattern }) => pattern);
+    this.#staying = drafting.isNeighbour ? this.#stored.filter((pattern) => pattern.endsWith("*")) : [];
   }
 
   async draft(): Promise<Draft> {
-    const { state, share, layout, isNeighbour } = this.#drafting;
-    const stored = state.policy(share.name).rules.map(({ pattern }) => pattern);
+    const { layout, isNeighbour } = this.#drafting;
     const isGiven = ({ pattern }: PlacedRule): boolean =>
-      stored.some((old) => (old.endsWith("*") ? pattern.startsWith(old.slice(0, -1)) : pattern === old));
+      this.#stored.includes(pattern) || this.#staying.some((old) => pattern.startsWith(old.slice(0, -1)));
     for (const wanted of isNeighbour ? layout.rules.filter(isGiven) : layout.rules) {
       const bySet = new Map<RuleSet, Overrides>();
       const met: Met[] = [];
@@ -121,6 +124,7 @@ class Drafter {
     const gates = [...new Set(gated)].flatMap((rule) => rule.gates ?? []);
     const wanted = { ...asked, capabilities, isFiltered: asked.isFiltered === true && !hides };
     const rule = { ...wanted, gates: [...gates, ...(asked.gates ?? [])] };
+    if (this.#addWithinStaying(rule, met)) return;
     const denial = firstOf(met, (old) => old.denies || (forbids(old) && old.pattern.key !== asked.pattern));
     const limit = firstOf(met, (old) => hasConditions(old) && old.pattern.key !== asked.pattern);
     const slowed =
@@ -144,7 +148,7 @@ class Drafter {
         this.#notes.add(`The share leaves out ${asked.pattern}, so that other policies still apply there.`);
     } else if (asked.place === "own") {
       this.#obstacles.add(obstacle);
-      if (this.#isStored(asked)) this.#rules.push(rule);
+      if (this.#stored.includes(asked.pattern)) this.#rules.push(rule);
     } else if (
       !met.every((each) => each.met.every(forbids) && !each.hasGap) &&
       (await this.#isOverridden(asked.folder))
@@ -153,32 +157,31 @@ class Drafter {
     }
   }
 
-  /**
-   * Leaves the paths of a rule to the wider rules that give as much. A stored rule stays if the recipient's rights would
-   * change without it, and so do those of its subfolders. Returns false for a new rule that is needed all the same.
-   */
+  /** Adds a rule that lies within a staying one, with the same copies. Returns false if it would replace a further rule. */
+  #addWithinStaying(rule: PlacedRule, met: readonly Met[]): boolean {
+    const around = this.#staying.filter((pattern) => rule.pattern.startsWith(pattern.slice(0, -1)));
+    const [nearest] = around.sort((a, b) => b.length - a.length);
+    if (nearest === undefined) return false;
+    const stillApplies = ({ pattern }: MergedRule): boolean => pattern.key.startsWith(nearest.slice(0, -1));
+    if (nearest !== rule.pattern && met.some(({ replaced }) => replaced.some(stillApplies))) return false;
+    this.#rules.push(rule);
+    this.#kept.repeat({ stored: nearest, at: rule.pattern });
+    return true;
+  }
+
+  /** Leaves the paths of a rule to wider ones that give as much. Returns false for a new rule that is needed all the same. */
   async #settleCovered(rule: PlacedRule, met: readonly Met[]): Promise<boolean> {
-    const { share, isNeighbour = false } = this.#drafting;
-    const replaced = met.flatMap((each) => each.replaced.map(({ pattern }) => pattern.key));
-    const isInside = (start: string): boolean =>
-      rule.pattern.startsWith(start) && !replaced.some((pattern) => pattern.startsWith(start));
-    const isNarrowed = await this.#isNarrowed(rule);
-    if (this.#staying.some(isInside) || (this.#isStored(rule) && (isNeighbour || isNarrowed))) {
-      this.#rules.push(rule);
-      this.#staying.push(rule.pattern.slice(0, -1));
-      return true;
+    if (await this.#isNarrowed(rule)) {
+      if (!this.#stored.includes(rule.pattern)) return false;
+      this.#staying.push(rule.pattern);
+      return this.#addWithinStaying(rule, met);
     }
-    if (isNarrowed) return false;
+    const { share } = this.#drafting;
     const policies = policiesOf(met.flatMap((each) => each.met));
     this.#notes.add(
       `The share leaves out what ${named(share.to)} has through ${policies}. Share again if that is taken away.`,
     );
     return true;
-  }
-
-  #isStored({ pattern }: PlacedRule): boolean {
-    const { state, share } = this.#drafting;
-    return state.policy(share.name).rules.some((rule) => rule.pattern === pattern);
   }
 
   /** True if other shares of one of the logins override the wider rules there, and give less than this one would. */

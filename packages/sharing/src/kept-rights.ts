@@ -54,11 +54,17 @@ export class KeptRights {
       }
       copies.push([to, copy]);
     }
-    for (const [to, copy] of copies) {
-      const { rules } = this.#copies.get(to.id) ?? { rules: new Map<string, Rule>() };
-      this.#copies.set(to.id, { to, rules: rules.set(JSON.stringify(copy), copy) });
-    }
+    for (const [to, copy] of copies) this.#add(to, copy);
     return undefined;
+  }
+
+  /** Gives the pattern `at` the copies that the pattern `stored` has now. */
+  repeat({ stored, at }: { readonly stored: string; readonly at: string }): void {
+    const { state, share } = this.#keeping;
+    for (const { name, to } of state.shares.filter(({ of }) => of === share.name)) {
+      for (const { capabilities, gate } of state.policy(name).rules.filter(({ pattern }) => pattern === stored))
+        this.#add(to, { pattern: at, capabilities: [...capabilities], gates: gate ? [gate] : [] });
+    }
   }
 
   shares(): readonly KeptShare[] {
@@ -73,6 +79,11 @@ export class KeptRights {
     return [...this.#copies.values()].map(
       ({ to }) => `A copy keeps the wider rights of ${named(to)} in this folder. Share again if those change.`,
     );
+  }
+
+  #add(to: Recipient, copy: Rule): void {
+    const { rules } = this.#copies.get(to.id) ?? { rules: new Map<string, Rule>() };
+    this.#copies.set(to.id, { to, rules: rules.set(JSON.stringify(copy), copy) });
   }
 
   /** Finds a group of the login whose members all have just this rule there, so that a copy changes nothing for them. */

@@ -5,7 +5,7 @@
 import { type Api, hasStatus, SharingError } from "./api.ts";
 import { draftOf } from "./draft.ts";
 import { isRelated, type Store } from "./folder.ts";
-import { layoutOf } from "./layout.ts";
+import { layoutOf, mayOverride } from "./layout.ts";
 import { givesAccess, type NamedShare, named, policyText } from "./share.ts";
 import { State, type StoredShare } from "./state.ts";
 import { type Step, Steps, type Target } from "./steps.ts";
@@ -84,15 +84,16 @@ export async function planOf(state: State, done: ReadonlySet<string>, change: Ch
       state.stored(share.name),
       replaced.has(share.name),
     ];
-    if (!isWanted && stored?.layout === layout.digest) continue;
+    const inner = wanted.find(({ folder }) => folder.length > share.folder.length);
+    // A share with the same layout may still lack its rules for the subfolder, having left them to a wider policy.
+    if (!isWanted && stored?.layout === layout.digest && !(inner && mayOverride(inner, share))) continue;
     if (stored?.isEdited) {
       if (isWanted) throw new SharingError(editedText(stored));
       notes.push(editedText(stored));
       continue;
     }
     // The permission reaches a neighbour only where its rules make room for the wanted share of a subfolder.
-    const permitted = isWanted ? share : wanted.find(({ folder }) => folder.length > share.folder.length);
-    const copiesIn = copiesRights ? permitted?.folder : undefined;
+    const copiesIn = copiesRights ? (isWanted ? share : inner)?.folder : undefined;
     const draft = await draftOf({ state, share, layout, all, copiesIn, isNeighbour: !isWanted });
     const [refusal] = isWanted ? draft.obstacles : wanted.some(givesAccess) ? draft.conflicts : [];
     if (refusal !== undefined) {

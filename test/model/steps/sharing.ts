@@ -17,7 +17,7 @@ import {
 import fc from "fast-check";
 import { endOfToken, isGated, may } from "../rules/access.ts";
 import { policiesOf, rulesOf } from "../rules/origin.ts";
-import { type Capability, denies, gates, type Rule } from "../rules/policy.ts";
+import { type Capability, denies, gates, grants, type Rule } from "../rules/policy.ts";
 import type { Entity, Token } from "../rules/state.ts";
 import { sharingApi } from "../server/sharing-api.ts";
 import { Violation } from "../violation.ts";
@@ -70,6 +70,7 @@ class Shares implements Part {
     );
     for (const table of [state.policies, state.groups])
       for (const name of table.keys()) if (name.startsWith(PREFIX)) table.delete(name);
+    this.names.clear();
     for (const [name, { policy }] of stored) {
       state.policies.set(name, rulesIn(policy));
       const { folder, to, role } = JSON.parse(/\{.*/.exec(policy)?.[0] ?? "") as {
@@ -77,7 +78,9 @@ class Shares implements Part {
         to: { id: string };
         role: string;
       };
-      this.names.set(`${folder} ${to.id} ${role}`, name);
+      // A move can bring a second share of the same kind to a folder. The command then changes the first.
+      const key = `${folder} ${to.id} ${role}`;
+      if (!this.names.has(key)) this.names.set(key, name);
       const group = (await this.#world.ask("read", `${home}identity/group/name/${name}`)).data as Partial<GroupBody>;
       const ids = [...(group.member_entity_ids ?? []), ...Object.keys(group.temporary_members ?? {})];
       const own = state.tokens.flatMap(({ entity }) => (entity !== undefined && ids.includes(entity.id) ? entity : []));
@@ -122,6 +125,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
         copiesRights,
         ttlSeconds: isTimed ? TTL_SECONDS : 0,
       };
+      const copies = copiesOfRights(world);
       const { outcome, changes, after } = await watching(world, (api) => share(api, wish));
       if (outcome instanceof SharingError) {
         if (outcome.message.includes("denies")) world.tally.reached("a share is refused under a deny");
@@ -130,17 +134,14 @@ export const SHARING_STEPS: readonly StepKind[] = [
       for (const [was, now] of changes) {
         const isGain = was.state === "lacking";
         const isOfRole = isTheirs(now) && (role === "editor" || now.capability === "read");
-        // A copy of a person's rights reaches all of the person's tokens.
-        if (
-          isGain &&
-          !isOfRole &&
-          !(isTheirs(now) && [...state.policies.keys()].some((name) => name.includes("-kept-")))
-        )
-          throw violation("a share gives too much", now);
+        // A copy of a person's rights reaches all of the person's tokens. Sharing again restores what the share overrode.
+        const isOwn = copiesOfRights(world).length > 0 || gives(world, handWritten(world, now.token), now);
+        if (isGain && !isOfRole && !(isTheirs(now) && isOwn)) throw violation("a share gives too much", now);
         if (was.state === "denied" || (was.state === "gated" && now.state === "open" && hasOwnGate(world, now)))
           throw violation("a share lifts a deny or a gate", now);
-        const isReplaced = outcome.notes.some((note) => note.includes("replaces")) && isTheirs(now);
-        if (now.state === "lacking" && !isReplaced) throw violation("a share takes a right away", now);
+        const isReplaced = outcome.notes.some((note) => note.includes("replaces")) || wasOnlyCopy(world, now, copies);
+        if (now.state === "lacking" && !(isReplaced && isTheirs(now)))
+          throw violation("a share takes a right away", now);
         if (isGain) world.tally.reached("a share gives access");
       }
       const lacking = after.find(
@@ -150,7 +151,7 @@ export const SHARING_STEPS: readonly StepKind[] = [
           right.state === "lacking" &&
           !hasRuleBelow(world, right, at),
       );
-      if (lacking !== undefined && !outcome.notes.some((note) => note.includes("leaves out what")))
+      if (lacking !== undefined && !outcome.notes.some((note) => /leaves out what|would lose rights/.test(note)))
         throw violation("a share gives too little", lacking);
       const name = names.get(`${wish.folder.path} ${wish.name} ${role}`);
       if (name !== undefined && isTimed) ends.set(name, state.nowMs + 1000 * TTL_SECONDS);
@@ -285,6 +286,20 @@ function rightsOf(world: World): readonly Right[] {
 /** True if the hand-written policies of the token gate the right. A share may gate more, and another share need not. */
 function hasOwnGate(world: World, { token, key, capability }: Right): boolean {
   return gates(handWritten(world, token), capability, world.secret(key).slice(world.home.length));
+}
+
+/** The rules of each policy that repeats wider rights. */
+function copiesOfRights({ state }: World): readonly (readonly Rule[])[] {
+  return [...state.policies].flatMap(([name, rules]) => (name.includes("-kept-") ? [rules] : []));
+}
+
+/** True if one of `copies` gave the right, and the policy that it came from no longer does. A share need not keep it. */
+function wasOnlyCopy(world: World, right: Right, copies: readonly (readonly Rule[])[]): boolean {
+  return copies.some((rules) => gives(world, rules, right)) && !gives(world, handWritten(world, right.token), right);
+}
+
+function gives(world: World, rules: readonly Rule[], { key, capability }: Right): boolean {
+  return grants(rules, capability, world.secret(key).slice(world.home.length));
 }
 
 function handWritten({ state }: World, token: Token): readonly Rule[] {
