@@ -51,6 +51,7 @@ function stateAt(index: number): AppliedState {
 function driver(
   tailLimits: LogTailLimits = { maxBytes: 1e6, maxEntries: 1e6 },
   flushEveryBytes = 10,
+  recovered: readonly Entry[] = [],
 ): {
   readonly storage: StorageDriver;
   readonly effects: Effect[];
@@ -63,7 +64,7 @@ function driver(
   readonly install: (index: number) => void;
 } {
   const written = { index: toIndex(0), term: toTerm(0), confState: CONF };
-  const start = { hardState: EMPTY_HARD_STATE, confState: CONF, base: written, entries: [] };
+  const start = { hardState: EMPTY_HARD_STATE, confState: CONF, base: written, entries: recovered };
   const tail = new LogTail(start, tailLimits, written);
   const raft = new RawNode({
     id: SELF,
@@ -130,6 +131,15 @@ describe("StorageDriver", () => {
     storage.flushed(flush?.type === "flush" ? flush.token : 0);
     storage.maintain();
     expect(effects.map(({ type }) => type)).toEqual(["append", "flush", "append", "cut", "flush"]);
+  });
+
+  it("counts the log that it finds at its start towards the next flush", () => {
+    const recovered = [{ index: toIndex(1), term: toTerm(1), type: "EntryNormal", data: new Uint8Array(890) }] as const;
+    const { storage, effects, append } = driver(undefined, 1000, recovered);
+    storage.maintain();
+    append(2);
+    storage.maintain();
+    expect(effects.map(({ type }) => type)).toEqual(["append", "flush"]);
   });
 
   it("trims the log no further than the flush covers, however far table and checkpoints have advanced since", () => {

@@ -61,7 +61,7 @@ export class StorageDriver {
   #received: ReceivedGeneration | undefined;
   /** A snapshot that Raft accepted and the WAL is recording. */
   #installing: ReceivedGeneration | undefined;
-  #bytesSinceFlush = 0;
+  #bytesSinceFlush: number;
   /** The checkpoint index of the newest flush. */
   #keptAbove = 0;
   #silentTicks = 0;
@@ -82,6 +82,8 @@ export class StorageDriver {
     this.#generation = parts.generation;
     this.#written = parts.written;
     this.#checkpointIndex = parts.state.checkpointIndex;
+    // The recovered log counts too, or a node that restarts before each flush would never trim it.
+    this.#bytesSinceFlush = parts.tail.bytes;
   }
 
   /** The state as of the newest applied entry; the table may not have it yet. */
