@@ -139,8 +139,8 @@ export const SHARING_STEPS: readonly StepKind[] = [
         if (isGain && !isOfRole && !(isTheirs(now) && isOwn)) throw violation("a share gives too much", now);
         if (was.state === "denied" || (was.state === "gated" && now.state === "open" && hasOwnGate(world, now)))
           throw violation("a share lifts a deny or a gate", now);
-        const isReplaced = outcome.notes.some((note) => note.includes("replaces")) || wasOnlyCopy(world, now, copies);
-        if (now.state === "lacking" && !(isReplaced && isTheirs(now)))
+        const isReplaced = outcome.notes.some((note) => note.includes("replaces")) && isTheirs(now);
+        if (now.state === "lacking" && !isReplaced && !wasOnlyCopy(world, now, copies))
           throw violation("a share takes a right away", now);
         if (isGain) world.tally.reached("a share gives access");
       }
