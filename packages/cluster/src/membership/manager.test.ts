@@ -125,6 +125,22 @@ describe("MembershipManager", () => {
     await expect(manager.promote(7, OPTIONS)).rejects.toMatchObject({ code: "not_a_member" });
   });
 
+  it("takes no node for unreached that may have finished its join", async () => {
+    // A new leader starts with the match 0 for each member, and a node that does not lead reports none.
+    const learner = { voter: false, online: false, match: 0 };
+    const { match: _, ...unknown } = member(4, learner);
+    const { manager, log } = managerOf([
+      member(1),
+      member(2, { ...learner, voter: true }),
+      member(3, { ...learner, permanentNonVoter: true }),
+      unknown,
+      member(5, { ...learner, match: 1 }),
+      member(6, learner),
+    ]);
+    for (const id of [2, 3, 4, 5, 6, 7]) await manager.removeUnreached(id, NOTHING, OPTIONS);
+    expect(log).toEqual(["ConfChangeRemoveNode 6"]);
+  });
+
   it("refuses, with the reason, changes that would leave the voters without a majority online", async () => {
     const { manager, log } = managerOf([member(1), member(2), member(3, { online: false })]);
     await expect(manager.removePeer(2, OPTIONS)).rejects.toMatchObject({ code: "quorum_at_risk" });

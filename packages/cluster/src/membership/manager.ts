@@ -115,11 +115,13 @@ export class MembershipManager {
 
   /**
    * Removes a learner that has never acknowledged anything, and applies `draft` in the same entry. Returns false, and changes
-   * nothing, for any other node.
+   * nothing, for any other node. A new leader does not know what was acknowledged before its term, so this never removes a
+   * permanent non-voter: unlike other learners, it gets no vote that would show its finished join.
    */
   async removeUnreached(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<boolean> {
     const member = (await this.#parts.client.leaderStatus()).members.find((each) => each.nodeId === nodeId);
-    if (member === undefined || member.voter || (member.match ?? 0) > 0) return false;
+    // The status of a node that does not lead has no match.
+    if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
     await this.#remove(nodeId, draft, options);
     return true;
   }
