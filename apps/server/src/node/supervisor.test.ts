@@ -224,6 +224,18 @@ describe("the supervisor", () => {
     expect([fatal, raised(), threads.events.includes("close replica 1")]).toEqual([[], [], false]);
   });
 
+  it("waits for room if a full disk ends a running worker", async () => {
+    const { threads, start, fatal, runs } = await node();
+    await start();
+    const worker = threads.get("worker 1");
+    // Node can report the error of a thread and its end in one turn.
+    worker.hasEnded = true;
+    worker.emit("error", new Error(FULL.message));
+    worker.emit("exit");
+    expect(fatal).toEqual([]);
+    await runs("wal 2", "replica 2", "worker 2");
+  });
+
   it("starts no thread again once it is closed while it waits for room", async () => {
     const { threads, start, parts, raised } = await node();
     const supervisor = await start();

@@ -404,10 +404,10 @@ export class Supervisor {
   /** Damage can surface in any of a worker's timers, and ends that worker. */
   #threadFailed(thread: Worker, error: Error): void {
     const worker = [...this.#workers].find((each) => each.thread === thread);
-    if (worker !== undefined && "code" in error && error.code === "table_read_failed") {
-      worker.ending = true;
-      this.#heal();
-    } else this.#fail(error);
+    // The error decides what happens, not the end of the thread that follows it.
+    if (worker !== undefined) worker.ending = true;
+    if (worker !== undefined && "code" in error && error.code === "table_read_failed") this.#heal();
+    else this.#fail(error);
   }
 
   #fail(error: Error): void {
