@@ -13,6 +13,7 @@ import {
 import { mebibytes, roomOf, startBytesOf } from "@strongroom/storage";
 import { describeDisk, type NodeDirectories } from "../wiring/disk-usage.ts";
 import { hasCluster } from "./retry-join.ts";
+import { exitOnStopSignals, releaseStopSignals } from "./stop-signals.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
 
 interface FullDiskParts {
@@ -37,17 +38,22 @@ export function isNoRoom(thrown: unknown): boolean {
 
 /** Repeats `create` until the disk has room for it. A new node cannot listen before it has written its keys. */
 export async function createWithRoom<T>(directories: NodeDirectories, timers: Timers, create: () => T): Promise<T> {
-  for (let attempt = 0; ; attempt++) {
-    try {
-      return create();
-    } catch (error) {
-      if (!isNoRoom(error)) throw error;
-      if (attempt === 0) {
-        const usage = await describeDisk(directories).catch(() => asError(error).message);
-        process.stderr.write(`The disk is full: ${usage}. The server starts when there is room.\n`);
+  try {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return create();
+      } catch (error) {
+        if (!isNoRoom(error)) throw error;
+        if (attempt === 0) {
+          exitOnStopSignals();
+          const usage = await describeDisk(directories).catch(() => asError(error).message);
+          process.stderr.write(`The disk is full: ${usage}. The server starts when there is room.\n`);
+        }
+        await sleep(timers, POLL_MS);
       }
-      await sleep(timers, POLL_MS);
     }
+  } finally {
+    releaseStopSignals();
   }
 }
 

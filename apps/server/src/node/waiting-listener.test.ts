@@ -104,17 +104,3 @@ it("frees an address that it has not begun to listen on", async () => {
   await first.close();
   await expect(listenerAt(port).open(WAIT)).resolves.toBeUndefined();
 });
-
-it("handles the signals to stop, which the first process of a container would ignore", async () => {
-  const signals = ["SIGINT", "SIGTERM"] as const;
-  for (const signal of signals) {
-    const others = process.listeners(signal);
-    process.removeAllListeners(signal);
-    onTestFinished(() => {
-      process.removeAllListeners(signal);
-      for (const other of others) process.on(signal, other);
-    });
-  }
-  await listenerAt(await freePort()).open(WAIT);
-  expect(signals.map((signal) => process.listenerCount(signal))).toEqual([1, 1]);
-});

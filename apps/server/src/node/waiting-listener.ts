@@ -8,6 +8,7 @@ import { notifyReady } from "@strongroom/runtime/service-manager";
 import { installedSites } from "../console/console-files.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 import { httpOptions, tlsOptions } from "./listener-options.ts";
+import { exitOnStopSignals, releaseStopSignals } from "./stop-signals.ts";
 import { type Wait, waitingCore } from "./waiting-core.ts";
 
 interface WaitingListenerParts {
@@ -20,7 +21,6 @@ interface WaitingListenerParts {
   readonly metrics: MetricsRegistry;
 }
 
-const STOP_SIGNALS = ["SIGINT", "SIGTERM"] as const;
 const GRACE_MS = 250;
 
 export class WaitingListener {
@@ -41,7 +41,7 @@ export class WaitingListener {
    */
   async open(wait: Wait, { isStarting }: { readonly isStarting?: true } = {}): Promise<void> {
     this.#wait = wait;
-    for (const signal of STOP_SIGNALS) if (process.listenerCount(signal) === 0) process.on(signal, exit);
+    exitOnStopSignals();
     await this.#inTurn(() => this.#listen());
     if (isStarting || this.#hasNotified) return;
     this.#hasNotified = true;
@@ -56,7 +56,7 @@ export class WaitingListener {
 
   /** Resolves when the addresses are free. Idempotent. */
   close(): Promise<void> {
-    for (const signal of STOP_SIGNALS) process.off(signal, exit);
+    releaseStopSignals();
     return this.#inTurn(async () => {
       await Promise.all(this.#servers.splice(0).map((server) => server.close(GRACE_MS)));
     });
@@ -82,9 +82,4 @@ export class WaitingListener {
     this.#turn = changed.catch(() => {});
     return changed;
   }
-}
-
-/** The first process of a container ignores a signal that has no handler. All that a node waits for survives a crash. */
-function exit(): void {
-  process.exit(0);
 }
