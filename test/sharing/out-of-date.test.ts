@@ -1,8 +1,8 @@
 /** Shares whose recipient has got or lost a wider policy since they were made. */
-import { requireApproval, share } from "@strongroom/sharing";
+import { moveShares, planMove, requireApproval, share } from "@strongroom/sharing";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, Office, rule } from "./office.ts";
-import { DB, editor, PROD, PROD_DB, viewer } from "./shop.ts";
+import { DB, editor, PROD, PROD_DB, SHOP, viewer } from "./shop.ts";
 
 /** Bob has the policy `wide`, with these capabilities on all values. */
 async function withBob(...capabilities: string[]) {
@@ -94,5 +94,37 @@ describe("an editor's share that is repeated after a wider policy has come", () 
     await widen(...ALL);
     await share(api, editing);
     expect(await writes()).toEqual(expected);
+  });
+});
+
+describe("the permission to copy a person's rights", () => {
+  const move = { from: SHOP, to: folder("secret/store") };
+
+  it("moves with the share", async () => {
+    const { office, api } = await withBob("update");
+    await share(api, { ...viewer("bob"), copiesRights: true });
+    expect((await planMove(api, move)).obstacles).toEqual([]);
+    await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
+    await moveShares(api, move);
+    for (const operation of ["read", "update"] as const)
+      expect(await office.tries("bob", operation, "secret/data/store/db")).toBe("allowed");
+  });
+
+  it("stays when the engine gets versions", async () => {
+    const { office, api } = await withBob();
+    await office.policy("wide", rule("old/*", ["update"]));
+    await share(api, { ...viewer("bob", folder("old/shop")), copiesRights: true });
+    await office.write("sys/mounts/old/tune", { options: { version: "2" } });
+    await moveShares(api, { from: folder("old/"), to: { ...folder("old/"), hasVersions: true } });
+    for (const operation of ["read", "update"] as const)
+      expect(await office.tries("bob", operation, "old/data/shop/db")).toBe("allowed");
+  });
+
+  it("does not spread from a subfolder in a move", async () => {
+    const { api, widen } = await withBob();
+    await share(api, viewer("bob"));
+    await widen("update");
+    await share(api, { ...viewer("bob", PROD), copiesRights: true });
+    await expect(moveShares(api, move)).rejects.toThrow("secret/store/ cannot be shared");
   });
 });

@@ -3,6 +3,7 @@
  * these rights under the share's pattern. It goes to the group that gives them, and so ends with that membership.
  */
 import type { MergedRule, RuleSet } from "@strongroom/policy/rules";
+import { type Store, sectionsOf } from "./folder.ts";
 import type { Layout, PlacedRule } from "./layout.ts";
 import type { Login, Logins } from "./logins.ts";
 import { hasConditions, lostTo, type Overrides, overridesOf, type WantedRule } from "./overrides.ts";
@@ -21,6 +22,8 @@ export interface Keeping {
   readonly layout: Layout;
   /** The folder in which the operator allows copies of a person's own rights. */
   readonly copiesIn?: string | undefined;
+  /** For a share that moves, the engine that its stored rules were written for. */
+  readonly formerStore?: Store | undefined;
 }
 
 export class KeptRights {
@@ -107,9 +110,20 @@ export class KeptRights {
     const { state, share, layout, copiesIn } = this.#keeping;
     const copies = state.shares.filter(({ of, to }) => of === share.name && to.id === who.id);
     const copied = new Set(copies.flatMap(({ name }) => state.policy(name).rules.map(({ pattern }) => pattern)));
-    const earlier = layout.rules.filter(({ pattern }) => copied.has(pattern)).map((rule) => rule.folder);
+    const earlier = layout.rules
+      .filter((rule) => [rule.pattern, ...this.#formerPatterns(rule)].some((pattern) => copied.has(pattern)))
+      .map((rule) => rule.folder);
     const isAllowed = [copiesIn ?? [], earlier].flat().some((allowed) => folder.startsWith(allowed));
     return who.kind === "person" && isAllowed ? who : undefined;
+  }
+
+  /** Returns the patterns that the folder of a rule had before the share moved. */
+  #formerPatterns({ place, folder }: PlacedRule): readonly string[] {
+    const { state, share, formerStore } = this.#keeping;
+    const stored = state.stored(share.name);
+    if (formerStore === undefined || stored === undefined || place === "above") return [];
+    const path = stored.folder + folder.slice(share.folder.length);
+    return sectionsOf({ ...formerStore, path }).map((section) => `${section.path}*`);
   }
 }
 

@@ -70,7 +70,7 @@ async function planCarrying(state: State, done: ReadonlySet<string>, { from, to 
     folder: to.path + each.folder.slice(from.path.length),
   }));
   for (const { folder } of wanted) requirePlainName({ ...to, path: folder });
-  return planOf(state, done, { store: to, folders: [to.path], wanted });
+  return planOf(state, done, { store: to, formerStore: from, folders: [to.path], wanted });
 }
 
 async function obstaclesAt(state: State, move: Move): Promise<readonly string[]> {

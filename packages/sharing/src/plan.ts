@@ -29,6 +29,8 @@ export interface RunOptions {
 export interface Change {
   /** The engine of the folders. */
   readonly store: Store;
+  /** The engine that the wanted shares move from. */
+  readonly formerStore?: Store;
   /** The folders whose shares change. Those above and below them may have to follow. */
   readonly folders: readonly string[];
   readonly wanted?: readonly Target[];
@@ -94,7 +96,8 @@ export async function planOf(state: State, done: ReadonlySet<string>, change: Ch
     }
     // The permission reaches a neighbour only where its rules make room for the wanted share of a subfolder.
     const copiesIn = copiesRights ? (isWanted ? share : inner)?.folder : undefined;
-    const draft = await draftOf({ state, share, layout, all, copiesIn, isNeighbour: !isWanted });
+    const formerStore = isWanted ? change.formerStore : undefined;
+    const draft = await draftOf({ state, share, layout, all, copiesIn, formerStore, isNeighbour: !isWanted });
     const [refusal] = isWanted ? draft.obstacles : wanted.some(givesAccess) ? draft.conflicts : [];
     if (refusal !== undefined) {
       const whom = isWanted ? share : (wanted[0] ?? share);
