@@ -1,7 +1,7 @@
 /** Shares whose recipient has got or lost a wider policy since they were made. */
-import { moveShares, planMove, requireApproval, share } from "@strongroom/sharing";
+import { accessTo, endApproval, moveShares, planMove, requireApproval, share } from "@strongroom/sharing";
 import { describe, expect, it } from "vitest";
-import { ALL, folder, Office, rule } from "./office.ts";
+import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { DB, editor, PROD, PROD_DB, SHOP, viewer } from "./shop.ts";
 
 /** Bob has the policy `wide`, with these capabilities on all values. */
@@ -42,6 +42,30 @@ describe("the share of a subfolder", () => {
     await widen("update", "delete");
     await share(api, { ...viewer("bob", PROD), copiesRights: true });
     expect([await writes(), await office.tries("bob", "delete", DB)]).toEqual([["allowed", "allowed"], "denied"]);
+  });
+
+  it("leaves the enclosing share the gate that it has kept", async () => {
+    const { office, api, widen, writes } = await withBob();
+    await office.person("ann");
+    await office.group("support", []);
+    await office.policy("wide", rule("secret/data/*", ["update"], GATE.replace("factor", 'ttl = "48h" factor')));
+    await share(api, editor("bob"));
+    for (const change of [requireApproval, endApproval]) await change(api, { folder: SHOP, approvers: ["ann"] });
+    expect((await accessTo(api, SHOP)).notes).toEqual([]);
+    await widen();
+    await share(api, viewer("support", PROD));
+    expect(await writes()).toEqual(["gated", "gated"]);
+  });
+
+  it("does not spread a member's new gate to the other editors of the enclosing folder", async () => {
+    const { office, api } = await withBob();
+    await office.person("ann");
+    await office.group("staff", [], "ann", "bob");
+    await office.group("support", []);
+    await share(api, editor("staff"));
+    await office.policy("wide", rule("secret/data/*", ["update"], GATE));
+    await share(api, viewer("support", PROD));
+    for (const path of [DB, PROD_DB]) expect(await office.tries("ann", "update", path)).toBe("allowed");
   });
 
   it("does not leave its paths to a wider policy that the enclosing share overrides", async () => {

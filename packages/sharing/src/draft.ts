@@ -1,7 +1,7 @@
 /** Fits the rules of a share to those that its recipient has, so that it lifts no deny or gate and takes no right away. */
 import { type Gate, type MergedRule, mergeRules, type PathRule, RuleSet } from "@strongroom/policy/rules";
 import { type Keeping, KeptRights, type KeptShare } from "./kept-rights.ts";
-import { mayOverride, type PlacedRule } from "./layout.ts";
+import { isOfApprovers, mayOverride, type PlacedRule } from "./layout.ts";
 import { isSharedRole, type Login, Logins, meets } from "./logins.ts";
 import {
   addsGate,
@@ -164,9 +164,22 @@ class Drafter {
     if (nearest === undefined) return false;
     const stillApplies = ({ pattern }: MergedRule): boolean => pattern.key.startsWith(nearest.slice(0, -1));
     if (nearest !== rule.pattern && met.some(({ replaced }) => replaced.some(stillApplies))) return false;
-    this.#rules.push(rule);
+    this.#rules.push(this.#drafting.isNeighbour ? { ...rule, gates: this.#gatesWithin(nearest, rule) } : rule);
     this.#kept.repeat({ stored: nearest, at: rule.pattern });
     return true;
+  }
+
+  /** Returns the gates of a rule, with those that the pattern `stored` has kept in place of the recipient's present ones. */
+  #gatesWithin(stored: string, { gates = [] }: PlacedRule): readonly Gate[] {
+    const { state, share } = this.#drafting;
+    const { gate } = state.policy(share.name).rules.find(({ pattern }) => pattern === stored) ?? {};
+    const factors = gate?.factors.filter((factor) => !isOfApprovers(factor)) ?? [];
+    const ofApprovers = gates.filter((each) => each.factors.every(isOfApprovers));
+    if (gate === undefined || factors.length === 0) return ofApprovers;
+    // The stored lifetime may be the shorter one of an approval that has ended.
+    const present = gates.filter((each) => !ofApprovers.includes(each)).map((each) => each.ttlSeconds);
+    const ttlSeconds = present.length > 0 ? Math.min(...present) : gate.ttlSeconds;
+    return [{ ttlSeconds, factors }, ...ofApprovers];
   }
 
   /** Leaves the paths of a rule to wider ones that give as much. Returns false for a new rule that is needed all the same. */

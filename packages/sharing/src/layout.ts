@@ -11,7 +11,7 @@ import {
   WRITES,
 } from "./folder.ts";
 import type { WantedRule } from "./overrides.ts";
-import { digestOf, givesAccess, type NamedShare, type Share } from "./share.ts";
+import { digestOf, givesAccess, NAME_PREFIX, type NamedShare, type Share } from "./share.ts";
 
 export interface Layout {
   readonly digest: string;
@@ -31,6 +31,7 @@ export interface PlacedRule extends WantedRule {
 }
 
 const APPROVAL_TTL_SECONDS = 86_400;
+const APPROVAL_NAME = "changes of ";
 const AUTHORIZE = "sys/control-group/authorize";
 
 /** `all` are the shares of the namespace as they are to be. */
@@ -61,6 +62,11 @@ export function mayOverride(inner: Share, outer: Share): boolean {
   const givesLess = inner.role === "kept" || (inner.role === "viewer" && outer.role === "editor");
   const kinds = [inner.to.kind, outer.to.kind];
   return givesLess && !kinds.includes("application") && (kinds.includes("group") || inner.to.id === outer.to.id);
+}
+
+/** True for the factor that asks a folder's approvers, and false for one that a share has kept from another policy. */
+export function isOfApprovers({ name, groupNames }: Gate["factors"][number]): boolean {
+  return name.startsWith(APPROVAL_NAME) && groupNames.some((group) => group.startsWith(NAME_PREFIX));
 }
 
 function findingRule(folder: Folder): PlacedRule {
@@ -102,7 +108,7 @@ function gatesAt(path: string, approvers: readonly NamedShare[]): readonly Gate[
   const enclosing = approvers.filter(({ folder }) => path.startsWith(folder));
   return [...new Set(enclosing.map(({ folder }) => folder))].sort().map((folder) => {
     const groupNames = enclosing.flatMap((each) => (each.folder === folder ? [each.name] : [])).sort();
-    const factor = { name: `changes of ${folder}`, groupNames, groupIds: [], approvals: 1, capabilities: WRITES };
+    const factor = { name: APPROVAL_NAME + folder, groupNames, groupIds: [], approvals: 1, capabilities: WRITES };
     return { ttlSeconds: APPROVAL_TTL_SECONDS, factors: [factor] };
   });
 }
