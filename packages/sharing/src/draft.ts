@@ -12,6 +12,7 @@ import {
   lostTo,
   type Overrides,
   overridesOf,
+  withholds,
 } from "./overrides.ts";
 import { givesAccess, type NamedShare, named, type Rule } from "./share.ts";
 
@@ -134,14 +135,23 @@ class Drafter {
     const isCovered =
       denial === undefined && (limit ?? slowed ?? losing[0]) && met.every((each) => covers(each, wanted));
     if (isCovered && (await this.#settleCovered(rule, met))) return;
+    const isNarrower = this.#narrowerThanShare(asked);
+    const lifted = firstOf(met, (old) => isNarrower(old) && withholds(old, wanted));
+    // The approval must hold the other editors, so its rule is written all the same.
+    const mayLift = (asked.gates ?? []).length > 0;
     let obstacle: string | undefined;
     if (denial) obstacle = `${denial.rule} denies that to ${denial.who}`;
     else if (limit) obstacle = `${limit.rule} sets conditions for ${limit.who}, which the share would lift`;
     else if (slowed)
       obstacle = `the gate of ${policiesOf(gated)} would then also hold what ${slowed.rule} allows ${slowed.who}`;
+    else if (lifted && !mayLift) obstacle = `${lifted.rule} limits ${lifted.who}, which the share would lift`;
     else obstacle = await this.#kept.keep(wanted, losing);
     if (obstacle === undefined) {
       this.#rules.push(rule);
+      if (lifted)
+        this.#conflicts.add(
+          `${lifted.rule} no longer limits ${lifted.who}, who can ask for changes in ${asked.folder}`,
+        );
       if (gates.length > 0) this.#notes.add(`The share keeps the gate of ${policiesOf(gated)}.`);
     } else if (asked.isOptional && denial === undefined) {
       if (asked.place === "own")
@@ -150,20 +160,33 @@ class Drafter {
       this.#obstacles.add(obstacle);
       if (this.#stored.includes(asked.pattern)) this.#rules.push(rule);
     } else if (
-      !met.every((each) => each.met.every(forbids) && !each.hasGap) &&
+      !met.every((each) => each.met.every((old) => forbids(old) || (lifted && isNarrower(old))) && !each.hasGap) &&
       (await this.#isOverridden(asked.folder))
     ) {
       this.#conflicts.add(`${named(this.#drafting.share.to)} would lose rights in ${asked.folder}: ${obstacle}`);
     }
   }
 
-  /** Adds a rule that lies within a staying one, with the same copies. Returns false if it would replace a further rule. */
+  /** Returns a test for the rules that apply in place of the share now, where a new rule for a subfolder would. */
+  #narrowerThanShare({ place, pattern, folder }: PlacedRule): (rule: MergedRule) => boolean {
+    if (place !== "below" || this.#stored.includes(pattern)) return () => false;
+    const own = `${pattern.slice(0, this.#drafting.share.folder.length - folder.length - 1)}*`;
+    const around = this.#rules.findLast(
+      (rule) => rule.pattern.endsWith("*") && pattern.startsWith(rule.pattern.slice(0, -1)),
+    );
+    const nearest = around?.pattern ?? own;
+    return ({ pattern: { key } }) => key !== nearest && key.startsWith(nearest.slice(0, -1));
+  }
+
+  /** Adds a rule that lies within a staying one, with the same copies. Returns false if it would lift a further rule. */
   #addWithinStaying(rule: PlacedRule, met: readonly Met[]): boolean {
     const around = this.#staying.filter((pattern) => rule.pattern.startsWith(pattern.slice(0, -1)));
     const [nearest] = around.sort((a, b) => b.length - a.length);
     if (nearest === undefined) return false;
     const stillApplies = ({ pattern }: MergedRule): boolean => pattern.key.startsWith(nearest.slice(0, -1));
-    if (nearest !== rule.pattern && met.some(({ replaced }) => replaced.some(stillApplies))) return false;
+    const isLifted = (old: MergedRule): boolean =>
+      old.pattern.key === rule.pattern ? withholds(old, rule) : stillApplies(old);
+    if (nearest !== rule.pattern && met.some((each) => each.met.some(isLifted))) return false;
     this.#rules.push(this.#drafting.isNeighbour ? { ...rule, gates: this.#gatesWithin(nearest, rule) } : rule);
     this.#kept.repeat({ stored: nearest, at: rule.pattern });
     return true;
@@ -276,9 +299,9 @@ class Drafter {
 function matters(rule: PathRule, { pattern, place }: PlacedRule): boolean {
   // A list also meets the rules for its path without the slash.
   if (meets(rule, pattern) || meets(rule, pattern.replace(/\/\*?$/, ""))) return true;
-  const withholds = (capability: "read" | "list", name: string): boolean =>
+  const hides = (capability: "read" | "list", name: string): boolean =>
     !rule.capabilities.has(capability) && meets(rule, pattern + name);
-  return place === "above" && (withholds("read", "+") || withholds("list", "+/"));
+  return place === "above" && (hides("read", "+") || hides("list", "+/"));
 }
 
 function encloses(rule: PathRule, { place, pattern }: PlacedRule): boolean {

@@ -72,6 +72,11 @@ export function covers({ met, hasGap }: Overrides, { capabilities }: WantedRule)
   return !hasGap && met.every((rule) => capabilities.every((each) => each === "scan" || rule.grants(each)));
 }
 
+/** True if the new rule gives what the existing one does not. A deny is left out, since it wins if both are merged. */
+export function withholds(rule: MergedRule, { capabilities }: WantedRule): boolean {
+  return !rule.denies && capabilities.some((each) => each !== "scan" && !rule.grants(each));
+}
+
 /** True if `gates` ask for an approval that a right of the existing rule does not need now. */
 export function addsGate(gates: readonly Gate[], { rights }: WantedRule, rule: MergedRule): boolean {
   return rights.some((right) => {
