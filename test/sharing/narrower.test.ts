@@ -43,3 +43,18 @@ describe.each(["secret/data/shop/prod/*", "secret/data/shop/pr*"])("a rule that 
     expect(await writes("ann")).toEqual(["allowed", "gated"]);
   });
 });
+
+describe("a share whose copy of wider rights would override the enclosing share", () => {
+  it("is refused before its first write, if that share cannot make room", async () => {
+    const office = await withAnn();
+    await office.policy("narrow", rule("secret/data/shop/pr*", ["deny"]));
+    await office.person("bob", "narrow");
+    await office.group("staff", [], "ann", "bob");
+    await share(office.api, viewer("staff"));
+    await office.policy("writer", rule("secret/data/*", ["update"]));
+    await office.group("writers", ["writer"], "ann");
+    const before = await office.objects();
+    await expect(share(office.api, viewer("ann", PROD))).rejects.toThrow("cannot be shared");
+    expect(await office.objects()).toEqual(before);
+  });
+});

@@ -106,6 +106,8 @@ export async function planOf(state: State, done: ReadonlySet<string>, change: Ch
     notes.push(...(isWanted ? draft.notes : []), ...draft.conflicts.map((conflict) => `Take care, ${conflict}.`));
     const kept = draft.kept.map(({ share: each, rules }) => ({ share: state.named(each), rules }));
     for (const { share: each, rules } of kept) {
+      // The neighbours must make room for a new copy too. A refusal in the next round would leave the share made.
+      if (isWanted && !all.some(({ name }) => name === each.name)) all.push(each);
       if (state.stored(each.name)?.isEdited) notes.push(editedText(each));
       else await steps.write({ ...each, ttlSeconds: 0 }, policyText(each, rules));
     }
