@@ -1,8 +1,8 @@
 /** Shares whose recipient has got or lost a wider policy since they were made. */
-import { accessTo, endApproval, moveShares, planMove, requireApproval, share } from "@strongroom/sharing";
+import { accessTo, endApproval, moveShares, planMove, requireApproval, share, unshare } from "@strongroom/sharing";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
-import { DB, editor, PROD, PROD_DB, SHOP, viewer } from "./shop.ts";
+import { DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, viewer } from "./shop.ts";
 
 /** Bob has the policy `wide`, with these capabilities on all values. */
 async function withBob(...capabilities: string[]) {
@@ -151,4 +151,18 @@ describe("the permission to copy a person's rights", () => {
     await share(api, { ...viewer("bob", PROD), copiesRights: true });
     await expect(moveShares(api, move)).rejects.toThrow("secret/store/ cannot be shared");
   });
+});
+
+it("names the copy that an ended share has left, until the share is taken back", async () => {
+  const { office, api, widen, writes } = await withBob("update");
+  const notes = async () => (await accessTo(api, SHOP)).notes;
+  await office.person("ann");
+  await share(api, { ...viewer("ann"), ttlSeconds: 60 });
+  await share(api, { ...viewer("bob"), copiesRights: true, ttlSeconds: 60 });
+  expect(await notes()).toEqual([]);
+  office.cluster.time.advance(HOUR_MS);
+  await widen();
+  expect(await notes()).toEqual([expect.stringContaining("bob has ended, but its copy of wider rights still applies")]);
+  await office.cluster.sweepDuring(unshare(api, viewer("bob")));
+  expect([await notes(), await writes()]).toEqual([[], ["denied", "denied"]]);
 });

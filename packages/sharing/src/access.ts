@@ -81,6 +81,10 @@ export async function accessTo(api: Api, folder: Folder): Promise<Access> {
       end: typeof end === "string" ? end : end.at,
     });
     if (end !== "over" && !share.isEdited) notes.push(...(await staleness(state, folder, share)));
+    if (end === "over" && state.shares.some(({ of }) => of === policy))
+      notes.push(
+        `The share of ${share.folder} with ${named(to)} has ended, but its copy of wider rights still applies. Take the share back to remove it.`,
+      );
   }
   const approvers = related
     .filter(({ role }) => role === "approver")
