@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import type { Terminal } from "../input/terminal.ts";
-import { layoutOf, provideFolder } from "./layout.ts";
+import { layoutOf, provideFolder, writePhase } from "./layout.ts";
 import { Machine } from "./machine.ts";
 import { NodeProcess } from "./node-process.ts";
 import type { NodeFlags } from "./node-questions.ts";
@@ -19,7 +19,7 @@ beforeEach(() => {
 
 /** Returns a machine whose terminal gives these answers, and then empty lines. */
 function machineWith(given: Partial<NodeFlags>, answers: string[] = []): Machine {
-  const terminal = { error: () => {}, ask: async () => answers.shift() ?? "" } as unknown as Terminal;
+  const terminal = { out: () => {}, error: () => {}, ask: async () => answers.shift() ?? "" } as unknown as Terminal;
   const flags = { "tls-alt-name": [], "seal-option": [], yes: false, ...given } as NodeFlags;
   return new Machine({ terminal, layout: layoutOf(root), flags, readCa: () => undefined });
 }
@@ -66,6 +66,24 @@ describe("Machine", () => {
       address: { host: "127.0.0.2" },
       seal: { type: "transit", settings: { address: "https://bao.test", key_name: "two" } },
     });
+  });
+
+  it("replaces the key of an interrupted run only until that has initialized a cluster", async () => {
+    const withKey = (digit: string): Partial<NodeFlags> => {
+      writeFileSync(join(root, digit), digit.repeat(64));
+      const options = [`current_key=@${join(root, digit)}`, "current_key_id=one"];
+      return { yes: true, unseal: "static", "seal-option": options };
+    };
+    const { layout } = await installed(withKey("a"));
+    const confirm = async (digit: string): Promise<void> => {
+      const machine = machineWith(withKey(digit));
+      await machine.confirm(await machine.askChoices({ hasData: await machine.holdsData() }), [], []);
+    };
+    writePhase(layout, "begun");
+    await confirm("b");
+    mkdirSync(join(layout.data, "state-0-0"));
+    await confirm("a");
+    await expect(confirm("b")).rejects.toThrow("has another secret");
   });
 
   it("writes the files of a key service with absolute paths", async () => {

@@ -105,7 +105,7 @@ export class Machine {
       }
     }
     this.service.check(folders);
-    this.#requireOwnSecrets(choices);
+    await this.#requireOwnSecrets(choices);
     const all: PlanRows = [
       ...this.#rowsOf(choices),
       ["Data", this.dataDirectory],
@@ -222,12 +222,15 @@ export class Machine {
   }
 
   /** Such a file may be the only copy of the key to a cluster and its backups. */
-  #requireOwnSecrets(choices: NodeChoices | undefined): void {
-    if (originOfConfig(this.layout) === "setup" && !hasHadCluster(readPhase(this.layout))) return;
-    for (const [path, bytes] of choices?.secrets ?? []) {
-      if (existsSync(path) && !hasContent(path, bytes))
-        throw new LocalError(`${path} has another secret, which this command never overwrites.`);
-    }
+  async #requireOwnSecrets(choices: NodeChoices | undefined): Promise<void> {
+    const [path] =
+      [...(choices?.secrets ?? [])].find(([file, bytes]) => existsSync(file) && !hasContent(file, bytes)) ?? [];
+    if (path === undefined) return;
+    const phase = readPhase(this.layout);
+    // An operator may have used the cluster of a run that ended before the hand-over.
+    const isNeeded = hasHadCluster(phase) || (phase === "begun" && (await this.holdsData()));
+    if (isNeeded || originOfConfig(this.layout) !== "setup")
+      throw new LocalError(`${path} has another secret, which this command never overwrites.`);
   }
 
   #rowsOf(choices: NodeChoices | undefined): PlanRows {
