@@ -53,10 +53,11 @@ export async function joinMachine(
   const { addresses, caFingerprint: cluster } = decodeJoinToken(line.token);
   // A node that was admitted and never reached has acknowledged nothing, so it can begin again.
   const hasState = hasData && hasSnapshotState(machine.dataDirectory);
-  const membership = hasState ? NodeIdentity.open(machine.dataDirectory).membership : undefined;
+  // A first node has no such state either, and may have been initialized here since a join has failed.
+  const membership = hasData ? NodeIdentity.open(machine.dataDirectory).membership : undefined;
   if (membership !== undefined && caFingerprint(membership.caCertificateDer) !== cluster)
     throw new LocalError(
-      `${machine.dataDirectory} has the data of another cluster than this line's, so nothing was changed.`,
+      `${machine.dataDirectory} has the data of another cluster than this line's, so nothing was changed. To join anyway, stop the server and move that folder away.`,
     );
   const localHost = await reach(addresses);
   const choices = await machine.askChoices({ hasData: hasState, cluster: { localHost, seal: line.seal } });
