@@ -3,7 +3,6 @@ import { kvFactory } from "@strongroom/secrets";
 import { authOf, bodyOf, setClusterVersion } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import type { Connection } from "../http/connection.ts";
-import { ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { regainAuthority, revokeRootTokens } from "./authority.ts";
 
@@ -67,7 +66,24 @@ describe("revokeRootTokens", () => {
   it("ends every root token, also the caller's, and no other", async () => {
     const { node, connection, create, policiesOf } = await open();
     const tokens = [node.rootToken, await create({}), await create({}), await create({ policies: ["default"] })];
-    await revokeRootTokens(new ServerApi(connection(tokens[1])));
+    await revokeRootTokens(connection(tokens[1]));
     expect(await Promise.all(tokens.map(policiesOf))).toEqual([undefined, undefined, undefined, ["default"]]);
+  });
+
+  it("passes over a token that has ended with its parent", async () => {
+    const { node, connection, create, policiesOf } = await open();
+    const own = await create({});
+    for (let count = 0; count < 20; count++) await node.call("update", "auth/token/create", { body: {} });
+    await revokeRootTokens(connection(own));
+    expect(await Promise.all([own, node.rootToken].map(policiesOf))).toEqual([undefined, undefined]);
+  });
+
+  it("ends them all if the caller's token is the child of another", async () => {
+    const { node, connection, create, policiesOf } = await open();
+    const child = authOf(await node.call("update", "auth/token/create", { body: { ttl: "10m" } })).token;
+    const tokens = [node.rootToken, child];
+    while (tokens.length < 20) tokens.push(await create({}));
+    await revokeRootTokens(connection(child));
+    expect((await Promise.all(tokens.map(policiesOf))).filter(Boolean)).toEqual([]);
   });
 });

@@ -8,7 +8,7 @@ import { decodeRootToken, proveShareAt } from "../http/ceremony.ts";
 import type { Connection } from "../http/connection.ts";
 import { type ApiBody, ServerApi } from "../http/server-api.ts";
 import type { Terminal } from "../input/terminal.ts";
-import { patiently, sealStateOf, unsealWith, write } from "./cluster-calls.ts";
+import { patiently, read, sealStateOf, unsealWith, write } from "./cluster-calls.ts";
 
 /**
  * Returns a root token of an unfinished cluster, which it unseals if necessary. That is the connection's own token if it is
@@ -40,17 +40,23 @@ export async function untilUnsealed(api: ServerApi): Promise<void> {
   });
 }
 
-/** Revokes all root tokens, also those of interrupted runs, and the caller's own last. */
-export async function revokeRootTokens(api: ServerApi): Promise<void> {
-  const own = (await api.call({ method: "GET", path: "auth/token/lookup-self" })).json?.data?.["accessor"];
+/** Revokes all root tokens, also those of interrupted runs, and the connection's own. */
+export async function revokeRootTokens(connection: Connection): Promise<void> {
+  const api = new ServerApi(connection);
+  const { accessor: own, orphan } = (await read(api, "auth/token/lookup-self")) ?? {};
+  if (orphan === false) {
+    // A child would end with its parent, before the other tokens are revoked.
+    const { auth } = await write(api, "auth/token/create-orphan", { ttl: "10m" });
+    return revokeRootTokens({ ...connection, token: String(auth?.["client_token"]) });
+  }
   const listed = (await api.call({ method: "LIST", path: "auth/token/accessors" })).json?.data?.["keys"];
   for (const accessor of (listed as readonly string[]).filter((each) => each !== own)) {
     const request = { method: "POST", body: JSON.stringify({ accessor }) } as const;
     // A token may have expired since the list, or ended with its parent.
-    const { json } = await api.call({ ...request, path: "auth/token/lookup-accessor" }, [403]);
+    const { json } = await api.call({ ...request, path: "auth/token/lookup-accessor" }, [400]);
     if (hasRootPolicy(json)) await api.call({ ...request, path: "auth/token/revoke-accessor" });
   }
-  // The caller's token has ended already if it was the child of another root token.
+  // The repetition of a request whose response was lost finds no token.
   await api.call({ method: "POST", path: "auth/token/revoke-self" }, [403]);
 }
 

@@ -154,7 +154,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   }
   const members = await host.addMembers(api);
   const report = await finalConditions(connection);
-  await steps.run("Revoke the root token", () => revokeRootTokens(api));
+  await steps.run("Revoke the root token", () => revokeRootTokens(connection));
   // The invitation may be the only way in, and a finished set-up never shows one.
   await terminal.outBytes(Buffer.from(`${members}\n${login}`));
   await host.writePhase("finished");
