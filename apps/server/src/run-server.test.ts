@@ -3,12 +3,13 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { join } from "node:path";
 import { freePort, serve, temporaryDirectory } from "@strongroom/network/testing";
 import { until } from "@strongroom/runtime/testing";
-import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { checkConfig, runServer, type ServerArguments } from "./run-server.ts";
 import { configText } from "./testing/node-config.ts";
 import { ScriptedThreads } from "./testing/scripted-threads.ts";
 
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
+const CORE_FILTER = "/proc/self/coredump_filter";
 const NONE: ServerArguments = {
   configFiles: [],
   joinToken: undefined,
@@ -51,6 +52,15 @@ afterEach(() => {
 });
 
 describe("a server", () => {
+  it.runIf(existsSync(CORE_FILTER))("keeps its memory out of core dumps", async () => {
+    const { args, threads } = await configured();
+    writeFileSync(CORE_FILTER, "0x33");
+    const ended = runServer(args, threads.start);
+    await until(() => printed.includes("server started"));
+    send("SIGTERM");
+    expect([await ended, readFileSync(CORE_FILTER, "utf8")]).toEqual([0, "00000000\n"]);
+  });
+
   it("says where it listens, reloads on SIGHUP, and ends all threads on SIGTERM", async () => {
     const { args, threads, pidFile, directory } = await configured();
     const ended = runServer(args, threads.start);
@@ -87,6 +97,10 @@ describe("a server", () => {
     await refusal({}).toThrow(new URL(url).host);
     vi.stubEnv("NODE_OPTIONS", "--inspect");
     await refusal({}).toThrow("NODE_OPTIONS enables a debugger");
+    vi.unstubAllEnvs();
+    process.execArgv.push("--inspect=0");
+    onTestFinished(() => void process.execArgv.pop());
+    await refusal({}).toThrow("An option of Node enables a debugger");
     expect([threads.events, checkConfig([file])]).toEqual([[], []]);
   });
 });

@@ -84,6 +84,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   });
   for (const warning of config.warnings) logger.warn(warning);
   refuseInspector();
+  keepMemoryOutOfCoreDumps();
   await requireFreeAddresses([...resolved.listeners, ...resolved.grpcListeners]);
   const reloaders = Promise.withResolvers<Reloaders>();
   const ended = Promise.withResolvers<number>();
@@ -220,10 +221,18 @@ function logFormatOf(text: string): LogFormat {
 
 /** A debugger can read every key. */
 function refuseInspector(): void {
-  if (/--inspect/.test(process.env["NODE_OPTIONS"] ?? "")) {
-    throw new SettingsError(
-      "NODE_OPTIONS enables a debugger, which could read every key; start the server without it.",
-    );
+  const options = { NODE_OPTIONS: process.env["NODE_OPTIONS"] ?? "", "An option of Node": process.execArgv.join(" ") };
+  const [source] = Object.entries(options).find(([, text]) => text.includes("--inspect")) ?? [];
+  if (source !== undefined)
+    throw new SettingsError(`${source} enables a debugger, which could read every key; start the server without it.`);
+}
+
+/** Node cannot lower its limit for core dumps, and a pod's specification has no such setting. */
+function keepMemoryOutOfCoreDumps(): void {
+  try {
+    writeFileSync("/proc/self/coredump_filter", "0");
+  } catch {
+    // Only Linux has this file. `operator diagnose` warns if the write has had no effect.
   }
 }
 

@@ -60,7 +60,6 @@ export function processFindings(pid: number | undefined): readonly Finding[] {
   const whose = pid === undefined ? "A server started from this shell" : `The server (pid ${pid})`;
   const files = /^Max open files\s+(\S+)/m.exec(limits)?.[1] ?? "";
   const hasFiles = files === "unlimited" || Number(files) >= OPEN_FILES_MIN;
-  const cores = /^Max core file size\s+(\S+)/m.exec(limits)?.[1];
   const swappedKb = Number(/^VmSwap:\s+(\d+)/m.exec(status)?.[1] ?? 0);
   return [
     hasFiles
@@ -71,16 +70,17 @@ export function processFindings(pid: number | undefined): readonly Finding[] {
           `${whose} may open only ${files} files, so it refuses connections early`,
           `LimitNOFILE=65536 in the systemd unit, or: ulimit -n 65536`,
         ),
-    cores === "0"
-      ? finding("core-dumps", "ok", `${whose} writes no core dumps`)
-      : finding(
-          "core-dumps",
-          "warning",
-          `${whose} may write a core dump, which contains keys`,
-          "LimitCORE=0 in the systemd unit, or: ulimit -c 0",
-        ),
+    coreDumpFinding(pid, limits, whose),
     swapFinding(pid, swappedKb),
   ];
+}
+
+function coreDumpFinding(pid: number | undefined, limits: string, whose: string): Finding {
+  if (/^Max core file size\s+0\s/m.test(limits)) return finding("core-dumps", "ok", `${whose} writes no core dumps`);
+  if (pid !== undefined && Number.parseInt(read(`/proc/${pid}/coredump_filter`) ?? "", 16) === 0)
+    return finding("core-dumps", "ok", `${whose} keeps its memory out of core dumps`);
+  const advice = "LimitCORE=0 in the systemd unit, or: ulimit -c 0";
+  return finding("core-dumps", "warning", `${whose} may write a core dump, which can contain keys`, advice);
 }
 
 function swapFinding(pid: number | undefined, swappedKb: number): Finding {
