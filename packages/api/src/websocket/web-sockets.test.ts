@@ -1,7 +1,7 @@
 import { on, once } from "node:events";
 import type { VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
-import { bodyOf } from "@strongroom/system/testing";
+import { authOf, bodyOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { WebSocket } from "ws";
 import { startTestServer, type TestServer } from "../http/testing/test-server.ts";
@@ -59,6 +59,12 @@ describe("a stream over a WebSocket", () => {
     });
     server.node.core.endStreams();
     expect(await closed).toEqual([1001, "closing"]);
+  });
+
+  it.each(["sys/leases/watch", "sys/approvals/watch"])("serves %s", async (path) => {
+    await write("auth/token/roles/people", { allowed_entity_aliases: "ada" });
+    const { token } = authOf(await write("auth/token/create/people", { entity_alias: "ada", policies: ["default"] }));
+    expect(await (await connect(path, { "X-Vault-Token": token })).next()).toMatchObject({ type: "bookmark" });
   });
 
   it("is refused without a token, with a wrong one, and with one in the query", async () => {

@@ -18,7 +18,7 @@ import { liveSocket } from "./live-socket.ts";
 
 /** A namespace may precede `sys/`. */
 const STREAM_TARGET =
-  /^\/v1\/(?:[^?]*\/)?sys\/(?:watch\/|events\/subscribe\/|(?:audit-tail|monitor|overview|ceremony\/[^/?]+\/watch)(?:\?|$))/;
+  /^\/v1\/(?:[^?]*\/)?sys\/(?:watch\/|events\/subscribe\/|(?:audit-tail|monitor|overview|(?:approvals|leases|ceremony\/[^/?]+)\/watch)(?:\?|$))/;
 /** Longer than any message that a client could have a reason for. */
 const CLIENT_MESSAGE_BYTES = 1024;
 
