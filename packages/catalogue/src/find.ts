@@ -7,10 +7,13 @@ interface Mount extends Pick<BackendEntry, "category" | "type"> {
 /** Returns the entry for a mount, or undefined if Strongroom lacks its type. The type may be an alias. */
 export function backendOf(catalogue: Catalogue, { category, type, options }: Mount): BackendEntry | undefined {
   const ofCategory = catalogue.filter((entry) => entry.category === category);
-  const ofType = ofCategory.filter((entry) => entry.type === type);
+  const aliased = ofCategory.find(({ aliases }) => aliases?.includes(type));
+  // An alias such as `kv-v2` stands for options too. One such as `generic` leaves them to the mount.
+  if (aliased?.options !== undefined) return aliased;
+  const ofType = ofCategory.filter((entry) => entry.type === (aliased?.type ?? type));
   const fits = (entry: BackendEntry): boolean =>
     Object.entries(entry.options ?? {}).every(([name, value]) => options?.[name] === value);
-  return ofType.findLast(fits) ?? ofCategory.find(({ aliases }) => aliases?.includes(type));
+  return ofType.findLast(fits);
 }
 
 /** Returns the route that serves a path below its mount. As in the server, a literal wins over a name, and that over a rest. */
