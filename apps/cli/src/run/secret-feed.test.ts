@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { startTestServer } from "@strongroom/api/testing";
-import { auth } from "@strongroom/delivery";
+import { auth, type Rollout } from "@strongroom/delivery";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
@@ -31,7 +31,12 @@ async function open() {
   await put({ password: "first" });
   const { token } = authOf(await node.call("update", "auth/token/create", { body: {} }));
   const warnings: string[] = [];
-  const feedOf = ({ at = address, follows = false, cache = undefined as CacheFile | undefined }) => {
+  const feedOf = ({
+    at = address,
+    follows = false,
+    cache = undefined as CacheFile | undefined,
+    rollout = undefined as object | undefined,
+  }) => {
     const connection = { address: new URL(at), caCertificates: [], token, timeoutMs: 20_000 } as Partial<Connection>;
     const feed = new SecretFeed({
       connection: connection as Connection,
@@ -41,7 +46,7 @@ async function open() {
       follows,
       cache,
       sharesToken: false,
-      openRollout: undefined,
+      openRollout: rollout && (() => rollout as Rollout),
       warn: (text) => warnings.push(text),
     });
     onTestFinished(() => feed.close());
@@ -82,6 +87,26 @@ describe("SecretFeed", () => {
     expect(warnings).toEqual([expect.stringMatching(/^The cluster is unavailable. Using the secrets cached at 2/)]);
     await node.call("delete", "secret/data/app");
     await expect(feedOf({ cache }).start()).rejects.toThrow(/^No data found at secret.data.app$/);
+    expect(existsSync(path)).toBe(false);
+  });
+
+  it("does not save values whose secret is deleted while the program's health is checked", async () => {
+    const { node, folder, warnings, feedOf } = await open();
+    const path = join(folder, "cache");
+    const options = { path, key: "a key of the cache", scopes: ["one"], maxAgeMs: Number.POSITIVE_INFINITY };
+    const cache = new CacheFile(options, { clock: nodeClock, entropy: nodeEntropy });
+    const checked = Promise.withResolvers<boolean>();
+    const rollout = { start: undefined as object | undefined, isHealthy: () => checked.promise, close() {} };
+    const feed = feedOf({ follows: true, cache, rollout });
+    await feed.start();
+    rollout.start = {};
+    const changed = new Promise((resolve) => (feed.onChange = async () => resolve(undefined)));
+    await node.call("update", "secret/data/app", { body: { data: { password: "second" } } });
+    await changed;
+    await node.call("delete", "secret/data/app");
+    await expect.poll(() => warnings).toHaveLength(1);
+    checked.resolve(true);
+    await checked.promise;
     expect(existsSync(path)).toBe(false);
   });
 });

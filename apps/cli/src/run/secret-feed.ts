@@ -46,6 +46,8 @@ export class SecretFeed {
   #subscription: Subscription | undefined;
   #rollout: Rollout | undefined;
   #hasStarted = false;
+  /** Values that were read before a refusal are not saved after it. */
+  #refusals = 0;
   /** The causes of the warnings since the last update. Retries do not repeat them. */
   readonly #warned = new Set<string>();
 
@@ -166,7 +168,10 @@ export class SecretFeed {
   }
 
   async #deliver(variables: Variables, handover: Handover): Promise<void> {
-    const save = (): void => this.#updateCache((cache) => cache.save(variables));
+    const refusals = this.#refusals;
+    const save = (): void => {
+      if (this.#refusals === refusals) this.#updateCache((cache) => cache.save(variables));
+    };
     // A start from the cache takes no turn, so the cache of a group has only values that have passed one.
     const group = this.#rollout?.start === undefined ? undefined : this.#rollout;
     if (group === undefined) save();
@@ -179,7 +184,10 @@ export class SecretFeed {
 
   #failed(error: Error): void {
     // A revoked token or a deleted secret must not return in the next outage.
-    if (error instanceof RemoteError && [403, 404].includes(error.status)) this.#updateCache((cache) => cache.remove());
+    if (error instanceof RemoteError && [403, 404].includes(error.status)) {
+      this.#refusals++;
+      this.#updateCache((cache) => cache.remove());
+    }
     if (!this.#hasStarted) this.#first.reject(error);
     else if (!isTemporary(error)) this.#warnOnce(error, "The command keeps its current secrets. ");
     this.#hasStarted = true;
