@@ -11,7 +11,7 @@ import {
   untilOthersHoldData,
 } from "./membership.ts";
 import type { Plan, Step } from "./plan.ts";
-import { describe, type PodCluster, requireServing } from "./pod-cluster.ts";
+import { describe, type PodCluster, type PodView, requireServing } from "./pod-cluster.ts";
 import { setupPhaseOf } from "./release-host.ts";
 
 /** Looks at the release, and changes nothing. Throws `LocalError` if the cluster cannot get this size safely. */
@@ -45,6 +45,7 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
     throw new LocalError(`The members that stay must serve: ${describe(unwell)}.\n${remedy}`);
   }
   const joining = wanted.filter((pod) => !staying.some(({ name }) => name === pod));
+  checkJoining(joining, views, release.command("replace", "POD"));
   const claims = await release.podsWithClaims();
   // An earlier shrink by hand has left these. A pod that is empty, or is still starting, keeps its claim.
   const stale = joining.filter((pod) => {
@@ -92,6 +93,19 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
     });
   };
   return { steps: steps.filter((step) => step !== false), notice, authorize };
+}
+
+/** A node that does not know of its removal may be another cluster's. If the serving one began by mistake, that has the real data. */
+export function checkJoining(joining: readonly string[], views: readonly PodView[], remedy: string): void {
+  const own = views.find(({ state }) => state === "serving")?.clusterId;
+  const foreign = views.filter(
+    ({ pod, state, clusterId }) =>
+      joining.includes(pod) && (state === "sealed" || (state === "leaderless" && clusterId !== own)),
+  );
+  if (foreign.length === 0) return;
+  throw new LocalError(
+    `These pods are no members, and may hold the data of another cluster: ${describe(foreign)}.\nIf nobody needs that data: ${remedy}`,
+  );
 }
 
 function discarding(cluster: PodCluster, pods: readonly string[]): Step {
