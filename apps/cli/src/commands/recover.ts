@@ -13,9 +13,9 @@ const RECOVERIES_AT_ONCE = 8;
 
 export const recover: Command = defineCommand({
   usage: "[options] -snapshot-id=ID PATH",
-  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
+  description: `Writes a secret of a loaded snapshot back to the cluster, on a mount with versions as a new version. It replaces a newer value without asking. The token needs the recover capability on the secret's path. Load the snapshot with: strongroom operator raft snapshot load
 
-A PATH that ends in a slash recovers a folder, and also needs list. Secrets that equal the snapshot's are not written. At a terminal, the command asks before it replaces a newer value.
+A PATH that ends in a slash recovers a folder, and also needs list. Secrets that equal the snapshot's are not written. At a terminal, the command asks before it replaces the newer values of a folder.
 
 On a mount with versions, PATH may have data/ after the mount, as in the API. With -mount, PATH is the secret's name alone.
 
