@@ -88,8 +88,8 @@ export async function createKey(
     whileClaimed(context, claimed, (storage, current) =>
       isNew ? removeRole(storage, name, current) : STATIC_ROLES.write(storage, name, { ...current, claim: earlier }),
     );
-  // The role is about to forget its previous key, which a stale listing may lack.
-  const forgotten = issuedKeys(role).filter((id) => id !== role.key?.accessKey && !user.keys.includes(id));
+  // The role is about to forget its previous key. So that one ends, even if a listing lacks it or shows no other.
+  const forgotten = issuedKeys(role).filter((id) => id !== role.key?.accessKey && !surplus.includes(id));
   await deleteKeys(claimed, [...surplus, ...forgotten], signal).orRepeated(release);
   // A repetition could create a second key.
   const { AccessKey: created } = await changeIam({ ...user.connection, maxRetries: 0 }, signal, (iam) =>
@@ -135,7 +135,9 @@ export async function deleteRole(context: EngineTransactions, name: string): Pro
 
 /** Returns the role with a claim that begins now. */
 export function withClaim(role: StaticRoleRow, user: UserKeys, nowMs: number): Claimed["role"] {
-  const claim = { knownKeys: role.claim?.knownKeys ?? user.keys, busyUntilMs: nowMs + CLAIM_MS };
+  // A stale listing may lack the current key, which the next attempt must not take for a lost one.
+  const knownKeys = role.claim?.knownKeys ?? [...new Set([...user.keys, ...issuedKeys(role)])];
+  const claim = { knownKeys, busyUntilMs: nowMs + CLAIM_MS };
   return { ...role, userId: user.userId, claim };
 }
 

@@ -1,0 +1,75 @@
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { text } from "node:stream/consumers";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { EffectMount } from "../../testing/effect-mount.ts";
+import { awsFactory } from "../backend.ts";
+
+/** One IAM user. `listed` is a stale listing, and `losesAnswer` fails a creation after its effect. */
+let user: { keys: string[]; created: number; listed?: readonly string[] | undefined; losesAnswer?: boolean };
+let mount: EffectMount;
+
+const iam = createServer((request, response) => {
+  void text(request).then((body) => serve(new URLSearchParams(body), response));
+});
+
+function serve(form: URLSearchParams, response: ServerResponse): ServerResponse {
+  const action = form.get("Action");
+  const fail = (status: number, code: string) =>
+    response.writeHead(status).end(`<ErrorResponse><Error><Code>${code}</Code></Error></ErrorResponse>`);
+  const answer = (result: string) =>
+    response.end(`<${action}Response><${action}Result>${result}</${action}Result></${action}Response>`);
+  if (action === "GetUser") return answer("<User><UserId>batch-id</UserId></User>");
+  if (action === "ListAccessKeys") {
+    const members = (user.listed ?? user.keys).map((id) => `<member><AccessKeyId>${id}</AccessKeyId></member>`);
+    return answer(`<AccessKeyMetadata>${members.join("")}</AccessKeyMetadata>`);
+  }
+  if (action === "DeleteAccessKey") {
+    user.keys = user.keys.filter((id) => id !== form.get("AccessKeyId"));
+    return answer("");
+  }
+  if (user.losesAnswer !== true && user.keys.length === 2) return fail(409, "LimitExceeded");
+  const id = `key-${++user.created}`;
+  if (user.keys.length < 2) user.keys.push(id);
+  if (user.losesAnswer === true) return fail(500, "ServiceFailure");
+  return answer(`<AccessKey><AccessKeyId>${id}</AccessKeyId><SecretAccessKey>secret</SecretAccessKey></AccessKey>`);
+}
+
+beforeAll(async () => void (await once(iam.listen(0, "127.0.0.1"), "listening")));
+afterAll(() => void iam.close());
+
+beforeEach(async () => {
+  user = { keys: [], created: 0 };
+  mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.now(), clusterVersion: 10 });
+  const iam_endpoint = `http://127.0.0.1:${(iam.address() as AddressInfo).port}`;
+  await mount.ask("POST config/root", {
+    access_key: "engine",
+    secret_key: "secret",
+    region: "us-east-1",
+    iam_endpoint,
+  });
+  await mount.ask("POST static-roles/batch", { username: "batch", rotation_period: "1h" });
+  await mount.ask("POST rotate-role/batch");
+  expect(user.keys).toEqual(["key-1", "key-2"]);
+});
+
+describe("the rotation of a static role", () => {
+  it("ends the previous key although the current one was deleted by hand", async () => {
+    user.keys = ["key-1"];
+    await mount.ask("POST rotate-role/batch");
+    expect(user.keys).toEqual(["key-3"]);
+    await mount.ask("DELETE static-roles/batch");
+    expect(user.keys).toEqual([]);
+  });
+
+  it("keeps the current key after an interrupted attempt whose listing lacked it", async () => {
+    Object.assign(user, { listed: ["key-1"], losesAnswer: true });
+    expect((await mount.ask("POST rotate-role/batch")).error).toContain("ServiceFailure");
+    Object.assign(user, { listed: undefined, losesAnswer: false });
+    mount.nowMs += 60_000;
+    await mount.tick();
+    expect(user.keys).toEqual(["key-2", "key-4"]);
+    expect(await mount.data("GET static-creds/batch")).toMatchObject({ access_key: "key-4" });
+  });
+});
