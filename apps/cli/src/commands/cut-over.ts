@@ -77,7 +77,9 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     const verdict = readiness(bridge, order?.verdict);
     const acts = !flags.plan && verdict.answer === "yes";
     if (acts && move !== undefined) await api.call({ method: "PUT", path: "sys/move/cut-over", inRoot: true });
-    const due = paused.map(({ path }) => path).filter((path) => move !== undefined && isDue(move, api, path));
+    // An earlier run may have ended the move, and left roles paused.
+    const proven = move ?? (paused.length > 0 ? await endedMove(api) : undefined);
+    const due = paused.map(({ path }) => path).filter((path) => proven !== undefined && isDue(proven, api, path));
     const failures = new Failures(unread, UNAVAILABLE);
     for (const { kind, path, mount, name } of acts ? paused : []) {
       await failures.attempt(path, async () => {
@@ -122,11 +124,17 @@ async function openMove(api: PacedApi, selection: Selection): Promise<MoveStatus
   throw new LocalError(`A complete move is cut over as a whole: run the command in ${where}, without -only.`);
 }
 
+/** Returns the move that was cut over, if the token may see it. */
+async function endedMove(api: PacedApi): Promise<MoveStatus | undefined> {
+  const { json } = await api.call({ method: "GET", path: "sys/move", inRoot: true }, [403, 404]);
+  return json?.data?.["state"] === "cut-over" ? (json.data as unknown as MoveStatus) : undefined;
+}
+
 /** True if the old server may have given the static role a credential that the last import has not seen. */
-function isDue({ namespace, proof }: MoveStatus, api: PacedApi, path: string): boolean {
+function isDue({ namespace, proof, cut_over_time: end }: MoveStatus, api: PacedApi, path: string): boolean {
   const whole = api.inNamespace ? `${api.namespace}/${path}` : path;
   const time = whole.startsWith(namespace) ? proof?.rotations[whole.slice(namespace.length)] : undefined;
-  return time !== undefined && Date.parse(time) <= nodeClock.wallMs();
+  return time !== undefined && Date.parse(time) <= (end ? Date.parse(end) : nodeClock.wallMs());
 }
 
 function readiness(bridge: BridgeReport | undefined, order: Verdict | undefined): Verdict {

@@ -8,6 +8,8 @@ export interface MoveStatus {
   readonly addresses: readonly string[];
   readonly ca_cert: string;
   readonly namespace: string;
+  /** Null while the move is open. */
+  readonly cut_over_time: string | null;
   readonly proof: { readonly snapshot_time: string; readonly rotations: Readonly<Record<string, string>> } | null;
 }
 
