@@ -48,6 +48,12 @@ describe("clientIn", () => {
     expect(sourceOf(injected(OURS, { "ca-cert": "/own", service: "https://other:8200" }))).toBeUndefined();
   });
 
+  it("leaves out the agents of a namespace whose name begins like the release's", () => {
+    const kindAt = (service: string) => sourceOf(injected(OURS, { "ca-cert": "/own", service }))?.kind;
+    expect(kindAt("https://vault.secrets-test.svc:8200")).toBeUndefined();
+    expect(["https://vault.secrets:8200", "https://vault.secrets"].map(kindAt)).toEqual(["own", "own"]);
+  });
+
   it("finds an agent of 0.4.0 by the CA in its variable", () => {
     const old = (value: string) => ({
       metadata: {},

@@ -61,7 +61,9 @@ export function clientIn(pod: LivePod, release: ReleaseNames, cas: readonly X509
   }
   const own = annotation("ca-cert") || annotation("ca-key");
   const config = Buffer.from(variable("STRONGROOM_AGENT_CONFIG") ?? "", "base64").toString();
-  const isOurs = `${variable("VAULT_ADDR")} ${config}`.includes(`//${release.name}.${release.namespace}`);
+  const [, ...rests] = `${variable("VAULT_ADDR")} ${config}`.split(`//${release.name}.${release.namespace}`);
+  // The name of another namespace may begin like this one.
+  const isOurs = rests.some((rest) => !/^[\w-]/.test(rest));
   return own && isOurs ? { ...client, source: { kind: "own", file: own } } : undefined;
 }
 
