@@ -168,6 +168,43 @@ describe("the offboarding of Eve", () => {
     expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "running" }] });
   });
 
+  it("ends a wrapping that her login has rewrapped, and keeps the login that made it", async () => {
+    const [hers, anns] = [await logIn(await secretId()), await logIn(await secretId(world.token("ann")))];
+    const first = wrapOf(await world.nodes[0].call("read", "secret/data/db", { token: anns, wrapTtlSeconds: 600 }));
+    const { token } = wrapOf(await as(hers, "sys/wrapping/rewrap", { token: first.token }));
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+    await expect(world.write("sys/wrapping/unwrap", { token })).rejects.toThrow("not valid");
+    await expect(read(hers)).rejects.toThrow("permission denied");
+    await read(anns);
+  });
+
+  it("keeps the logins of an adopted secret ID although a batch token of it still names her", async () => {
+    const hers = await secretId();
+    const service = await logIn(hers);
+    await world.write(ROLE, { token_type: "batch" });
+    const batch = await logIn(hers);
+    await offboard({ adopt_secret_ids: true });
+    await world.nodes[0].call("read", "secret/data/db", { token: batch, wrapTtlSeconds: 600 });
+    expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
+    await Promise.all([read(service), read(batch)]);
+  });
+
+  it("in a namespace revokes no login above it", async () => {
+    await world.write("sys/namespaces/team", {});
+    const [node] = world.nodes;
+    const namespace = "team";
+    const login = await logIn(await secretId());
+    const body = { policies: ["default"] };
+    const { token } = authOf(await node.call("update", "auth/token/create-orphan", { token: login, namespace, body }));
+    await node.call("update", "auth/token/create-orphan", { token: world.token("eve"), namespace, body });
+    world.time.jumpWall(10_000);
+    await node.call("update", `sys/offboard/${world.id("eve")}`, { namespace, body: { destroy_secret_ids: true } });
+    await expect(node.call("read", "auth/token/lookup-self", { token, namespace })).rejects.toThrow(
+      "permission denied",
+    );
+    await read(login);
+  });
+
   it("is not clean if the caller may not destroy them", async () => {
     await secretId();
     await world.policy("own", 'path "auth/approle/*" { capabilities = ["deny"] }');

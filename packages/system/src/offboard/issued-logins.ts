@@ -2,8 +2,8 @@
  * What descends from the logins with a client's secret IDs. A secret ID may be used up, expired or destroyed while these last,
  * so each names the owner in its own origin.
  */
-import { enterNamespace, inNamespace, isBehindSeal, type Namespace } from "@strongroom/core/common";
-import { creatorsWith, credentialSubject } from "@strongroom/core/token";
+import { enterNamespace, inNamespace, isBehindSeal, type Namespace, ownerId } from "@strongroom/core/common";
+import { creatorsWith, credentialSubject, WRAPPING_POLICY } from "@strongroom/core/token";
 import { endLive, inCommands } from "./end-access.ts";
 import { type HeldLease, ownLeases } from "./held-leases.ts";
 import { type HeldToken, type Holdings, TOKEN_ROWS } from "./holdings.ts";
@@ -57,13 +57,17 @@ export async function endLogins(
   own: readonly Credential[],
 ): Promise<HeldLease[]> {
   const { issued } = holdings;
-  const used = issued.tokens.flatMap(({ entry: { origin }, namespace }) =>
-    origin?.credential === undefined ? [] : { accessor: origin.credential, namespace },
+  // A wrapping may name the secret ID of another owner: after a rewrap, or if a batch token made it after an adoption.
+  const used = issued.tokens.flatMap(({ entry: { origin, policies }, namespace }) =>
+    origin?.credential === undefined || policies[0] === WRAPPING_POLICY
+      ? []
+      : { accessor: origin.credential, namespace },
   );
   const credentials = [...own, ...used];
   await cutOff(run, credentials);
   const accessors = new Set(credentials.map(({ accessor }) => accessor));
-  const tokens = [...issued.tokens.filter(({ hash }) => hash === undefined), ...(await tokensOf(run, accessors))];
+  const others = issued.tokens.filter(({ entry }) => !accessors.has(entry.origin?.credential ?? ""));
+  const tokens = [...others, ...(await tokensOf(run, holdings, accessors))];
   const ending = { ...holdings, tokens, standing: issued.standing };
   const leases = await run.review((review) => ownLeases(review, ending, [...accessors].map(credentialSubject)));
   await endLive(run, ending);
@@ -84,13 +88,14 @@ async function cutOff(run: Offboarding, credentials: readonly Credential[]): Pro
   }
 }
 
-function tokensOf(run: Offboarding, accessors: ReadonlySet<string>): Promise<HeldToken[]> {
+/** Leaves out other namespaces, since a login above them may have created a token in one. */
+function tokensOf(run: Offboarding, { namespaces }: Holdings, accessors: ReadonlySet<string>): Promise<HeldToken[]> {
+  const byId = new Map(namespaces.map((each) => [each.id, each]));
   return run.review(async ({ services, tx }) => {
-    const tree = services.namespaces.tree(tx, "read");
     const found: HeldToken[] = [];
     for await (const { key, row } of tx.rows(TOKEN_ROWS)) {
       const entry = services.tokens.store.openUncached(key, row);
-      const namespace = accessors.has(entry.origin?.credential ?? "") && tree.ownerOf(entry);
+      const namespace = accessors.has(entry.origin?.credential ?? "") && byId.get(ownerId(entry));
       if (namespace) found.push({ hash: key.slice(1), entry, namespace, isLive: !entry.closing });
     }
     return found;
