@@ -12,7 +12,7 @@ const FIELDS = {
   new_password: { type: "json", secret: true, description: "The new password, of at least 8 characters." },
   end_other_logins: {
     type: "bool",
-    description: "Also revoke the user's other logins, with the tokens and leases that they have created.",
+    description: "Also revoke the user's other logins, with their child tokens and leases.",
     default: false,
   },
 } as const satisfies FieldSchemas;

@@ -15,7 +15,7 @@ export const passwordChange: Command = defineCommand({
     ...CONNECTION_FLAGS,
     "end-other-logins": {
       kind: "switch",
-      help: "Revoke your other logins, with the tokens and leases that they have created, and do not ask.",
+      help: "Revoke your other logins, with their child tokens and leases, and do not ask.",
     },
   },
   positional: { min: 0, max: 0 },
