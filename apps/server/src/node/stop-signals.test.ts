@@ -1,5 +1,5 @@
 import { temporaryDirectory } from "@strongroom/network/testing";
-import { MetricsRegistry, silentLogger } from "@strongroom/runtime";
+import { MetricsRegistry, silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { beforeEach, expect, it } from "vitest";
 import { NODE_WORLD } from "../testing/node-config.ts";
@@ -37,7 +37,7 @@ it("handles the signals to stop while a node answers probes", async () => {
 
 it("handles them while a new node waits for room", async () => {
   const directory = temporaryDirectory();
-  const timers = { after: (_, callback) => nodeTimers.after(0, callback) };
+  const timers: Timers = { ...nodeTimers, after: (_, callback) => nodeTimers.after(0, callback) };
   let attempts = 0;
   const whileFull = await createWithRoom({ dataDirectory: directory, audit: { directory } }, timers, () => {
     if (attempts++ === 0) throw new Error("ENOSPC: no space left on device");
