@@ -232,14 +232,14 @@ describe("password change", () => {
     const other = await logIn("second password");
     expect(await site.session(change("second password", PASSWORD, { answer: "n" }))).toMatchInlineSnapshot(`
       "$ password change
-      ! Old password (will be hidden): New password (will be hidden): New password again: End your 1 other login, and the tokens and leases created there? [y/N]
+      ! Old password (will be hidden): New password (will be hidden): New password again: End your 1 other login, with the child tokens and leases? [y/N]
       Success! Your password is changed. You still have 1 other login, which -end-other-logins would end."
     `);
     expect(await lookUp(other)).toBe(0);
     await logIn(PASSWORD);
     expect(await site.session(change(PASSWORD, "third password", { answer: "Yes" }))).toMatchInlineSnapshot(`
       "$ password change
-      ! Old password (will be hidden): New password (will be hidden): New password again: End your 2 other logins, and the tokens and leases created there? [y/N]
+      ! Old password (will be hidden): New password (will be hidden): New password again: End your 2 other logins, with the child tokens and leases? [y/N]
       Success! Your password is changed. Your other logins have ended."
     `);
     const last = await logIn("third password");

@@ -27,7 +27,7 @@ export const passwordChange: Command = defineCommand({
     const others = count === 1 ? "1 other login" : `${count} other logins`;
     const old = await terminal.promptHidden("Old password (will be hidden): ");
     const chosen = await promptNewPassword(terminal);
-    const question = `End your ${others}, and the tokens and leases created there? [y/N] `;
+    const question = `End your ${others}, with the child tokens and leases? [y/N] `;
     const ends =
       flags["end-other-logins"] || (count > 0 && /^y(?:es)?$/i.test((await terminal.ask?.(question))?.trim() ?? ""));
     const body = JSON.stringify({ old_password: old, new_password: chosen, end_other_logins: ends });

@@ -73,7 +73,7 @@ function ChangeDialog({ user: { name, other_logins: count }, namespace, ...dialo
       />
       <NewPassword label="New password" username={name} value={chosen} onChange={setChosen} />
       <Checkbox
-        label={`End my other logins (${count} now), with their child tokens and leases`}
+        label={`End my other logins (${count} now), with the child tokens and leases`}
         checked={ends}
         onChange={setEnds}
       />
