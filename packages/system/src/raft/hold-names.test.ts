@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
 import { IdentityWorld } from "../testing/identity-world.ts";
 import { authOf } from "../testing/test-node.ts";
+import { MAX_TASKS } from "./task-list.ts";
 
 const HOLD = "sys/storage/raft/hold";
 
@@ -121,6 +122,18 @@ describe("the tasks of a restore", () => {
     await report(world, { unlisted: 2 });
     await done(world, `${HOLD}/tasks`);
     expect(await open(world)).toEqual([]);
+  });
+
+  it("that did not fit count as unreconciled access if all listed ones were about access", async () => {
+    const world = await held();
+    const tasks = Array.from({ length: MAX_TASKS + 1 }, (_, at) => task(`team/${at}`, "withdrawn"));
+    await report(world, { tasks, all_records: true });
+    await done(world, "team/");
+    expect(await world.call("read", HOLD)).toMatchObject({ task_count: 1, access_reconciled: false });
+    expect(JSON.stringify(await world.call("read", "sys/conditions"))).toContain("restore_unreconciled");
+    await report(world, { tasks, all_records: true });
+    await done(world, "team/");
+    expect(await world.call("read", HOLD)).toMatchObject({ task_count: 0, access_reconciled: true });
   });
 
   it("pass to a later restore, which forgets what was applied and what was done", async () => {

@@ -5,7 +5,16 @@ import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, invalid, type JsonNode, refused } from "@strongroom/logical";
 import { RESTORE_TASKS, RESTORE_UNRECONCILED } from "./restore-conditions.ts";
 import { findRestore, type Restore, requireLatestRestore, writeRestore } from "./restore-row.ts";
-import { concernsAccess, listedTasks, MAX_TASKS, openTasks, type Task, withDone, withFindings } from "./task-list.ts";
+import {
+  concernsAccess,
+  listedTasks,
+  MAX_TASKS,
+  mayHideAccess,
+  openTasks,
+  type Task,
+  withDone,
+  withFindings,
+} from "./task-list.ts";
 
 type Services = Pick<CoreServices, "namespaceKeys">;
 
@@ -23,7 +32,7 @@ export function tasksBody({ list, isLatest }: Restore, found: readonly Task[]): 
       reconcile_time: list.reconciledMs === 0 ? "" : formatTimestamp(list.reconciledMs),
       repeated: list.repeated,
     }),
-    access_reconciled: !tasks.some(concernsAccess),
+    access_reconciled: !tasks.some(concernsAccess) && !mayHideAccess(list),
     task_count: listedTasks(list, found).length + list.unlisted,
     tasks: tasks.map((task) => ({ ...task })),
   };
@@ -122,7 +131,7 @@ function restoreConditions(services: Services): ConditionSource {
       if (list === undefined) return;
       for (const task of openTasks(list)) {
         const subject = { name: task.path, detail: task.remedy, sinceMs: list.restoredMs };
-        survey.add(concernsAccess(task) ? RESTORE_UNRECONCILED : RESTORE_TASKS, subject);
+        survey.add(concernsAccess(task) || mayHideAccess(list) ? RESTORE_UNRECONCILED : RESTORE_TASKS, subject);
       }
     },
   };

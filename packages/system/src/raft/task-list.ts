@@ -87,6 +87,12 @@ export function concernsAccess({ kind, loss }: Task): boolean {
   return ACCESS.includes(kind) || loss === true;
 }
 
+/** The list keeps the most urgent tasks. So those that did not fit may concern access, unless its last one does not. */
+export function mayHideAccess({ tasks, unlisted }: TaskList): boolean {
+  const last = tasks.at(-1);
+  return unlisted > 0 && (last === undefined || concernsAccess(last));
+}
+
 export function withFindings(list: TaskList, findings: Findings): TaskList {
   const gone = new Set([...findings.settled, ...findings.tasks].map(keyOf));
   const found = new Map(findings.tasks.map((task) => [keyOf(task), task]));
