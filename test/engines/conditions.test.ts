@@ -278,6 +278,14 @@ describe("the conditions of the cluster", () => {
     expect(await counted("restore_unreconciled")).toBe("1");
   });
 
+  it("leave the verdict unknown while a namespace is locked, except for other tenants", async () => {
+    for (const name of ["a", "b"]) await write(`sys/namespaces/${name}`);
+    await write("sys/namespaces/api-lock/lock/a");
+    const unseen = [expect.stringContaining("locked")];
+    expect(await report()).toMatchObject({ unseen, verdict: { answer: "unknown" } });
+    expect(await report(await readerOf(["*"], "b/"))).toMatchObject({ unseen: [], verdict: { answer: "yes" } });
+  });
+
   it("are unknown if their search fails", async () => {
     node.services.schedules.names = () => {
       throw new Error("unreadable");

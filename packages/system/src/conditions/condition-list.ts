@@ -1,6 +1,6 @@
 /** Collects the conditions of this node and of the cluster, for each kind of client. */
 import { UPKEEP } from "@strongroom/core/budgets";
-import { ROOT_NAMESPACE } from "@strongroom/core/common";
+import { isBehindSeal, lockedBy, ROOT_NAMESPACE } from "@strongroom/core/common";
 import type { ConditionSource, CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { OPERATOR } from "@strongroom/core/expiring";
 import {
@@ -16,6 +16,8 @@ import { type Place, sourcesOf, surveyRows } from "./cluster-survey.ts";
 import { NO_LEADER, NodeSurvey, REMOVED } from "./node-conditions.ts";
 import { Rested } from "./rested.ts";
 
+type Services = Pick<CoreServices, "budgets" | "dependencies" | "namespaces">;
+
 /** A large cluster is searched less often for the metrics, and clients without a token cannot keep the threads busy. */
 const REST_FACTOR = { rows: 100, threads: 10 } as const;
 /** A scrape waits this long for the search, and then takes the last result. */
@@ -25,19 +27,20 @@ const UNSEEN = {
   thread: "A thread of the node has not reported its conditions.",
   noToken: "The conditions of the cluster need a token.",
   unchecked: "The conditions of the cluster are not shown, because the node cannot check tokens.",
+  closed: "Some namespaces are sealed or locked, so their conditions may be missing.",
   noGrant:
     'The token lacks "read" on sys/conditions, so it sees the cluster\'s conditions only for objects that it may read.',
 } as const;
 
 export class ConditionList {
-  readonly #services: Pick<CoreServices, "dependencies" | "budgets">;
+  readonly #services: Services;
   readonly #systems: () => readonly SystemBackend[];
   readonly #node: NodeSurvey;
   #declared: readonly ConditionSource[] | undefined;
   readonly #counts: Rested<readonly ConditionState[]>;
   readonly #threads: Rested<readonly MetricsSnapshot[]>;
 
-  constructor(services: Pick<CoreServices, "dependencies" | "budgets">, systems: () => readonly SystemBackend[]) {
+  constructor(services: Services, systems: () => readonly SystemBackend[]) {
     this.#services = services;
     this.#systems = systems;
     this.#node = new NodeSurvey(services.dependencies);
@@ -62,6 +65,9 @@ export class ConditionList {
   async forToken(place: Place): Promise<ConditionReport> {
     const isOperator = place.viewer.may("read", "sys/conditions");
     const unseen: string[] = isOperator ? [] : [UNSEEN.noGrant];
+    const below = this.#services.namespaces.tree(place.tx, "read").descendants(place.namespace);
+    const hasClosed = below.some((each) => !each.closing && (isBehindSeal(each) || lockedBy(each) !== undefined));
+    if (isOperator && hasClosed) unseen.push(UNSEEN.closed);
     const namespaced = this.#sources.filter((source) => source.namespaced);
     const states = [...(await (isOperator ? withAllCounts : surveyRows)(namespaced, place))];
     if (place.namespace.id === ROOT_NAMESPACE.id) {

@@ -17,7 +17,7 @@ const PUBLIC_METRICS: ReadonlySet<string> = new Set([
 ]);
 
 export function metricsPath(
-  services: Pick<CoreServices, "dependencies" | "budgets">,
+  services: Pick<CoreServices, "dependencies" | "budgets" | "namespaces">,
   systems: () => readonly SystemBackend[],
 ): SystemPath {
   const { allMetrics, clock } = services.dependencies;
