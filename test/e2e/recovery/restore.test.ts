@@ -3,7 +3,7 @@
  * run in order: the file's content exists, later writes do not, and the old cluster's nodes are not accepted.
  */
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -200,6 +200,20 @@ describe("a restore", () => {
     const { out } = await run([...recover, "-format=json", "-"], { input });
     expect(JSON.parse(out)).toMatchObject({ survivors: [{ source: dataDir }, { source: "-" }], unusable: [] });
     expect(readdirSync(JSON.parse(out).old_directory).sort()).toEqual(before);
+    await cluster.startNode(0);
+    await cluster.openNode(0);
+    expect(await read(0, "in-place")).toBe("in-place");
+  });
+
+  it("in place names a mount point in the directory, and finishes once it is gone", async () => {
+    const { dataDir } = node(0);
+    await cluster.kill(0);
+    const audit = join(dataDir, "audit");
+    const recover = ["operator", "raft", "recover", "-in-place", dataDir];
+    const mounted = ["--map-root-user", "--mount", "sh", "-c", 'mount --bind "$0" "$0" && exec "$@"', audit];
+    const refused = spawnSync("unshare", [...mounted, process.execPath, STRONGROOM, ...recover], { encoding: "utf8" });
+    expect([refused.status, refused.stderr]).toEqual([1, expect.stringContaining(`${audit} is a mount point`)]);
+    expect(await run(recover)).toMatchObject({ code: 0 });
     await cluster.startNode(0);
     await cluster.openNode(0);
     expect(await read(0, "in-place")).toBe("in-place");

@@ -5,6 +5,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync } from "node:fs";
 import { join } from "node:path";
+import { StrongroomError } from "@strongroom/runtime";
 import { syncDirectory } from "@strongroom/storage";
 import { whileNodeStands } from "../state/node-lock.ts";
 
@@ -16,6 +17,10 @@ const BUILT = "recovery.built";
 const PLACING = "recovery.placing";
 const OLD = "recovery.old";
 const KEPT = "before-recovery-";
+
+class MountPointError extends StrongroomError {
+  readonly code = "bad_data_directory";
+}
 
 export function hasUnfinishedSwap(directory: string): boolean {
   return [BUILT, PLACING].some((name) => existsSync(join(directory, name)));
@@ -37,7 +42,7 @@ export function completeSwap(directory: string, nowMs: number): string {
       name.startsWith(KEPT) || [BUILT, OLD, SWAP_WORK, "lost+found"].includes(name);
     const old = readdirSync(directory).filter((name) => !stays(name));
     if (old.length > 0) mkdirSync(at(OLD), { recursive: true, mode: 0o700 });
-    for (const name of old) renameSync(at(name), join(at(OLD), name));
+    for (const name of old) moveOut(at(name), join(at(OLD), name));
     if (existsSync(at(OLD))) {
       syncDirectory(at(OLD));
       renameSync(at(OLD), at(KEPT + new Date(nowMs).toISOString().replaceAll(/[-:]/g, "")));
@@ -52,4 +57,15 @@ export function completeSwap(directory: string, nowMs: number): string {
   syncDirectory(directory);
   const kept = readdirSync(directory).filter((name) => name.startsWith(KEPT));
   return at(kept.sort().at(-1) ?? "");
+}
+
+function moveOut(from: string, to: string): void {
+  try {
+    renameSync(from, to);
+  } catch (error) {
+    if (!(error instanceof Error && "code" in error && error.code === "EBUSY")) throw error;
+    throw new MountPointError(
+      `${from} is a mount point and cannot be set aside. Unmount it, and run this command again to finish the recovery.`,
+    );
+  }
 }
