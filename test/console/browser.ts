@@ -32,7 +32,12 @@ export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
     });
     const page = await context.newPage();
     let lastText = "";
-    onTestFailed(() => void process.stderr.write(`The page showed:\n${lastText}\n`));
+    let unloaded = "";
+    context.on(
+      "requestfailed",
+      (request) => (unloaded += `${request.url()} failed: ${request.failure()?.errorText}\n`),
+    );
+    onTestFailed(() => void process.stderr.write(`${unloaded}The page showed:\n${lastText}\n`));
     onTestFinished(async () => {
       lastText = await page.innerText("body", { timeout: 1000 }).catch(() => "");
       const { origins, cookies } = await context.storageState();

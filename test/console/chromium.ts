@@ -8,5 +8,7 @@ export const PLAIN_HOST = "console.test";
 export function launchChromium(): Promise<Browser> {
   const executablePath = execFileSync("sh", ["-c", "command -v chromium-headless-shell"], { encoding: "utf8" }).trim();
   const hosts = `MAP ${PLAIN_HOST} 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost`;
-  return chromium.launch({ executablePath, args: [`--host-resolver-rules=${hosts}`, "--no-proxy-server"] });
+  // With only `ignoreHTTPSErrors`, Chromium drops a connection at the certificate and tries again, which can lose a file.
+  const args = [`--host-resolver-rules=${hosts}`, "--no-proxy-server", "--ignore-certificate-errors"];
+  return chromium.launch({ executablePath, args });
 }
