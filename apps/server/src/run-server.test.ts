@@ -9,6 +9,7 @@ import { configText } from "./testing/node-config.ts";
 import { ScriptedThreads } from "./testing/scripted-threads.ts";
 
 const SIGNALS = ["SIGHUP", "SIGINT", "SIGTERM"] as const;
+const IS_LINUX = process.platform === "linux";
 const CORE_FILTER = "/proc/self/coredump_filter";
 const NONE: ServerArguments = {
   configFiles: [],
@@ -52,7 +53,7 @@ afterEach(() => {
 });
 
 describe("a server", () => {
-  it.runIf(existsSync(CORE_FILTER))("keeps its memory out of core dumps", async () => {
+  it.runIf(IS_LINUX)("keeps its memory out of core dumps", async () => {
     const { args, threads } = await configured();
     writeFileSync(CORE_FILTER, "0x33");
     const ended = runServer(args, threads.start);
