@@ -19,6 +19,7 @@ const LINES_MAX = 500;
 
 /** The only tests that do not always run. */
 const CONDITIONAL_TESTS = [
+  // Only Linux has a filter for core dumps.
   "apps/server/src/run-server.test.ts: it.runIf(IS_LINUX)",
   // Not every database of the contract has TLS.
   "packages/secrets/src/database/testing/driver-contract.ts: it.runIf(suite.tls !== undefined)",
