@@ -166,3 +166,14 @@ it("names the copy that an ended share has left, until the share is taken back",
   await office.cluster.sweepDuring(unshare(api, viewer("bob")));
   expect([await notes(), await writes()]).toEqual([[], ["denied", "denied"]]);
 });
+
+it("does not add the holder of an enclosing copy to its group again", async () => {
+  const { office, api } = await withBob("update");
+  await office.person("ann", "wide");
+  await office.group("team", [], "bob");
+  await office.group("support", [], "ann");
+  await share(api, { ...viewer("team"), copiesRights: true });
+  await api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("bob")}` });
+  const { steps } = await share(api, { ...viewer("support", PROD), copiesRights: true, plans: true });
+  expect(steps.filter((step) => step.includes("bob"))).toEqual([expect.stringMatching(/^Write the policy/)]);
+});

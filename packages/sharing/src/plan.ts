@@ -108,8 +108,10 @@ export async function planOf(state: State, done: ReadonlySet<string>, change: Ch
     for (const { share: each, rules } of kept) {
       // The neighbours must make room for a new copy too. A refusal in the next round would leave the share made.
       if (isWanted && !all.some(({ name }) => name === each.name)) all.push(each);
+      // A neighbour's copy keeps its members, since its holder may have been deleted or removed.
+      const keepsMembers = !isWanted && (await state.directory.groupNamed(each.name)) !== undefined;
       if (state.stored(each.name)?.isEdited) notes.push(editedText(each));
-      else await steps.write({ ...each, ttlSeconds: 0 }, policyText(each, rules));
+      else await steps.write(keepsMembers ? each : { ...each, ttlSeconds: 0 }, policyText(each, rules));
     }
     await steps.write(share, policyText({ ...share, layout: layout.digest }, draft.rules));
     const isKept = ({ name }: NamedShare): boolean => kept.some((each) => each.share.name === name);
