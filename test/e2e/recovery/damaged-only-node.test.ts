@@ -1,6 +1,6 @@
 /** A node without peers keeps its damaged table, which is the only copy. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
 import { expect, it } from "vitest";
 import { joiningNodes } from "../joining-nodes.ts";
@@ -17,6 +17,26 @@ const put = (n: number) => {
   return cluster.request(0, { method: "PUT", path: `secret/data/${n}`, body });
 };
 
+/** Names are hashed, so a block can by chance hold a row without which the node cannot start. Another block is tried then. */
+async function restartWithDamage(shares = [0.5, 0.3, 0.7, 0.9]): Promise<void> {
+  const [share = 0, ...others] = shares;
+  const data = dirname(table());
+  cpSync(data, `${data}.sound`, { recursive: true });
+  const path = join(table(), tableFiles().toSorted().at(-1) ?? "");
+  const bytes = readFileSync(path);
+  const offset = Math.floor(bytes.length * share);
+  writeFileSync(path, bytes.fill(0, offset, offset + 8));
+  try {
+    await cluster.restart(0);
+    await cluster.waitUntilServing(0);
+  } catch (error) {
+    if (others.length === 0 || !String(error).includes("has a wrong checksum")) throw error;
+    rmSync(data, { recursive: true });
+    renameSync(`${data}.sound`, data);
+    await restartWithDamage(others);
+  }
+}
+
 it("serves the reads that it can confirm, and refuses the others and all writes", async () => {
   await cluster.startNode(0);
   await cluster.initialize();
@@ -25,11 +45,7 @@ it("serves the reads that it can confirm, and refuses the others and all writes"
   for (let n = 0; n < 50; n++) expect((await put(n)).status).toBe(200);
   await expect.poll(tableFiles).toHaveLength(2);
   await cluster.kill(0, "SIGTERM");
-  const path = join(table(), tableFiles().toSorted().at(-1) ?? "");
-  const bytes = readFileSync(path);
-  writeFileSync(path, bytes.fill(0, bytes.length >> 1, (bytes.length >> 1) + 8));
-  await cluster.restart(0);
-  await cluster.waitUntilServing(0);
+  await restartWithDamage();
   const statuses = new Set<number>();
   for (let n = 0; n < 50; n++)
     statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
