@@ -280,6 +280,7 @@ describe("the conditions of the cluster", () => {
 
   it("leave the verdict unknown while a namespace is locked, except for other tenants", async () => {
     for (const name of ["a", "b"]) await write(`sys/namespaces/${name}`);
+    expect(await report()).toMatchObject({ unseen: [], verdict: { answer: "yes" } });
     await write("sys/namespaces/api-lock/lock/a");
     const unseen = [expect.stringContaining("locked")];
     expect(await report()).toMatchObject({ unseen, verdict: { answer: "unknown" } });
