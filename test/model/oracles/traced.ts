@@ -14,6 +14,8 @@ export async function judgeSearch(world: World, path: string): Promise<void> {
   const found = new Set((data["requests"] as readonly { readonly token: string }[]).map(({ token }) => token));
   for (const { token, marker, path: read, isDelivered } of state.known) {
     if (isDelivered || token.type === "batch" || !state.values.get(path)?.includes(marker)) continue;
+    // The search lists who made a copy. A watcher that then gets the copy has read another secret.
+    if (read !== path && read.startsWith(world.secret("out"))) continue;
     if (!found.has(tokenIdOf(cluster.hash(token.accessor)) ?? ""))
       throw new Violation(`${nameOf(token)} has got a value of ${path} at ${read}, but the search omits it`);
     if (read !== path) tally.reached("a reader of a follower is found from the source");
