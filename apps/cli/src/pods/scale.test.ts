@@ -9,8 +9,9 @@ function check(state: PodView["state"], clusterId: string | undefined, joining =
 
 it.each([
   ["sealed", undefined],
+  ["damaged", undefined],
   ["leaderless", "other"],
-] as const)("keeps the data of a pod that is %s and no member", (state, clusterId) => {
+] as const)("keeps the data of a pod that is %s and not a member", (state, clusterId) => {
   expect(() => check(state, clusterId)).toThrow(/another cluster: p-1 .*\n.*replace POD/);
   expect(() => check(state, clusterId, [])).not.toThrow();
 });

@@ -95,16 +95,17 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
   return { steps: steps.filter((step) => step !== false), notice, authorize };
 }
 
-/** A node that does not know of its removal may be another cluster's. If the serving one began by mistake, that has the real data. */
+/** Refuses joining pods that may belong to another cluster. They hold the real data if the serving cluster was initialized by mistake. */
 export function checkJoining(joining: readonly string[], views: readonly PodView[], remedy: string): void {
   const own = views.find(({ state }) => state === "serving")?.clusterId;
   const foreign = views.filter(
     ({ pod, state, clusterId }) =>
-      joining.includes(pod) && (state === "sealed" || (state === "leaderless" && clusterId !== own)),
+      joining.includes(pod) &&
+      (state === "sealed" || state === "damaged" || (state === "leaderless" && clusterId !== own)),
   );
   if (foreign.length === 0) return;
   throw new LocalError(
-    `These pods are no members, and may hold the data of another cluster: ${describe(foreign)}.\nIf nobody needs that data: ${remedy}`,
+    `These pods are not members of this cluster, and may hold the data of another cluster: ${describe(foreign)}.\nTo delete a pod's data and let it join, run: ${remedy}`,
   );
 }
 
