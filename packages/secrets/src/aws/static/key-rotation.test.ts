@@ -1,8 +1,7 @@
-import { once } from "node:events";
-import { createServer, type ServerResponse } from "node:http";
-import type { AddressInfo } from "node:net";
+import type { ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { serve } from "@strongroom/network/testing";
+import { beforeEach, describe, expect, it } from "vitest";
 import { EffectMount } from "../../testing/effect-mount.ts";
 import { awsFactory } from "../backend.ts";
 
@@ -10,11 +9,7 @@ import { awsFactory } from "../backend.ts";
 let user: { keys: string[]; created: number; listed?: readonly string[] | undefined; losesAnswer?: boolean };
 let mount: EffectMount;
 
-const iam = createServer((request, response) => {
-  void text(request).then((body) => serve(new URLSearchParams(body), response));
-});
-
-function serve(form: URLSearchParams, response: ServerResponse): ServerResponse {
+function answerAsIam(form: URLSearchParams, response: ServerResponse): ServerResponse {
   const action = form.get("Action");
   const fail = (status: number, code: string) =>
     response.writeHead(status).end(`<ErrorResponse><Error><Code>${code}</Code></Error></ErrorResponse>`);
@@ -36,13 +31,12 @@ function serve(form: URLSearchParams, response: ServerResponse): ServerResponse 
   return answer(`<AccessKey><AccessKeyId>${id}</AccessKeyId><SecretAccessKey>secret</SecretAccessKey></AccessKey>`);
 }
 
-beforeAll(async () => void (await once(iam.listen(0, "127.0.0.1"), "listening")));
-afterAll(() => void iam.close());
-
 beforeEach(async () => {
   user = { keys: [], created: 0 };
-  mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.now(), clusterVersion: 10 });
-  const iam_endpoint = `http://127.0.0.1:${(iam.address() as AddressInfo).port}`;
+  mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.UTC(2030, 0, 1), clusterVersion: 10 });
+  const { url: iam_endpoint } = await serve((request, response) => {
+    void text(request).then((body) => answerAsIam(new URLSearchParams(body), response));
+  });
   await mount.ask("POST config/root", {
     access_key: "engine",
     secret_key: "secret",
