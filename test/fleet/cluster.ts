@@ -35,7 +35,7 @@ export class Cluster {
 
   async start(): Promise<void> {
     await this.node.initialize();
-    await setClusterVersion(this.node, 10);
+    await setClusterVersion(this.node);
   }
 
   async write(path: string, body: object, token: string = this.node.rootToken): Promise<void> {

@@ -69,7 +69,7 @@ export class RouteTable {
   /** Works like `open`, for several mounts. */
   async start(mounts: readonly string[]): Promise<this> {
     await this.node.initialize();
-    await setClusterVersion(this.node, 10);
+    await setClusterVersion(this.node);
     for (const mount of mounts) await this.#fill(mount);
     return this;
   }

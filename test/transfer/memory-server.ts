@@ -47,7 +47,7 @@ export class MemoryServer {
       backends: BACKENDS.filter(({ type }) => type !== kvFactory.type),
       store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }),
     });
-    await setClusterVersion(server.node, 10);
+    await setClusterVersion(server.node);
     return new MemoryServer(server);
   }
 

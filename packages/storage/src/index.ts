@@ -10,6 +10,7 @@ export {
   decodeClusterVersion,
   encodeClusterVersion,
   raiseClusterVersion,
+  SUPPORTED_VERSION,
 } from "./cluster-version-row.ts";
 export type { Command, CommandDraft, Guard, Mutation, ProposerId, Verdict } from "./command.ts";
 export type { MalformedCommand } from "./command-codec.ts";

@@ -31,7 +31,7 @@ export class Site {
       this.node = this.#server.node;
       // With the version of a test node, the cluster would count as upgraded from an old release.
       Object.assign(this.node.dependencies, { version: VERSION });
-      await setClusterVersion(this.node, 10);
+      await setClusterVersion(this.node);
       if (initialize) {
         await this.node.initialize();
         await this.write("sys/mounts/secret", { type: "kv-v2" });

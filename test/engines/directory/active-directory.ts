@@ -67,7 +67,7 @@ async function checkDomain(world: World): Promise<void> {
     await assert.rejects(login("manager"), /failed to bind/);
   });
   await check("a rotation of the search account", async () => {
-    await setClusterVersion(world.node, 10);
+    await setClusterVersion(world.node);
     await world.write("auth/ldap/config", { schema: "ad", binddn: `CN=Administrator,${USERS}`, bindpass: PASSWORD });
     await world.write("auth/ldap/config/rotate-root");
     await assert.rejects(login("administrator"), /failed to bind/);

@@ -71,7 +71,7 @@ export class VirtualHost {
     const server = await startTestServer(kvFactory, { backends, store, timers });
     const host = new VirtualHost(time, server);
     const role = "auth/approle/role/app";
-    await setClusterVersion(server.node, 10);
+    await setClusterVersion(server.node);
     await host.ask("sys/auth/approle", { type: "approle" });
     await host.ask(role, { token_policies: "app", token_ttl: "10m", token_max_ttl: "15m" });
     await host.allow([]);

@@ -63,7 +63,7 @@ export class MemoryNode {
     };
     const store = new MemoryStore({ clock: time, timers });
     const server = await startTestServer(kvFactory, { backends: [pkiFactory, transitFactory], store, timers });
-    await setClusterVersion(server.node, 10);
+    await setClusterVersion(server.node);
     const node = new MemoryNode(time, server);
     await node.allow();
     node.token = String((await node.ask("POST", "auth/token/create", { policies: ["app"] }))?.["client_token"]);

@@ -8,10 +8,12 @@ import { equalBytes } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, type Command, decodeClusterVersion } from "@strongroom/storage";
 import { ReplicaFatalError } from "./errors.ts";
 
-export { CLUSTER_VERSION_KEY, decodeClusterVersion, encodeClusterVersion } from "@strongroom/storage";
-
-/** The newest version that this software supports. */
-export const SUPPORTED_VERSION = 10;
+export {
+  CLUSTER_VERSION_KEY,
+  decodeClusterVersion,
+  encodeClusterVersion,
+  SUPPORTED_VERSION,
+} from "@strongroom/storage";
 
 /** The cluster version that each feature needs. */
 export const VERSION_OF = { checkpoints: 2, autoSeal: 5, nonVoters: 8, lateCommitNotices: 9 } as const;

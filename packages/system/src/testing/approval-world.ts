@@ -39,7 +39,7 @@ export class ApprovalWorld {
   }
 
   /** All users have the policies `own` and `more`, which do not exist yet. Bob and cat are the group `Security`. */
-  static async open(version = 10): Promise<ApprovalWorld> {
+  static async open(version?: number): Promise<ApprovalWorld> {
     const world = new ApprovalWorld();
     const [first, second] = world.nodes;
     await first.initialize();

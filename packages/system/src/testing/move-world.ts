@@ -39,7 +39,7 @@ export class MoveWorld {
   /** Its requests go to a node that follows. */
   static async open(backends: readonly BackendFactory[]): Promise<MoveWorld> {
     const move = new MoveWorld(await TokenWorld.open(backends, "follower"));
-    for (const node of move.world.nodes) await setClusterVersion(node, 10);
+    for (const node of move.world.nodes) await setClusterVersion(node);
     await move.begin();
     return move;
   }
