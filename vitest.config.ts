@@ -1,9 +1,9 @@
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import LongFilesFirst from "./test/long-files-first.ts";
-import { WITHOUT_METADATA_SERVERS } from "./test/services/metadata-servers.ts";
-import { filesOf } from "./test/suites.ts";
+import { WITHOUT_METADATA_SERVERS } from "./test/programs/metadata-servers.ts";
+import LongFilesFirst from "./test/tools/vitest/long-files-first.ts";
+import { filesOf } from "./test/tools/vitest/suites.ts";
 
 const conditions = ["source"];
 const suite = process.env["TEST_SUITE"];
@@ -28,12 +28,12 @@ export default defineConfig({
     maxWorkers: suite === "services" ? Math.max(3, cores) : Math.max(2, cores - 1),
     sequence: { sequencer: LongFilesFirst },
     ...filesOf(suite),
-    setupFiles: ["./test/before-each-file.ts"],
+    setupFiles: ["./test/tools/vitest/before-each-file.ts"],
     env: { ...WITHOUT_METADATA_SERVERS, NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/node") },
     // These only end a test that hangs. Restarting a cluster takes over a minute on a busy machine.
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 60_000 } },
-    reporters: ["default", "./test/closing-line-reporter.ts"],
+    reporters: ["default", "./test/tools/vitest/closing-line-reporter.ts"],
   },
 });

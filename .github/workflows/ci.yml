@@ -27,7 +27,7 @@ jobs:
           - name: tests
             command: .ci/run
           - name: advisories
-            command: npm ci && npm run check:advisories
+            command: npm ci && npm run long -- advisories
     # The tests install Debian's packages as root, and start network namespaces and a kubelet.
     container:
       image: node:24-bookworm

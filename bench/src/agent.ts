@@ -9,11 +9,11 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { eventually } from "@strongroom/runtime/testing";
+import { peerCommand } from "@strongroom/test/peers";
 import { builtPackage } from "./built-package.ts";
 import { machine } from "./machine.ts";
 import { median } from "./median.ts";
 import { benchOptions } from "./options.ts";
-import { peerCommand } from "./peers.ts";
 import { processMemory } from "./process-memory.ts";
 
 const FILE_TIMEOUT_MS = 60_000;

@@ -10,8 +10,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { createServerCertificates } from "@strongroom/cluster";
 import { assert } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import { isInLoopback } from "./loopback-only.ts";
-import { type Peer, peerCommand, VAULTS } from "./peers.ts";
+import { isInLoopback } from "@strongroom/test/loopback-network";
+import { type Peer, peerCommand, VAULTS } from "@strongroom/test/peers";
 import { type ClusterOptions, prepare, type Subject } from "./subject.ts";
 
 const START_TIMEOUT_MS = 120_000;

@@ -8,10 +8,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { LocalCluster } from "@strongroom/cli";
+import { peerCommand } from "@strongroom/test/peers";
 import { inParallel } from "./in-parallel.ts";
 import { machine } from "./machine.ts";
 import { benchOptions } from "./options.ts";
-import { peerCommand } from "./peers.ts";
 
 const STRONGROOM = fileURLToPath(new URL("../../bin/strongroom", import.meta.url));
 

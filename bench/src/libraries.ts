@@ -81,7 +81,7 @@ export async function librariesBench(args: readonly string[]): Promise<void> {
 }
 
 function buildLoads(directory: string): (subject: Subject) => Run {
-  const tool = (name: string) => execFileSync(join(ROOT, `test/services/${name}.sh`), { encoding: "utf8" }).trim();
+  const tool = (name: string) => execFileSync(join(ROOT, `test/programs/${name}.sh`), { encoding: "utf8" }).trim();
   const [binary, python] = [join(directory, "load"), tool("python")];
   execFileSync(tool("go"), ["build", "-o", binary], { cwd: LOADS, env: { ...process.env, CGO_ENABLED: "0" } });
   return ({ name, targets, ca, token }) => {

@@ -7,13 +7,13 @@ import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { LocalCluster } from "@strongroom/cli";
 import { eventually } from "@strongroom/runtime/testing";
+import { PEERS, type Peer } from "@strongroom/test/peers";
+import { RaftPeer } from "@strongroom/test/raft-peer";
 import { builtPackage } from "./built-package.ts";
 import { inParallel } from "./in-parallel.ts";
 import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { PEERS, type Peer } from "./peers.ts";
 import { processMemory } from "./process-memory.ts";
-import { RaftPeer } from "./raft-peer.ts";
 
 const PAUSE_SECONDS_MAX = 60;
 /** The pause is limited up to this number of secrets and of tokens. */

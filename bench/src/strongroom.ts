@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { LocalCluster, ServerApi } from "@strongroom/cli";
-import { announceProxies } from "./network/proxy-network.ts";
+import { announceProxies } from "@strongroom/test/proxy-network";
 import { type Call, type ClusterOptions, prepare, type Servers, type Subject } from "./subject.ts";
 
 /** The result's `addresses` are those of the gRPC listeners. */

@@ -1,4 +1,4 @@
-import type { Network } from "./network/network.ts";
+import type { Network } from "@strongroom/test/network";
 
 export interface ClusterOptions {
   readonly directory: string;

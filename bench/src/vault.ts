@@ -8,16 +8,16 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join, resolve } from "node:path";
+import { isInLoopback, rerunInLoopback } from "@strongroom/test/loopback-network";
+import { peerCommand, VAULTS } from "@strongroom/test/peers";
 import { startBao, startVault } from "./bao.ts";
 import { startBareServer } from "./bare-server.ts";
 import { chartOf } from "./chart.ts";
 import { comparison, contest, type Entrant, HEADER, multiples, PEER_TITLES, type Row, rowOf } from "./contest.ts";
 import { inParallel } from "./in-parallel.ts";
 import { libraryLoad, nodeVaultLoad } from "./library-load.ts";
-import { isInLoopback, rerunInLoopback } from "./loopback-only.ts";
 import { machine } from "./machine.ts";
 import { benchOptions, UsageError } from "./options.ts";
-import { peerCommand, VAULTS } from "./peers.ts";
 import { startStrongroom } from "./strongroom.ts";
 import type { Servers, Subject } from "./subject.ts";
 import { KEYS, kvBody, type Recipe, requireWrk } from "./wrk.ts";

@@ -1,11 +1,11 @@
-/** `npm run set-version -- VERSION`: gives the sources, the packages, the chart and the manual the version of a release. */
+/** `npm run generate version VERSION`: gives the sources, the packages, the chart and the manual the version of a release. */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { resolve } from "node:path";
 import { asError, VERSION } from "@strongroom/runtime";
 import { withVersion } from "./version.ts";
 
-const USAGE = `Usage: npm run set-version -- VERSION
+const USAGE = `Usage: npm run generate version VERSION
 
 Sets the version, which is now ${VERSION}, and names the changelog's section
 "Unreleased" after it. docs/internals/releasing.md has the steps of a release.

@@ -1,9 +1,9 @@
 /** A cluster of Strongroom or OpenBao whose nodes reach each other through delaying proxies, and the load on it. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@strongroom/runtime/testing";
+import { ProxyNetwork } from "@strongroom/test/proxy-network";
 import { HttpsPool } from "../https-pool.ts";
 import { inParallel } from "../in-parallel.ts";
-import { ProxyNetwork } from "../network/proxy-network.ts";
 import { openLoop } from "../open-loop.ts";
 import type { ClusterOptions, Subject } from "../subject.ts";
 

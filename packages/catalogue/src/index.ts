@@ -1,5 +1,5 @@
 /**
- * What the server's backends declare, as data for its clients. `npm run generate:reference` writes it, so that no client
+ * What the server's backends declare, as data for its clients. `npm run generate reference` writes it, so that no client
  * keeps a list about engines or auth methods.
  */
 export type { BackendEntry, Catalogue, RouteEntry } from "./entries.ts";

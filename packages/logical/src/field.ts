@@ -51,7 +51,7 @@ export interface FieldSchema {
   /**
    * The value is a secret, or a function returns the public part of each text in it. Approvers see only what is public,
    * and the console masks the rest and keeps it out of commands. `false`, with the reason in a comment, is for a public field
-   * that looks secret to `test/routes/secrets.test.ts`.
+   * that looks secret to `test/quick/routes/secrets.test.ts`.
    */
   readonly secret?: boolean | PublicPart;
   /**

@@ -1,4 +1,4 @@
-/** The budgets of a worker, as tenants meet them in the core. `test/clients/unread-responses.test.ts` has the listeners. */
+/** The budgets of a worker, as tenants meet them in the core. `test/quick/clients/unread-responses.test.ts` has the listeners. */
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { LiveStream } from "@strongroom/core";
 import { present } from "@strongroom/runtime";

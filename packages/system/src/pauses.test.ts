@@ -1,4 +1,4 @@
-/** Work on large rows pauses, and stays right meanwhile. `test/routes/pauses.test.ts` walks all routes with many small rows. */
+/** Work on large rows pauses, and stays right meanwhile. `test/quick/routes/pauses.test.ts` walks all routes with many small rows. */
 import { metricsText } from "@strongroom/runtime";
 import { JsonNode } from "@strongroom/runtime/json";
 import { BYTES_A_STEP } from "@strongroom/storage";

@@ -18,7 +18,7 @@ export interface ControlPlaneOptions {
   readonly snapshot?: string;
 }
 
-const KUBECTL_SCRIPT = resolve(import.meta.dirname, "../../../../test/services/kubectl.sh");
+const KUBECTL_SCRIPT = resolve(import.meta.dirname, "../../../../test/programs/kubectl.sh");
 const run = promisify(execFile);
 
 export class ControlPlane {

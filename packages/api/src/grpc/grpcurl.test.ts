@@ -21,7 +21,7 @@ const listen = () =>
   startGrpcServer({ host: "127.0.0.1", port: 0 }, { ...world, core: node.core, bodies: testBodies() });
 
 beforeAll(async () => {
-  program = (await run(resolve(import.meta.dirname, "../../../../test/services/grpcurl.sh"))).stdout.trim();
+  program = (await run(resolve(import.meta.dirname, "../../../../test/programs/grpcurl.sh"))).stdout.trim();
   await node.initialize();
   await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
   await node.call("update", "sys/mounts/plain", { body: { type: "kv" } });

@@ -1,4 +1,4 @@
-/** Buckets of the SeaweedFS that `test/services/seaweedfs.sh` starts. */
+/** Buckets of the SeaweedFS that `test/programs/seaweedfs.sh` starts. */
 import { type S3Bucket, S3Client } from "@strongroom/cloud/aws";
 import { ProviderError } from "@strongroom/network/provider";
 

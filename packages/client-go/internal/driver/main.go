@@ -1,4 +1,4 @@
-// The driver makes the calls of the scenarios in test/e2e/clients/libraries. It reads one command a line as JSON, runs
+// The driver makes the calls of the scenarios in test/services/clients/libraries. It reads one command a line as JSON, runs
 // the commands concurrently, and prints one reply for each. library.ts there describes them.
 package main
 

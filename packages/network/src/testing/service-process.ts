@@ -1,4 +1,4 @@
-/** Starts the servers that tests need: any program, or a real service by its script in `test/services`. */
+/** Starts the servers that tests need: any program, or a real service by its script in `test/programs`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -7,7 +7,7 @@ import { join, resolve } from "node:path";
 import { until } from "@strongroom/runtime/testing";
 import { freePort } from "./free-port.ts";
 
-const SCRIPTS = resolve(import.meta.dirname, "../../../../test/services");
+const SCRIPTS = resolve(import.meta.dirname, "../../../../test/programs");
 /** The time that a service has to start, which is enough to install it on a busy machine. */
 export const SERVICE_START_MS = 300_000;
 const LOG_CHARACTERS = 4000;
@@ -28,7 +28,7 @@ export interface RunningService {
   stop(): Promise<void>;
 }
 
-/** Runs `test/services/SCRIPT.sh` in a new folder, and resolves when `probe` does. */
+/** Runs `test/programs/SCRIPT.sh` in a new folder, and resolves when `probe` does. */
 export async function startService(
   script: string,
   probe: (port: number) => Promise<unknown>,

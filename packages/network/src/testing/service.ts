@@ -12,7 +12,7 @@ export class Service {
   folder = "";
 
   /**
-   * Runs `test/services/SCRIPT.sh` from before the first test, which waits until `probe` resolves, to the end of the last.
+   * Runs `test/programs/SCRIPT.sh` from before the first test, which waits until `probe` resolves, to the end of the last.
    * Call it at the top of a test file or of a `describe`.
    */
   constructor(

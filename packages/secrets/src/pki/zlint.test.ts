@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { beforeAll, describe, expect, it } from "vitest";
 import { PkiMount } from "./testing/pki-mount.ts";
 
-const INSTALLER = fileURLToPath(new URL("../../../../test/services/zlint.sh", import.meta.url));
+const INSTALLER = fileURLToPath(new URL("../../../../test/programs/zlint.sh", import.meta.url));
 /** The other sources are the rules of browsers and regulators for public CAs. */
 const SOURCES = "RFC3279,RFC5280,RFC5480,RFC5891,RFC8813,Community";
 

@@ -1,6 +1,6 @@
 /**
  * Finds the objects that are equal at both ends, and with which a client may still have more access here than at Vault or
- * OpenBao. Each entry of `FINDERS` is a declared difference. `test/difference` fails for one that is missing.
+ * OpenBao. Each entry of `FINDERS` is a declared difference. `test/services/difference` fails for one that is missing.
  */
 import {
   type CompiledAcl,

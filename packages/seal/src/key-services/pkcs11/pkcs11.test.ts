@@ -1,4 +1,4 @@
-/** What needs no HSM. `test/conformance/seal` runs the key service against SoftHSM, which never draws a nonce itself. */
+/** What needs no HSM. `test/services/key-services` runs the key service against SoftHSM, which never draws a nonce itself. */
 import { KeyServiceSettings } from "@strongroom/cloud/key-service";
 import { silentLogger } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";

@@ -1,6 +1,6 @@
 /**
  * The contract of everything that calls another system. Each operation runs once while a proxy records its calls, and then
- * again with each fault at each call. The suites run a seeded sample of these cases, and `npm run test:faults` all of them.
+ * again with each fault at each call. The suites run a seeded sample of these cases, and `npm run long -- faults` all of them.
  */
 import assert from "node:assert/strict";
 import { asError } from "@strongroom/runtime";
@@ -20,7 +20,7 @@ interface Trial {
 export type Operations = Readonly<Record<string, () => Promise<Trial>>>;
 
 interface Subject {
-  /** The code that makes the calls, as `test/engines/faults.test.ts` names it. */
+  /** The code that makes the calls, as `test/quick/engines/faults.test.ts` names it. */
   readonly covers: string;
   readonly proxy: FaultProxy;
   readonly operations: Operations;
@@ -30,7 +30,7 @@ interface Subject {
   readonly reason?: RegExp;
 }
 
-/** True if `npm run test:faults` runs the tests. */
+/** True if `npm run long -- faults` runs the tests. */
 export const RUNS_ALL_FAULTS: boolean = process.env["STRONGROOM_FAULTS"] === "all";
 const SEED = Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1);
 const HOUR_MS = 3_600_000;

@@ -1,0 +1,26 @@
+/**
+ * `npm run generate reference`: writes the generated pages of `docs/reference`, and what clients know of the routes. Fails if a name
+ * has no description.
+ */
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { BACKENDS } from "@strongroom/server/testing";
+import { catalogueOf, catalogueSource, tasksIn } from "./catalogue.ts";
+import { libraryPathSources } from "./library-paths.ts";
+import { reference } from "./reference.ts";
+import { ROOT } from "./sources.ts";
+
+const catalogue = await catalogueOf(BACKENDS);
+writeFileSync(join(ROOT, "packages/catalogue/src/gen/catalogue.ts"), catalogueSource("CATALOGUE", catalogue));
+writeFileSync(join(ROOT, "packages/catalogue/src/gen/tasks.ts"), catalogueSource("TASKS", tasksIn(catalogue)));
+for (const [path, text] of await libraryPathSources()) writeFileSync(join(ROOT, path), text);
+const { pages, missing } = await reference();
+const folder = join(ROOT, "docs/reference");
+// These folders have only generated pages, some of which may no longer exist.
+for (const each of ["http", "libraries"]) rmSync(join(folder, each), { recursive: true, force: true });
+for (const { path, text } of pages) {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+}
+for (const name of missing) process.stderr.write(`no description: ${name}\n`);
+process.exitCode = missing.length === 0 ? 0 : 1;

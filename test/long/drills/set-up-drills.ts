@@ -1,0 +1,112 @@
+/** Drills of a node's set-up: its initialization, its certificates, its key service and its peers. */
+import { X509Certificate } from "node:crypto";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { createServerCertificates } from "@strongroom/cluster";
+import { present } from "@strongroom/runtime";
+import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
+import { DevServer } from "../../services/dev-process.ts";
+import type { Drill } from "./drill.ts";
+import { ONE_NODE, startAlone } from "./plans.ts";
+import type { Site } from "./site.ts";
+
+const HOSTS = ["127.0.0.1", "localhost"];
+
+/** Replaces the node's certificate by one that has spent a share of its lifetime, and makes the node load it. */
+function install(site: Site, { hosts = HOSTS, spent = 0 } = {}): void {
+  const { tls_cert_file = "", tls_key_file = "" } = site.configOf(0).listener[0]?.tcp ?? {};
+  const common = { hosts: HOSTS, clock: nodeClock, entropy: nodeEntropy };
+  const ca = createServerCertificates({ ...common, directory: join(site.directory, "tls") });
+  const { validFromDate, validToDate } = new X509Certificate(readFileSync(tls_cert_file));
+  const issuedMs = Date.now() - spent * (validToDate.getTime() - validFromDate.getTime());
+  const clock = { wallMs: () => issuedMs, monotonicMs: () => nodeClock.monotonicMs() };
+  const directory = mkdtempSync(join(site.directory, "issued-"));
+  const { certPem, keyPem } = createServerCertificates({ ...common, hosts, clock, ca, directory });
+  writeFileSync(tls_key_file, keyPem);
+  writeFileSync(tls_cert_file, certPem);
+  process.kill(present(site.node(0).pid, "the node runs"), "SIGHUP");
+}
+
+function certificateDrill(kind: string, name: string, fault: Parameters<typeof install>[1], advice: string): Drill {
+  return {
+    name,
+    kinds: [kind],
+    plan: ONE_NODE,
+    async run(site, onCall) {
+      install(site, fault);
+      const remedy = await onCall.paged(kind);
+      remedy.says(advice);
+      install(site);
+      await remedy.cleared();
+    },
+  };
+}
+
+async function otherServer(site: Site): Promise<DevServer> {
+  const server = await DevServer.start(site.directory);
+  site.onClose(() => server.close());
+  return server;
+}
+
+const fresh: Drill = {
+  name: "a first node is not initialized",
+  kinds: ["not_initialized"],
+  plan: { nodes: 1, prepare: (site) => site.cluster.startNode(0) },
+  async run(_site, onCall) {
+    const remedy = await onCall.paged("not_initialized");
+    await remedy.run("operator init");
+    await remedy.cleared();
+  },
+};
+
+const strangePeer: Drill = {
+  name: "retry_join names a node of another cluster",
+  kinds: ["peer_of_other_cluster"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const other = await otherServer(site);
+    await site.cluster.kill(0, "SIGTERM");
+    site.configure(0, { retry_join: [{ leader_api_addr: other.address }] });
+    await site.start(0);
+    const remedy = await onCall.paged("peer_of_other_cluster");
+    remedy.says("Stop the node of the wrong cluster");
+    await other.close();
+    await remedy.cleared();
+    site.configure(0, { retry_join: undefined });
+  },
+};
+
+const keyService: Drill = {
+  name: "the key service loses its engine",
+  kinds: ["key_service_failing"],
+  plan: { nodes: 1, prepare: async () => {} },
+  async run(site, onCall) {
+    const service = await otherServer(site);
+    await service.ask("POST", "sys/mounts/transit", { type: "transit" });
+    await service.ask("POST", "transit/keys/unseal", {});
+    site.configure(0, {}, { seal: [{ transit: { address: service.address, token: "root", key_name: "unseal" } }] });
+    await startAlone(site);
+    // The first check comes soon after an unseal, and the second only ten minutes later.
+    await site.cluster.kill(0, "SIGTERM");
+    await site.start(0);
+    await service.ask("POST", "sys/remount", { from: "transit", to: "moved" });
+    const remedy = await onCall.paged("key_service_failing");
+    remedy.says("Repair the key service");
+    await service.ask("POST", "sys/remount", { from: "moved", to: "transit" });
+    await remedy.cleared();
+  },
+};
+
+export const SET_UP_DRILLS: readonly Drill[] = [
+  certificateDrill("certificate_expiring", "a certificate is near its end", { spent: 0.9 }, "Renew the files"),
+  certificateDrill("certificate_refused", "a new certificate has expired", { spent: 1.1 }, "Put a valid chain"),
+  certificateDrill(
+    "certificate_name_lost",
+    "a new certificate lacks a host",
+    { hosts: ["localhost"] },
+    "with that host",
+  ),
+  strangePeer,
+  fresh,
+  keyService,
+];

@@ -1,0 +1,238 @@
+/**
+ * The life of a release on real pods, with the manual's commands. Each step leaves three members, so that a kept cluster can go
+ * on at any of them.
+ */
+import { X509Certificate } from "node:crypto";
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import { present, VERSION } from "@strongroom/runtime";
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { blocksOf, exampleOf } from "../../services/docs/guide.ts";
+import { Machine, releaseFolder } from "./machine.ts";
+import { firstDay, IMAGE, PASSWORD, Shop, soon } from "./shop.ts";
+
+const RELEASE_0_4_0 = "34e7395f";
+const PAGE = "kubernetes/operate.md";
+const UPGRADE = "helm upgrade strongroom packaging/helm/strongroom -n secrets --reuse-values";
+const SERVERS = "-n secrets pods -l app.kubernetes.io/name=strongroom";
+
+let machine: Machine;
+let shop: Shop;
+
+const block = (heading: string, number = 0) => present(blocksOf(PAGE, { heading })[number], `${heading} has it`).trim();
+const asAdmin = (command: string) =>
+  machine.shell(`strongroom kubernetes ${command} -n secrets -username=admin`, [PASSWORD]);
+const served = async (key: string) =>
+  atob(await machine.field("-n secrets secret/strongroom-tls", `.data.${key}\\.crt`));
+const daysOf = (pem: string) => {
+  const { validFrom, validTo } = new X509Certificate(pem);
+  return Math.round((Date.parse(validTo) - Date.parse(validFrom)) / 86_400_000);
+};
+
+/** Returns the pods of the release and their restarts. */
+const pods = () => machine.field("-n secrets pods", "..uid} {..restartCount");
+
+/** The pod starts again with an empty volume. */
+async function loseData(pod: string): Promise<void> {
+  await machine.shell(`cd '${await machine.volumeOf(`data-${pod}`)}' && mv data lost-$RANDOM`);
+  await machine.kill(pod);
+}
+
+beforeAll(async () => {
+  machine = await Machine.start();
+  shop = new Shop(machine);
+});
+afterAll(() => machine?.stop());
+
+describe("a release", () => {
+  it("of 0.4.0 injects a pod", async () => {
+    const old = await releaseFolder(RELEASE_0_4_0);
+    await machine.loadImage(`${IMAGE}:old`, old);
+    await shop.install({ chart: `${old}/packaging/helm/strongroom`, flags: "--set server.image.tag=old" });
+    // The steps of that chart's notes, and an administrator.
+    const printed = await machine.shell(`pod() { kubectl -n secrets exec -i strongroom-0 -- strongroom "$@"; }
+      until pod operator init >keys; do sleep 2; done
+      for n in 1 2 3; do sed -n "s/^Unseal Key $n: //p" keys | pod operator unseal; done
+      until sed -n "s/^Initial Root Token: //p" keys | pod login -no-print; do sleep 1; done
+      for n in 1 2; do echo "strongroom-$n=$(pod operator raft join-token -open -field=token)"; done |
+        kubectl -n secrets create secret generic strongroom-join --from-env-file=/dev/stdin
+      kubectl annotate ${SERVERS} refresh=now
+      pod secrets enable -path=secret kv-v2
+      pod auth enable userpass
+      pod write sys/policies/acl/admin policy='path "*" { capabilities = ["create", "read", "update", "delete", "list", "sudo"] }'
+      pod write auth/userpass/users/admin password='${PASSWORD}' token_policies=admin
+      kubectl wait --for=condition=Ready --timeout=5m ${SERVERS}
+      kubectl -n secrets delete secret strongroom-join
+      cat keys`);
+    shop.shares = [...printed.matchAll(/^Unseal Key \d: (.*)$/gm)].map(([, share = ""]) => share);
+    await shop.logIn();
+    await shop.deploy();
+    await shop.expectDelivery();
+  });
+
+  it("is upgraded with the shares given once", async () => {
+    await machine.loadImage(`${IMAGE}:${VERSION}`);
+    await expect(machine.shell(`${UPGRADE} --set server.tls.days=365`)).rejects.toThrow(
+      /lacks the key.*-new-ca -days=365/,
+    );
+    await shop.whileWriting(async () => {
+      expect(await machine.shell(block("Unseal and upgrade"), shop.shares)).toContain("All pods serve");
+      await machine.shell("kubectl -n secrets rollout status deployment");
+    });
+    expect(await machine.field(SERVERS, ".items[*].spec.containers[0].image")).not.toContain(":old");
+    await shop.expectSize(3);
+  });
+
+  it("changes its CA once the pods that 0.4.0 has injected were restarted", async () => {
+    const before = await served("ca");
+    await expect(machine.shell(block("Renew the certificate"))).rejects.toThrow(/lacks the key.*-new-ca/);
+    await shop.whileWriting(async () => {
+      const impatient = machine.shell(block("Change the CA").replace("-pause", "-timeout=15s"));
+      await expect(impatient).rejects.toThrow(/Restart them.*\n {2}shop\/web\n.*shop\/web: release 0.4.0/s);
+      expect(new X509Certificate(await served("tls")).checkIssued(new X509Certificate(before))).toBe(true);
+      const waiting = machine.shell(block("Change the CA"));
+      const restart = `kubectl -n shop replace --force -f web.yaml; kubectl -n shop wait --for=condition=Ready --timeout=5m pod/web`;
+      await Promise.all([waiting, machine.shell(restart)]);
+      await shop.notePod();
+      await machine.shell(block("Change the CA", 1));
+    });
+    expect((await served("ca")).match(/BEGIN/g)).toHaveLength(1);
+    expect(await served("ca")).not.toBe(before);
+  });
+
+  it("changes its CA again, and restarts no pod", async () => {
+    const [before, running] = [await served("ca"), await pods()];
+    await shop.whileWriting(() => machine.shell(`${block("Change the CA")}\n${block("Change the CA", 1)}`));
+    const ca = await served("ca");
+    expect(ca).not.toBe(before);
+    await soon(() => machine.field("-n shop pod/web", ".metadata.annotations.strongroom\\.io/ca")).toBe(ca);
+    expect(await pods()).toBe(running);
+  });
+
+  it("renews its certificate under the same CA, by the command and by an upgrade", async () => {
+    const [ca, running] = [await served("ca"), await pods()];
+    const renews = async (commands: string) => {
+      const before = await served("tls");
+      await machine.shell(commands);
+      expect([await served("tls"), await served("ca")]).toEqual([expect.not.stringContaining(before), ca]);
+      return daysOf(await served("tls"));
+    };
+    await shop.whileWriting(async () => {
+      expect(await renews(block("Renew the certificate"))).toBe(3650);
+      expect(await renews(`${UPGRADE} --set server.tls.days=365`)).toBe(365);
+      expect(await renews(`kubectl -n secrets delete secret strongroom-tls; ${UPGRADE}`)).toBe(365);
+      const kept = await served("tls");
+      await machine.shell(`${UPGRADE}; kubectl annotate --overwrite ${SERVERS} refresh=$RANDOM`);
+      expect(await served("tls")).toBe(kept);
+      await soon(() => machine.shell('openssl s_client -connect "$(basename "$VAULT_ADDR")" 2>&1')).toContain(kept);
+    });
+    expect(await pods()).toBe(running);
+    await expect(machine.shell(`${UPGRADE} --set server.tls.secretName=other`)).rejects.toThrow("-trust=FILE");
+  });
+
+  it("grows, refuses fewer replicas from any tool, and shrinks", async () => {
+    await shop.whileWriting(async () => {
+      await machine.shell(exampleOf(PAGE), [PASSWORD]);
+      await shop.expectSize(5);
+      expect(await machine.field("-n secrets pdb/strongroom", ".spec.maxUnavailable")).toBe("2");
+      await expect(machine.shell(UPGRADE)).rejects.toThrow(/server.ha.replicas=5.*kubernetes scale/);
+      await machine.shell(`${UPGRADE} --set server.ha.replicas=5`);
+      for (const command of [
+        "helm rollback strongroom -n secrets",
+        "kubectl -n secrets scale sts/strongroom --replicas=1",
+      ])
+        await expect(machine.shell(command)).rejects.toThrow("kubernetes scale");
+      await machine.shell("strongroom operator raft transfer-leader strongroom-4");
+      await machine.shell(block("Grow and shrink"), [PASSWORD]);
+    });
+    await shop.expectSize(3);
+  });
+
+  it("shrinks to one pod, and grows again", async () => {
+    await shop.whileWriting(async () => {
+      await asAdmin("scale 1");
+      await shop.expectSize(1);
+      await expect(asAdmin("replace strongroom-0")).rejects.toThrow("the only voter");
+      await asAdmin("scale 3");
+    });
+    await shop.expectSize(3);
+    expect(await asAdmin("scale 3")).toContain("Nothing is left to do");
+  });
+
+  it("takes a pod back whose member was removed by hand", async () => {
+    await machine.shell(`strongroom operator raft remove-peer strongroom-2
+      kubectl -n secrets wait --for=condition=Ready=false --timeout=5m pod/strongroom-2`);
+    await shop.whileWriting(() => asAdmin("scale 3"));
+    await shop.expectSize(3);
+  });
+
+  it("replaces a sound leader", async () => {
+    const claim = () => machine.field("-n secrets pvc/data-strongroom-1", ".metadata.uid");
+    const before = await claim();
+    if ((await shop.leader()) !== "strongroom-1")
+      await machine.shell("strongroom operator raft transfer-leader strongroom-1");
+    await shop.whileWriting(async () => {
+      const printed = await machine.shell(block("Replace a node"), [PASSWORD]);
+      expect(printed).toMatch(/\[ok\] +The certificate.*Failures: 0/s);
+    });
+    expect(await claim()).not.toBe(before);
+    await shop.expectSize(3);
+  });
+
+  it("lets pod 0 wait after it has lost its volume, found no second cluster, and be replaced", async () => {
+    await shop.whileWriting(async () => {
+      await loseData("strongroom-0");
+      await soon(() => machine.shell("kubectl -n secrets logs strongroom-0")).toContain(
+        "this node waits for a join token",
+      );
+      expect(await machine.shell(`${firstDay("kubernetes init").trim()} || true`)).toContain("set up already");
+      await expect(asAdmin("replace strongroom-2")).rejects.toThrow("strongroom-0 has no data");
+      await expect(asAdmin("recover -yes")).rejects.toThrow("needs no recovery");
+      await asAdmin("replace strongroom-0");
+    });
+    await shop.expectSize(3);
+  });
+
+  it("recovers from a lost majority with all writes, also after an interruption", async () => {
+    // As fsGroup does at a later mount.
+    await machine.shell(`chmod -R g+rwX '${await machine.volumeOf("data-strongroom-2")}'`);
+    const broken = await machine.volumeOf("data-strongroom-1");
+    await loseData("strongroom-0");
+    await machine.shell(`mv '${broken}' '${broken}.broken'; kubectl -n secrets delete pod strongroom-1`);
+    await soon(() => machine.field("-n secrets statefulset/strongroom", ".status.readyReplicas")).toBe("");
+
+    const recover = `${block("Recover from a lost majority")} -yes`;
+    await expect(machine.shell(`${recover} -timeout=40s`, [PASSWORD])).rejects.toThrow("-lost=strongroom-1");
+    await expect(machine.shell(UPGRADE)).rejects.toThrow("A recovery has stopped the pods");
+    await expect(asAdmin("scale 1")).rejects.toThrow("A recovery is under way");
+    const printed = await machine.shell(`${recover} -lost=strongroom-1`, [PASSWORD, ...shop.shares]);
+    expect(printed).toMatch(/The most advanced survivor is \S+strongroom-2/);
+    await shop.expectSize(3);
+    await shop.expectDelivery();
+    await machine.shell(UPGRADE);
+  });
+
+  it("takes empty volumes for lost data, restores a backup from the operator's machine, and reconciles it", async () => {
+    await machine.shell(`strongroom token create -policy=default -field=token >token
+      strongroom operator raft snapshot save backup.snap
+      strongroom token revoke "$(cat token)"`);
+    const restore = () => machine.shell(`${block("Recover from a lost majority", 1)} -yes`, [PASSWORD, ...shop.shares]);
+    const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
+    await restore();
+    await lookUp();
+    const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
+    // The records on the volumes that earlier steps have lost are missing.
+    await expect(machine.shell(reconcile)).rejects.toThrow(
+      /^exit code 2.*Revoked again:\n.*responses: 1\n.*no records/s,
+    );
+    await machine.shell(release);
+    await expect(lookUp()).rejects.toThrow("exit code 2");
+
+    for (const pod of ["strongroom-0", "strongroom-1", "strongroom-2"]) await loseData(pod);
+    await expect(machine.shell(firstDay("kubernetes init"))).rejects.toThrow(/its data is lost.*-snapshot=FILE/);
+    rmSync(join(machine.home, "strongroom-recovery"), { recursive: true });
+    await restore();
+    await shop.expectSize(3);
+    await shop.expectDelivery();
+  });
+});

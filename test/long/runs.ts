@@ -1,0 +1,185 @@
+/** The runs that `npm run long` lists and starts. */
+
+interface Run {
+  readonly summary: string;
+  readonly needs: string;
+  /** An estimate for two cores, or the option that sets the time. */
+  readonly takes: string;
+  /** A shell command, which gets the caller's arguments. */
+  readonly command: string;
+}
+
+const program = (path: string): string => `exec node --conditions=source test/${path}.ts`;
+const vitest = (suite: string): string =>
+  `npm run --silent package -- bundle && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
+
+export const RUNS: Readonly<Record<string, Run>> = {
+  model: {
+    summary: "random grants, gates and shares against a model of access",
+    needs: "nothing",
+    takes: "--minutes",
+    command: program("quick/model/main"),
+  },
+  mutants: {
+    summary: "faults in the sources, which the tests must notice",
+    needs: "nothing",
+    takes: "1 to 60 min",
+    command: program("tools/mutants/run"),
+  },
+  cost: {
+    summary: "the counted work of a request; --write sets the limits",
+    needs: "nothing",
+    takes: "1 min",
+    command: program("quick/cost/main"),
+  },
+  upgrade: {
+    summary: "rolling upgrades and snapshots of all releases; or oldest, newest, COMMIT",
+    needs: "git's history",
+    takes: "15 min",
+    command: program("long/upgrade/main"),
+  },
+  install: {
+    summary: "installs each package, and runs a cluster from it",
+    needs: "root, npm run package",
+    takes: "10 min",
+    command: program("long/install/main"),
+  },
+  pods: {
+    summary: "a release on a kubelet; or life, parts, failover",
+    needs: "root",
+    takes: "25 min",
+    command: `${vitest("pods")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,
+  },
+  drills: {
+    summary: "causes each condition, and follows its alert and its remedy",
+    needs: "root",
+    takes: "30 min",
+    command: program("long/drills/main"),
+  },
+  faults: {
+    summary: "each fault at each call to another system",
+    needs: "services",
+    takes: "20 min",
+    command: `export STRONGROOM_FAULTS=all && ${vitest("all")} -t 'a fault at any call' $(git grep -l 'covers: "' -- '*.test.ts')`,
+  },
+  libraries: {
+    summary: "the client libraries behind nginx, under Gunicorn and from git",
+    needs: "services",
+    takes: "15 min",
+    command: `export TEST_LIBRARIES=full && ${vitest("services")} test/services/clients/libraries/scenarios.test.ts`,
+  },
+  move: {
+    summary: "the complete move from each Vault and from OpenBao",
+    needs: "root",
+    takes: "10 min",
+    command: `export MOVE_SOURCES=all && ${vitest("services")} test/services/transfer/complete-`,
+  },
+  difference: {
+    summary: "the same random requests to Vault and to a node",
+    needs: "root",
+    takes: "15 min",
+    command: program("services/difference/main"),
+  },
+  hvac: {
+    summary: "the integration tests of Vault's client for Python",
+    needs: "root, Python",
+    takes: "15 min",
+    command: program("long/conformance/vault"),
+  },
+  openapi: {
+    summary: "which of OpenBao's operations exist here",
+    needs: "services",
+    takes: "1 min",
+    command: program("long/conformance/openapi"),
+  },
+  "key-services": {
+    summary: "the contract of each key service",
+    needs: "services",
+    takes: "2 min",
+    command: program("services/key-services/main"),
+  },
+  "active-directory": {
+    summary: "LDAP against a Samba domain controller",
+    needs: "root",
+    takes: "5 min",
+    command: program("long/directory/active-directory"),
+  },
+  "login-timing": {
+    summary: "refused LDAP and RADIUS logins take equally long for unknown names",
+    needs: "services",
+    takes: "2 min",
+    command: program("long/directory/login-timing"),
+  },
+  advisories: {
+    summary: "known vulnerabilities of the dependencies",
+    needs: "the OSV database",
+    takes: "2 min",
+    command: program("long/advisories/main"),
+  },
+  screenshot: {
+    summary: "takes the README's picture of the console",
+    needs: "services",
+    takes: "1 min",
+    command: `test/programs/programs.sh && ${program("long/screenshot")}`,
+  },
+  "chaos:leases": {
+    summary: "no read by lease is stale under faults and delay",
+    needs: "unshare, gcc",
+    takes: "3 min",
+    command: `${program("long/chaos/main")} --read-leases on --delay 30`,
+  },
+  "chaos:database": {
+    summary: "no database user is left without a lease while leaders die",
+    needs: "services",
+    takes: "3 min",
+    command: program("long/chaos/database"),
+  },
+  "chaos:kubernetes": {
+    summary: "every Secret converges while its servers die",
+    needs: "services",
+    takes: "5 min",
+    command: program("long/chaos/kubernetes"),
+  },
+  "chaos:move": {
+    summary: "no request of an application fails during a move from OpenBao",
+    needs: "services",
+    takes: "5 min",
+    command: program("long/chaos/move"),
+  },
+  "chaos:rollout": {
+    summary: "no request of an application fails during rollouts",
+    needs: "services",
+    takes: "5 min",
+    command: program("long/chaos/rollout"),
+  },
+  "chaos:rotation": {
+    summary: "no request fails while an agent rotates credentials",
+    needs: "services",
+    takes: "6 min",
+    command: program("long/chaos/rotation"),
+  },
+  "chaos:saturation": {
+    summary: "busy cores cause no election",
+    needs: "nothing",
+    takes: "11 min",
+    command: program("long/chaos/saturation"),
+  },
+  "chaos:schedules": {
+    summary: "named sequences of faults on real processes",
+    needs: "unshare, gcc",
+    takes: "5 min",
+    command: program("long/chaos/schedules"),
+  },
+  "chaos:seal": {
+    summary: "one seal unseals every node after an interrupted change",
+    needs: "nothing",
+    takes: "5 min",
+    command: program("long/chaos/seal"),
+  },
+  "chaos:watch": {
+    summary: "watchers see each write once and in order while leaders die",
+    needs: "nothing",
+    takes: "3 min",
+    command: program("long/chaos/watch"),
+  },
+};

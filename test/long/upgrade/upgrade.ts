@@ -1,0 +1,185 @@
+/**
+ * Starts three nodes of a release, which store data and save a snapshot. This checkout then replaces one node after another,
+ * and at last restores the snapshot. Every node must serve all data after each step.
+ */
+import { deepEqual, equal, match, ok } from "node:assert/strict";
+import { mkdtemp, rm, symlink } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseHeads, verifyAudit } from "@strongroom/audit/auditor";
+import { LocalCluster } from "@strongroom/cli";
+import { SUPPORTED_VERSION } from "@strongroom/cluster";
+import { eventually } from "@strongroom/runtime/testing";
+import { STRONGROOM } from "../../services/guarantees/server-process.ts";
+import { run } from "../install/command.ts";
+import { storeAccessData } from "./access-data.ts";
+import { type Api, apiOf } from "./api.ts";
+import { storeBridgeData } from "./bridge-data.ts";
+import { storeCloudData } from "./cloud-data.ts";
+import { storeDeliveryData } from "./delivery-data.ts";
+import { installRelease, type Release } from "./release.ts";
+import { storeRotationData } from "./rotation-data.ts";
+import { type StoredData, storeData } from "./stored-data.ts";
+import { storeTenantData } from "./tenant-data.ts";
+
+const BASE_PORT = 24_800;
+const TENANTS_VERSION = 6;
+const AUDIT_SEARCH_VERSION = 8;
+const VERSION_TIMEOUT_MS = 120_000;
+
+/** The kinds of data, each with the first cluster version that has it. */
+const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Promise<StoredData>])[] = [
+  [1, storeData],
+  [TENANTS_VERSION, storeTenantData],
+  [8, storeRotationData],
+  [9, storeAccessData],
+  [9, storeDeliveryData],
+  [9, storeCloudData],
+  [9, storeBridgeData],
+];
+
+/** Prints each step, and throws at the first that fails. */
+export async function checkUpgrade(release: Release): Promise<void> {
+  const released = join(await installRelease(release.commit), "apps/cli/bin/strongroom.js");
+  const folder = await mkdtemp(join(tmpdir(), "strongroom-upgrade-"));
+  const directory = join(folder, "cluster");
+  const launcher = join(folder, "strongroom.js");
+  let upgrade: Upgrade | undefined;
+  try {
+    const cluster = await LocalCluster.create({ directory, nodes: 3, basePort: BASE_PORT, launcher });
+    upgrade = new Upgrade(cluster, { launcher, snapshot: join(folder, "release.snap") });
+    await upgrade.fill(released, release.clusterVersion);
+    await upgrade.upgradeOneAndRollBack(released, release.clusterVersion);
+    await upgrade.upgradeAll();
+    await upgrade.restoreSnapshot();
+  } finally {
+    await upgrade?.close();
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+class Upgrade {
+  readonly #cluster: LocalCluster;
+  readonly #launcher: string;
+  readonly #snapshot: string;
+  readonly #stored: StoredData[] = [];
+
+  constructor(cluster: LocalCluster, { launcher, snapshot }: Record<"launcher" | "snapshot", string>) {
+    this.#cluster = cluster;
+    this.#launcher = launcher;
+    this.#snapshot = snapshot;
+  }
+
+  /** The release's own servers write the data, and its own command saves the snapshot. */
+  async fill(released: string, version: number): Promise<void> {
+    await this.#launchFrom(released);
+    await this.#cluster.up();
+    await this.#waitForVersion(version);
+    for (const [since, store] of DATA) {
+      if (since <= version) this.#stored.push(await store(apiOf(this.#cluster), this.#cluster));
+    }
+    await this.#snapshotCommand("save");
+    report("data stored, snapshot saved");
+  }
+
+  async upgradeOneAndRollBack(released: string, version: number): Promise<void> {
+    const { send } = apiOf(this.#cluster);
+    await this.#replace(0, STRONGROOM);
+    await this.#verify("one node upgraded");
+    const search = await send(0, "sys/audit-search?limit=1");
+    if (version < AUDIT_SEARCH_VERSION) match(JSON.stringify(search), /"kind":"old_release"/);
+    if (version < TENANTS_VERSION) {
+      match(JSON.stringify(await send(0, "sys/mounts/transit", { type: "transit" })), /upgrade all members first/);
+    }
+    await this.#replace(0, released);
+    await this.#verify("that node rolled back");
+  }
+
+  async upgradeAll(): Promise<void> {
+    for (const { index, id } of this.#cluster.nodes) {
+      await this.#replace(index, STRONGROOM);
+      await this.#verify(`${id} upgraded`);
+    }
+    await this.#waitForVersion(SUPPORTED_VERSION);
+    await this.#verify(`cluster version ${SUPPORTED_VERSION}`);
+    await this.#consume();
+    for (const { index } of this.#cluster.nodes) {
+      await eventually(() => this.#verifyAuditStreams(index), { timeoutMs: 30_000 });
+    }
+    report("audit streams of both releases verified");
+  }
+
+  /** Rebuilds the cluster as the guide to backups describes it. */
+  async restoreSnapshot(): Promise<void> {
+    const cluster = this.#cluster;
+    await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
+    for (const { dataDir } of cluster.nodes) await rm(dataDir, { recursive: true });
+    await this.#snapshotCommand("restore", `-data-dir=${cluster.nodes[0]?.dataDir}`);
+    await cluster.startNode(0);
+    await cluster.openNode(0);
+    await this.#waitForVersion(SUPPORTED_VERSION);
+    await cluster.joinOthers();
+    for (const { index } of cluster.nodes) await cluster.openNode(index);
+    await this.#verify("the release's snapshot restored");
+    await this.#consume();
+  }
+
+  async close(): Promise<void> {
+    await this.#cluster.close();
+    for (const data of this.#stored) await data.close?.();
+  }
+
+  async #verify(step: string): Promise<void> {
+    for (const { index } of this.#cluster.nodes) for (const data of this.#stored) await data.verify(index);
+    report(step);
+  }
+
+  async #consume(): Promise<void> {
+    for (const data of this.#stored) await data.consume?.(1);
+    report("old responses unwrapped, old tokens and leases revoked");
+  }
+
+  /** Nodes and commands that start from now on run `program`. */
+  async #launchFrom(program: string): Promise<void> {
+    await rm(this.#launcher, { force: true });
+    await symlink(program, this.#launcher);
+  }
+
+  async #replace(node: number, program: string): Promise<void> {
+    await this.#cluster.kill(node, "SIGTERM");
+    await this.#launchFrom(program);
+    await this.#cluster.restart(node);
+    await this.#cluster.openNode(node);
+  }
+
+  async #snapshotCommand(...args: readonly string[]): Promise<void> {
+    const { nodes, caCertificateFile, rootToken } = this.#cluster;
+    const env = { VAULT_ADDR: nodes[0]?.apiAddress ?? "", VAULT_CACERT: caCertificateFile, VAULT_TOKEN: rootToken };
+    await run(process.execPath, [this.#launcher, "operator", "raft", "snapshot", ...args, this.#snapshot], { env });
+  }
+
+  /** Fails until the node has signed its stream and committed a head. */
+  async #verifyAuditStreams(node: number): Promise<void> {
+    const { json } = await this.#cluster.request(node, { method: "GET", path: "sys/audit-heads" });
+    const heads = parseHeads(JSON.stringify(json?.data));
+    const { id = "", dataDir = "" } = this.#cluster.nodes[node] ?? {};
+    const { problems, signed } = verifyAudit([join(dataDir, "audit")], { heads, nodes: [id] });
+    deepEqual(problems, []);
+    ok((signed?.signatures ?? 0) > 0);
+  }
+
+  async #waitForVersion(version: number): Promise<void> {
+    const request = { method: "GET", path: "sys/metrics", query: { format: "prometheus" }, anyContent: true } as const;
+    await eventually(
+      async () => {
+        const { text } = await this.#cluster.request(0, request);
+        equal(/^strongroom_cluster_version \d+$/m.exec(text)?.[0], `strongroom_cluster_version ${version}`);
+      },
+      { timeoutMs: VERSION_TIMEOUT_MS },
+    );
+  }
+}
+
+function report(step: string): void {
+  process.stdout.write(`✓ ${step}\n`);
+}

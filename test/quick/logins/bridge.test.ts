@@ -1,0 +1,262 @@
+/** The bridge's decisions about access, between two in-memory clusters. `test/services/transfer/bridge.test.ts` has OpenBao. */
+import { authOf, bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
+import fc from "fast-check";
+import { beforeEach, describe, expect, it } from "vitest";
+import { BridgeWorld } from "./bridge-world.ts";
+
+const WRONG = "invalid_request: invalid username or password";
+const UNKNOWN = "invalid_request: invalid role or secret ID";
+const ROLE = "auth/approle/role/app";
+const PLAINTEXT = "Y2FyZA==";
+
+let world: BridgeWorld;
+
+const oldId = (id: string, limits = {}) => world.there(`${ROLE}/custom-secret-id`, { secret_id: id, ...limits });
+const read = async (path: string) => bodyOf(await world.ours.call("read", path)) as Record<string, unknown>;
+const pass = (ms: number) => world.time.advance(ms);
+const sync = async () => {
+  pass(1000);
+  return await world.here("sys/bridge/sync");
+};
+
+async function runJobsAfter(ms: number): Promise<void> {
+  await world.ours.core.background.run("job-keeper");
+  pass(ms);
+  await world.ours.core.background.run("scheduler");
+}
+
+async function disable(mount: string, name: string): Promise<void> {
+  const { id } = await world.here("identity/entity", { disabled: true });
+  const { accessor } = await read(`sys/auth/${mount}`);
+  await world.here("identity/entity-alias", { name, mount_accessor: accessor, canonical_id: id });
+}
+
+beforeEach(async () => {
+  world = await BridgeWorld.open();
+  await world.openBridge();
+});
+
+describe("a password", () => {
+  it("is learned once, and is asked about again only after a comparison", async () => {
+    expect([await world.user("discarded"), await world.user("pw"), await world.user("pw")]).toEqual([
+      WRONG,
+      "ok",
+      "ok",
+    ]);
+    expect(world.asked).toEqual(["auth/userpass/login/ada", "auth/userpass/login/ada", "auth/token/revoke"]);
+    await world.there("auth/userpass/users/ada", { password: "second" });
+    await sync();
+    expect(await world.user("pw")).toBe(WRONG);
+    world.intercept = () => 503;
+    expect(await world.user("pw")).toMatch(/^external_error: this password is not known here yet.*sealed/);
+  });
+
+  it("ends with its user at the old server", async () => {
+    await world.user("pw");
+    await world.old.call("delete", "auth/userpass/users/ada");
+    await sync();
+    await world.here("sys/bridge/close");
+    expect(await world.user("pw")).toBe(WRONG);
+  });
+
+  it("is never asked about for a user that was made, changed or offboarded here", async () => {
+    for (const name of ["made", "set", "written", "left", "foreign", "bound"]) {
+      await world.there(`auth/userpass/users/${name}`, { password: "pw" });
+    }
+    await world.here("auth/userpass/users/made", { password: "own" });
+    await world.import("auth/userpass/", "users/made");
+    await world.here("auth/userpass/users/foreign", { password: "own", imported_from: "another/auth/userpass/" });
+    for (const name of ["set", "written", "left"])
+      await world.import("auth/userpass/", `users/${name}`, { password: "x" });
+    await world.import("auth/userpass/", "users/bound", { password: "x", token_bound_cidrs: "10.0.0.0/8" });
+    await world.here("auth/userpass/users/set/password", { password: "own" });
+    await world.here("auth/userpass/users/written", { password: "own" });
+    await disable("userpass", "left");
+    for (const name of ["made", "set", "written", "left", "foreign", "bound", "nobody"]) {
+      expect(await world.user("pw", name), name).toBe(WRONG);
+    }
+    expect(world.asked).toEqual([]);
+    await world.here("auth/userpass/users/ada", { token_ttl: "5m" });
+    expect(await world.user("pw")).toBe("ok");
+  });
+
+  it("is not learned if it is set here, or the bridge closes, during the question", async () => {
+    const during = (path: string, body = {}): void => {
+      world.intercept = (asked) => (asked.includes("login") ? world.here(path, body).then(() => undefined) : undefined);
+    };
+    during("sys/bridge/close");
+    expect(await world.user("pw")).toBe(WRONG);
+    await world.openBridge();
+    during("auth/userpass/users/ada/password", { password: "own" });
+    expect([await world.user("pw"), await world.user("own")]).toEqual([WRONG, "ok"]);
+  });
+
+  it("is locked out here first, also while the old server is away", async () => {
+    await world.user("pw");
+    world.intercept = () => 503;
+    for (let count = 0; count < 5; count++) expect(await world.user("guess")).toBe(WRONG);
+    world.asked.length = 0;
+    expect([await world.user("pw"), world.asked]).toEqual(["permission_denied: permission denied", []]);
+  });
+});
+
+describe("a secret ID", () => {
+  it("has as many uses at both servers together as it had at one", async () => {
+    await world.here("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
+    await world.there("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
+    await oldId("once", { num_uses: 1 });
+    expect(await world.app("once")).toBe("ok");
+    expect(await wireCode(world.there("auth/approle/login", { role_id: "app", secret_id: "once" }))).toBe(UNKNOWN);
+    let count = 0;
+    const property = fc.asyncProperty(
+      fc.integer({ min: 1, max: 3 }),
+      fc.array(fc.boolean(), { maxLength: 5 }),
+      async (uses, places) => {
+        const secretId = `id-${count++}`;
+        await oldId(secretId, { num_uses: uses });
+        const atOld = () => wireCode(world.there("auth/approle/login", { role_id: "app", secret_id: secretId }));
+        const results = await Promise.all(places.map((isHere) => (isHere ? world.app(secretId) : atOld())));
+        expect(results.filter((result) => result === "ok")).toHaveLength(Math.min(uses, places.length));
+      },
+    );
+    await fc.assert(property, { numRuns: 12, seed: 1 });
+  });
+
+  it("spends no use for a client that is refused here", async () => {
+    await oldId("near", { num_uses: 1, cidr_list: "127.0.0.1/32" });
+    expect(await world.app("near", { remoteAddress: "10.0.0.1" })).toContain("CIDR");
+    await disable("approle", "app");
+    expect(await world.app("near")).toBe(UNKNOWN);
+    expect(world.asked).toEqual([`${ROLE}/secret-id/lookup`]);
+  });
+
+  it("is refused if the old server counts no use", async () => {
+    await oldId("once", { num_uses: 1 });
+    await world.there(ROLE, { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.1/32" });
+    expect([await world.app("invented"), await world.app("once")]).toEqual([
+      UNKNOWN,
+      expect.stringContaining("does not count"),
+    ]);
+  });
+
+  it("never comes back after it was destroyed or used up here", async () => {
+    const accessors = [];
+    for (const id of ["learned", "by-value", "by-accessor", "chosen"])
+      accessors.push((await oldId(id))["secret_id_accessor"]);
+    await world.here(`${ROLE}/custom-secret-id`, { secret_id: "chosen", num_uses: 1 });
+    expect([await world.app("learned"), await world.app("chosen")]).toEqual(["ok", "ok"]);
+    await world.here(`${ROLE}/secret-id/destroy`, { secret_id: "by-value" });
+    for (const index of [0, 2])
+      await world.here(`${ROLE}/secret-id-accessor/destroy`, { secret_id_accessor: accessors[index] });
+    await world.here("auth/approle/tidy/secret-id");
+    for (const id of ["learned", "by-value", "by-accessor", "chosen"]) expect(await world.app(id), id).toBe(UNKNOWN);
+  });
+
+  it("keeps its expiry", async () => {
+    await oldId("short", { ttl: "1m" });
+    expect(await world.app("short")).toBe("ok");
+    pass(61_000);
+    expect(await world.app("short")).toBe(UNKNOWN);
+  });
+
+  it("ends when the old server destroys it, and not when that server fails", async () => {
+    await oldId("leaked");
+    const own = String((await world.here(`${ROLE}/secret-id`))["secret_id"]);
+    await world.app("leaked");
+    for (const status of [403, 404, 500, 503]) {
+      world.intercept = (path) => (path.startsWith(ROLE) ? status : undefined);
+      expect(await sync()).toMatchObject({ problems: { "auth/approle/": [expect.any(String)], "transit/": [] } });
+      expect(await world.app("leaked")).toBe("ok");
+    }
+    world.intercept = () => undefined;
+    await world.there(`${ROLE}/secret-id/destroy`, { secret_id: "leaked" });
+    await sync();
+    expect([await world.app("leaked"), await world.app(own)]).toEqual([UNKNOWN, "ok"]);
+  });
+
+  it("locks out no role while the old server is away", async () => {
+    await oldId("learned");
+    await world.app("learned");
+    world.intercept = () => 503;
+    for (let count = 0; count < 6; count++) expect(await world.app("other")).toMatch(/^external_error: this secret ID/);
+    expect(await world.app("learned")).toBe("ok");
+  });
+});
+
+describe("a transit key", () => {
+  const decrypt = (ciphertext: unknown) => world.here("transit/decrypt/cards", { ciphertext });
+
+  it("asks nothing once its old versions no longer decrypt, and has a backup of the others", async () => {
+    const { ciphertext: old } = await world.there("transit/encrypt/cards", { plaintext: PLAINTEXT });
+    const { ciphertext } = await world.here("transit/rewrap/cards", { ciphertext: old });
+    await world.here("transit/keys/cards/config", { exportable: true, allow_plaintext_backup: true });
+    await world.here("transit/restore/copy", await read("transit/backup/cards"));
+    expect(await world.here("transit/decrypt/copy", { ciphertext })).toEqual({ plaintext: PLAINTEXT });
+    await expect(world.here("transit/verify/cards", { input: "", hmac: "vault:v1:AAAA" })).rejects.toThrow(
+      "only the old server",
+    );
+    await world.here("transit/keys/cards/config", { min_decryption_version: 2 });
+    await expect(decrypt(old)).rejects.toThrow("too old");
+    expect([await decrypt(ciphertext), world.asked]).toEqual([{ plaintext: PLAINTEXT }, ["transit/decrypt/cards"]]);
+  });
+
+  it("is not made again after a deletion, by the bridge or by an encryption", async () => {
+    await world.here("transit/keys/cards/config", { deletion_allowed: true });
+    await world.ours.call("delete", "transit/keys/cards");
+    await world.import("transit/", "keys/cards/reservation");
+    await sync();
+    const encrypt = () => world.here("transit/encrypt/cards", { plaintext: PLAINTEXT });
+    await expect(encrypt()).rejects.toThrow("is reserved");
+    await world.ours.call("delete", "transit/keys/cards/reservation");
+    expect(await encrypt()).toMatchObject({ key_version: 1 });
+  });
+
+  it("waits until the old server stops rotating it", async () => {
+    await world.there("transit/keys/hourly", { auto_rotate_period: "1h" });
+    await world.import("transit/", "keys/hourly/reservation");
+    expect(await sync()).toMatchObject({ problems: { "transit/": [expect.stringContaining("write the policy")] } });
+    await world.openBridge();
+    await expect(world.here("transit/encrypt/hourly", { plaintext: "" })).rejects.toThrow("auto_rotate_period");
+    await world.there("transit/keys/hourly/config", { auto_rotate_period: 0 });
+    await sync();
+    expect(await read("transit/keys/hourly")).toMatchObject({ latest_version: 2, remote_versions: 1 });
+  });
+});
+
+describe("the bridge", () => {
+  it("renews its token and compares by itself", async () => {
+    await runJobsAfter(301_000);
+    expect(world.asked).toEqual(expect.arrayContaining(["auth/token/renew-self", `${ROLE}/secret-id`]));
+  });
+
+  it("asks nothing after its date", async () => {
+    pass(3_600_000);
+    expect([await world.user("pw"), await world.app("any"), world.asked]).toEqual([WRONG, UNKNOWN, []]);
+    expect(await read("sys/bridge")).toMatchObject({ mounts: [{ state: "expired" }, {}, {}] });
+  });
+
+  it("opens only with sudo in the root namespace, and once all members know it", async () => {
+    await world.here("sys/policies/acl/writer", { policy: 'path "*" { capabilities = ["create", "update", "read"] }' });
+    const { token } = authOf(await world.ours.call("update", "auth/token/create", { body: { policies: ["writer"] } }));
+    await expect(world.openBridge({}, { token })).rejects.toThrow("permission denied");
+    await expect(world.here("transit/keys/x/reservation", { imported_from: "a" }, { token })).rejects.toThrow(
+      "permission denied",
+    );
+    await world.here("sys/namespaces/team");
+    await expect(world.openBridge({}, { namespace: "team" })).rejects.toThrow("only available in root namespace");
+    await setClusterVersion(world.ours, 8);
+    await expect(world.openBridge()).rejects.toThrow("cluster version 9");
+  });
+
+  it("refuses settings that cannot work", async () => {
+    const cases = [
+      [{ until: "" }, "until must"],
+      [{ until: "400d" }, "until must"],
+      [{ until: "2001-01-01" }, "until must"],
+      [{ token: "a\nb" }, "token must"],
+      [{ ca_cert: "text" }, "ca_cert"],
+      [{ mounts: "sys/" }, "no mount of userpass"],
+    ] as const;
+    for (const [fields, message] of cases) await expect(world.openBridge(fields)).rejects.toThrow(message);
+  });
+});

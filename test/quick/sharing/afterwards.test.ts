@@ -1,0 +1,162 @@
+/** What becomes of a share when its folder moves, its maker leaves or it is taken back. */
+import { readFileSync } from "node:fs";
+import {
+  accessTo,
+  liftedRestrictions,
+  markDue,
+  nobodyUngatedText,
+  planMove,
+  readsBy,
+  requireApproval,
+  share,
+  shareWithApplication,
+  sourceText,
+  unshare,
+} from "@strongroom/sharing";
+import { describe, expect, it } from "vitest";
+import { ALL, folder, GATE, Office, rule } from "./office.ts";
+import { DB, SHOP } from "./shop.ts";
+
+const ANN = { folder: SHOP, name: "ann", role: "editor" } as const;
+const WEB = { folder: SHOP, name: "web", role: "viewer", method: "token", environment: {} } as const;
+
+async function sharedWithAnn(): Promise<Office> {
+  const office = await Office.open();
+  await office.policy("own");
+  await office.person("ann", "own");
+  await share(office.api, ANN);
+  return office;
+}
+
+describe("a move", () => {
+  it("names each rule that restricts a recipient, until the destination has it too", async () => {
+    const office = await sharedWithAnn();
+    const move = { from: SHOP, to: folder("secret/store") };
+    for (const ruleAt of [
+      (at: string) => rule(`secret/data/${at}/prod/*`, ["deny"]),
+      (at: string) => rule(`secret/data/${at}/db`, ["read"]),
+      (at: string) => rule(`secret/destroy/${at}/+/db`, ["deny"]),
+      (at: string) => rule(`secret/data/${at}*`, ["read", "update"], GATE),
+      (at: string) => rule(`secret/data/${at}/db`, ALL, 'min_wrapping_ttl = "1s"'),
+    ]) {
+      await office.policy("own", ruleAt("shop"));
+      expect((await planMove(office.api, move)).obstacles, ruleAt("shop")).toEqual([
+        expect.stringContaining("of the policy own restricts userpass-ann in secret/shop/"),
+      ]);
+      await office.policy("own", ruleAt("shop"), ruleAt("store"));
+      expect((await planMove(office.api, move)).obstacles, ruleAt("store")).toEqual([]);
+    }
+    await office.policy("own", rule("secret/data/shop*", ["read"]));
+    expect((await planMove(office.api, move)).obstacles).toEqual([]);
+  });
+
+  it("names the deny that versions would lift", async () => {
+    const office = await sharedWithAnn();
+    const from = folder("old/");
+    const versioning = { from, to: { ...from, hasVersions: true } };
+    await share(office.api, { ...ANN, folder: folder("old/shop") });
+    await office.policy("own", rule("old/shop/prod/*", ["deny"]));
+    expect(await liftedRestrictions(office.api, versioning)).toEqual([expect.stringContaining('"old/shop/prod/*"')]);
+    await office.policy("own", rule("old/shop/prod/*", ["deny"]), rule("old/data/shop/prod/*", ["deny"]));
+    expect(await liftedRestrictions(office.api, versioning)).toEqual([]);
+  });
+
+  it("names an enclosing gate that it leaves, although the folder takes its own along", async () => {
+    const office = await sharedWithAnn();
+    const move = { from: folder("secret/shop/prod"), to: folder("secret/prod") };
+    await office.person("bob");
+    await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] });
+    await requireApproval(office.api, { folder: move.from, approvers: ["ann"] });
+    expect((await planMove(office.api, move)).obstacles).toEqual([
+      "Changes in secret/shop/ need the approval of userpass-bob, and those of secret/prod/ would not.",
+    ]);
+    await requireApproval(office.api, { folder: move.from, approvers: ["bob"] });
+    expect((await planMove(office.api, move)).obstacles).toEqual([]);
+  });
+});
+
+describe("the token of an application", () => {
+  it("ends after its time, although it renews itself and a later token lasts", async () => {
+    const office = await Office.open();
+    const { token = "" } = (await shareWithApplication(office.api, { ...WEB, ttlSeconds: 3600 })).credential;
+    await office.tries(token, "update", "auth/token/renew-self", { increment: "700h" });
+    await shareWithApplication(office.api, WEB);
+    office.cluster.time.advance(3_601_000);
+    expect(await office.tries(token, "read", DB)).toBe("denied");
+  });
+
+  it("is listed as ended once its maker is offboarded", async () => {
+    const office = await Office.open();
+    await office.policy("admin", rule("*", ALL));
+    await office.person("ada", "admin");
+    await shareWithApplication(office.as("ada"), WEB);
+    await office.cluster.sweepDuring(office.write("sys/offboard/userpass-ada", {}));
+    expect((await accessTo(office.api, SHOP)).shares).toMatchObject([{ name: "web", end: "over" }]);
+  });
+});
+
+describe("the reads of a former recipient", () => {
+  it("include the current version after a look at an old one, and name what has moved since", async () => {
+    const office = await sharedWithAnn();
+    await office.write(DB, { data: { password: "second value" } });
+    for (const version of ["2", "1"]) await office.as("ann").send({ operation: "read", path: DB, query: { version } });
+    const { from } = await unshare(office.api, ANN);
+    expect(await markDue(office.api, SHOP, await readsBy(office.api, SHOP, from))).toEqual([DB]);
+    await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
+    expect((await readsBy(office.api, folder("secret/store"), from)).verdict).toEqual({
+      answer: "unknown",
+      reasons: [`these secrets were read and then moved, and are not found at their new paths: ${DB}`],
+    });
+  });
+
+  it("of a group name the readers who may have left it", async () => {
+    const office = await sharedWithAnn();
+    await office.group("support", [], "ann");
+    await office.tries("ann", "read", DB);
+    await office.group("support", []);
+    const { from } = await unshare(office.api, { folder: SHOP, name: "support" });
+    expect((await readsBy(office.api, SHOP, from)).verdict).toEqual({
+      answer: "unknown",
+      reasons: [expect.stringMatching(/former members.*ann/)],
+    });
+  });
+});
+
+describe("the rights in the guide", () => {
+  it("are enough to share, list, take back and mark, and a refused marking leaves no token", async () => {
+    const office = await sharedWithAnn();
+    const guide = readFileSync(new URL("../../../docs/guides/access/sharing.md", import.meta.url), "utf8");
+    const rights = /```hcl\n([^`]+)```/.exec(guide)?.[1] ?? "";
+    await office.policy("sharer", rights);
+    await office.person("sam", "sharer");
+    await office.group("support", [], "ann");
+    const api = office.as("sam");
+    await share(api, { ...ANN, name: "support" });
+    await share(api, { ...ANN, name: "sam", ttlSeconds: 60 });
+    await shareWithApplication(api, WEB);
+    expect((await accessTo(api, SHOP)).shares).toHaveLength(4);
+    await office.tries("ann", "read", DB);
+    for (const name of ["support", "sam", "web"]) await office.cluster.sweepDuring(unshare(api, { ...ANN, name }));
+    const reads = await readsBy(api, SHOP, (await unshare(api, ANN)).from);
+    expect(await office.cluster.sweepDuring(markDue(api, SHOP, reads))).toEqual([DB]);
+    const accessors = () => office.names(office.cluster.nodes[0].rootToken, "auth/token/accessors/");
+    const before = await accessors();
+    await office.policy("sharer", rights, rule("sys/offboard/*", ["deny"]));
+    await expect(office.cluster.sweepDuring(markDue(api, SHOP, reads))).rejects.toThrow("permission denied");
+    // The token's wrapped responses last a second.
+    office.cluster.time.advance(2000);
+    await office.cluster.sweep();
+    expect([await accessors(), await office.objects()]).toEqual([before, []]);
+  });
+});
+
+describe("the list of a folder", () => {
+  it("takes no link for a root token, and says nobody only of a complete list", () => {
+    const holder = { name: "aws", reads: true, writes: true, policies: [] };
+    expect(["token", "link"].map((kind) => sourceText({ ...holder, kind }))).toEqual([
+      "policy root",
+      "the rights of its owner",
+    ]);
+    expect(nobodyUngatedText({ verdict: { answer: "unknown", reasons: ["sealed"] } })).toContain("unknown");
+  });
+});

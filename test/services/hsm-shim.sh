@@ -1,7 +1,0 @@
-#!/usr/bin/env bash
-# Compiles test/conformance/seal/hsm-shim.c into FOLDER, prints the path of the library, and ends. PORT is not used.
-source_file=$(realpath "$(dirname "$0")/../conformance/seal/hsm-shim.c")
-. "$(dirname "$0")/lib.sh"
-need gcc gcc libc6-dev
-gcc -shared -fPIC -o "$dir/hsm-shim.so" "$source_file" -ldl
-echo "$dir/hsm-shim.so"

@@ -1,0 +1,33 @@
+/** Mutants of the checks on the tokens, secret IDs and leases that a complete move brings. */
+
+import { type Mutant, mutantsOf } from "./mutant.ts";
+
+const CORE = "packages/core/src";
+const TOKENS = "packages/system/src/bridge/moved-tokens.test.ts";
+const LEASES = "packages/system/src/bridge/moved-leases.test.ts";
+
+export const MOVED_MUTANTS: readonly Mutant[] = [
+  ...mutantsOf({ file: `${CORE}/move/ledger.ts`, test: TOKENS }, [
+    ["moved-older-snapshot", "an older snapshot is accepted", "snapshotIndex < newest", "false"],
+    ["moved-forgotten-end", "a token that was revoked here comes again", "if (!hasEndedHere) "],
+  ]),
+  ...mutantsOf({ file: `${CORE}/move/moved-tokens.ts`, test: TOKENS }, [
+    ["moved-offboarded", "a later token of an offboarded client comes", "{ ...entry, creationTimeMs: 0 }", "entry"],
+  ]),
+  ...mutantsOf({ file: `${CORE}/token/token-store.ts`, test: TOKENS }, [
+    ["moved-doubled-uses", "both servers count the uses of a token", "numUses > 0 && move", "numUses < 0 && move"],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/bridge/moved.ts", test: TOKENS }, [
+    ["moved-root-by-sudo", "sudo brings a root token", "!token.policies.includes(ROOT_POLICY)", "false"],
+  ]),
+  ...mutantsOf({ file: `${CORE}/lease/lease-rows.ts`, test: LEASES }, [
+    [
+      "moved-early-expiry",
+      "a lease expires before the cut-over",
+      "if (entry.isDormant && !entry.force) return undefined;",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/auth/src/approle/path-login.ts", test: "test/quick/logins/moved.test.ts" }, [
+    ["moved-doubled-logins", "both servers count the uses of a secret ID", "awaitsCutOver(context, row.move)", "false"],
+  ]),
+];

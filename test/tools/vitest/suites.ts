@@ -1,0 +1,38 @@
+/**
+ * The files of each suite. Under `test/` the folder decides. A test beside its source is quick unless it is listed here.
+ * Without `TEST_SUITE`, vitest runs any file.
+ */
+
+const ALL = ["packages/*/src/**/*.test.ts", "apps/*/src/**/*.test.ts", "packaging/src/*.test.ts", "test/**/*.test.ts"];
+
+/** These start a real service, or call a program that a machine may lack, such as openssl, or wait for real timeouts. */
+const WITH_SERVICES = [
+  "test/services/**/*.test.ts",
+  "packages/**/*openssl.test.ts",
+  "apps/kubernetes/src/{cluster/control-plane,external-secrets/pkcs12}.test.ts",
+  "packages/api/src/grpc/grpcurl.test.ts",
+  "packages/audit/src/consumer/system-devices.test.ts",
+  "packages/backup/src/store/{bucket-store,hesitating-bucket}.test.ts",
+  "packages/cloud/src/testing/engine-servers.test.ts",
+  "packages/cloud/src/tokens/azure-credentials.test.ts",
+  "packages/system/src/rekey/pgp-keys.test.ts",
+  "packages/leaks/src/{search/encoders,sources/zip-entries}.test.ts",
+  "packages/network/src/pool.test.ts",
+  "packages/seal/src/**/*pgp.test.ts",
+  "packages/secrets/src/{aws/aws,rabbitmq/rabbitmq}.test.ts",
+  "packages/secrets/src/database/**/{changed-connection,crash-safety,credentials,driver,postgresql*}.test.ts",
+  "packages/secrets/src/pki/zlint.test.ts",
+  "packages/secrets/src/{azure,gcp}/crash-safety.test.ts",
+  "apps/agent/src/health.test.ts",
+];
+
+const ON_PODS = "test/long/pods/*.test.ts";
+
+/** Returns the patterns of the files of a suite. */
+export function filesOf(suite: string | undefined): { include: string[]; exclude: string[] } {
+  if (suite === "pods") return { include: [ON_PODS], exclude: [] };
+  return {
+    include: suite === "services" ? WITH_SERVICES : ALL,
+    exclude: suite === "quick" ? [...WITH_SERVICES, ON_PODS] : [],
+  };
+}
