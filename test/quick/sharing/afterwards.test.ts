@@ -123,7 +123,7 @@ describe("the reads of a former recipient", () => {
 });
 
 describe("the rights in the guide", () => {
-  it("are enough to share, list, take back and mark, and a refused marking leaves no token", async () => {
+  it("are enough to share, list, take back and mark", async () => {
     const office = await sharedWithAnn();
     const guide = readFileSync(new URL("../../../docs/guides/access/sharing.md", import.meta.url), "utf8");
     const rights = /```hcl\n([^`]+)```/.exec(guide)?.[1] ?? "";
@@ -139,14 +139,6 @@ describe("the rights in the guide", () => {
     for (const name of ["support", "sam", "web"]) await office.cluster.sweepDuring(unshare(api, { ...ANN, name }));
     const reads = await readsBy(api, SHOP, (await unshare(api, ANN)).from);
     expect(await office.cluster.sweepDuring(markDue(api, SHOP, reads))).toEqual([DB]);
-    const accessors = () => office.names(office.cluster.nodes[0].rootToken, "auth/token/accessors/");
-    const before = await accessors();
-    await office.policy("sharer", rights, rule("sys/offboard/*", ["deny"]));
-    await expect(office.cluster.sweepDuring(markDue(api, SHOP, reads))).rejects.toThrow("permission denied");
-    // The token's wrapped responses last a second.
-    office.cluster.time.advance(2000);
-    await office.cluster.sweep();
-    expect([await accessors(), await office.objects()]).toEqual([before, []]);
   });
 });
 

@@ -171,6 +171,7 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"namespaces/*path/delete-sealed","operations":["delete"],"effects":{"delete":{"class":"access","sameAs":"namespaces/*path"}}},
     {"pattern":"namespaces","operations":["list"]},
     {"pattern":"offboard/*client","operations":["read","update"],"effects":{"update":{"class":"revocation"}}},
+    {"pattern":"expiring/mark/*path","operations":["update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"expiring/dismiss","operations":["update"],"effects":{"update":{"class":"setting"}}},
     {"pattern":"policies/acl","operations":["list"]},
     {"pattern":"policies/detailed/acl","operations":["list"]},

@@ -38,12 +38,13 @@ interface ReadPlace {
   readonly via: Set<string>;
 }
 
+type Receivers = Pick<Holdings, "standing" | "ownerless">;
 type Context = Parameters<ExposureHooks["assess"]>[0];
 
 export async function knownSecrets(
   review: Review,
   within: Namespace,
-  { reads, holdings }: { readonly reads: readonly ClientRead[]; readonly holdings: Holdings },
+  { reads, holdings }: { readonly reads: readonly ClientRead[]; readonly holdings: Receivers },
 ): Promise<KnownSecret[]> {
   const { services, tx, nowMs, pacer } = review;
   // The records of a webhook's calls from before cluster version 9 name no owner, and members of 0.4.0 omit those that failed.
@@ -167,7 +168,7 @@ function pastRead({ path, time, version, isWebhook }: ClientRead): PastRead & { 
 
 /** `followers` are the paths of the secrets that would get the new value too. */
 function obstacleAt(
-  { standing, ownerless }: Holdings,
+  { standing, ownerless }: Receivers,
   namespace: Namespace,
   path: string,
   followers: readonly string[],

@@ -7,13 +7,14 @@ import { invalidField, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../policies/review.ts";
 import type { CredentialWish } from "./issued-credentials.ts";
 import { atPlace, placesOf } from "./known-secrets.ts";
+import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
 type Services = ReviewServices & Pick<CoreServices, "bounds" | "handle" | "streams">;
 
 export function offboardPaths(services: Services): readonly SystemPath[] {
-  return [offboardPath(services), dismissPath(services)];
+  return [offboardPath(services), markPath(services), dismissPath(services)];
 }
 
 function offboardPath(services: Services): SystemPath {
