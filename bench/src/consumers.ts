@@ -106,10 +106,13 @@ export class Fleet {
       },
     );
     this.#sessions.push(session);
-    const { data } = (await session.call({ method: "GET", path: PATH })).body as { data: { metadata: JsonObject } };
+    const consumer = { host: `host-${index}`, instance: "app" };
+    const { data } = (await session.call({ method: "GET", path: PATH, consumer })).body as {
+      data: { metadata: JsonObject };
+    };
     const reported = Promise.withResolvers<void>();
-    const reporter = new Reporter(session, { host: `host-${index}`, instance: "app" }, async (path, body, options) => {
-      const reply = await session.call({ method: "POST", path, data: body }, options);
+    const reporter = new Reporter(session, consumer, async (path, body, options) => {
+      const reply = await session.call({ method: "POST", path, data: body, consumer }, options);
       this.reports++;
       reported.resolve();
       return reply.body["data"] as JsonObject;

@@ -38,7 +38,7 @@ type batch struct {
 	err     error                             // The end of the stream.
 }
 
-func openBatch(n *node, token, namespace string) *batch {
+func openBatch(n *node, token string, from sender) *batch {
 	b := &batch{
 		node:    n,
 		token:   token,
@@ -47,7 +47,7 @@ func openBatch(n *node, token, namespace string) *batch {
 		pending: map[uint32]chan *pb.BatchedResult{},
 	}
 	go func() {
-		err := b.run(withHeaders(context.Background(), token, namespace))
+		err := b.run(withHeaders(context.Background(), token, from))
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		b.open, b.err = false, err

@@ -17,15 +17,15 @@ import (
 
 // A Client is a connection to a cluster.
 type Client struct {
-	members   members
-	leases    leaseWatch
-	namespace string
-	timeout   time.Duration
-	log       *slog.Logger
-	cache     *CacheLimits
-	token     *keeper[token]
-	reporter  *reporter // Nil without WithConsumer.
-	mounts    sync.Map  // Holds one *KV for each mount, because it owns the mount's cache.
+	members  members
+	leases   leaseWatch
+	sender   sender
+	timeout  time.Duration
+	log      *slog.Logger
+	cache    *CacheLimits
+	token    *keeper[token]
+	reporter *reporter // Nil without WithConsumer.
+	mounts   sync.Map  // Holds one *KV for each mount, because it owns the mount's cache.
 
 	life context.Context // Ends with Close.
 	end  context.CancelFunc
@@ -39,9 +39,13 @@ func New(ctx context.Context, options ...Option) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{namespace: s.namespace, timeout: s.timeout, log: s.log, cache: s.cache}
+	c := &Client{sender: sender{namespace: s.namespace}, timeout: s.timeout, log: s.log, cache: s.cache}
 	c.life, c.end = context.WithCancel(context.Background())
 	c.leases.c, c.leases.held = c, map[string]*heldLease{}
+	if s.instance != "" {
+		c.reporter = newReporter(c, s.host, s.instance)
+		c.sender.consumer = c.reporter.header()
+	}
 	if err := c.open(ctx, s); err != nil {
 		c.Close()
 		return nil, err
@@ -65,9 +69,7 @@ func (c *Client) open(ctx context.Context, s *settings) error {
 	if s.discovers && c.token.get().text != "" {
 		c.discover(ctx)
 	}
-	if s.instance != "" {
-		c.reporter = newReporter(c, s.host, s.instance)
-	}
+	c.reporter.start()
 	return nil
 }
 

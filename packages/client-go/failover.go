@@ -32,7 +32,7 @@ func (v invoker) Invoke(ctx context.Context, method string, request, reply any, 
 		ctx, cancel = context.WithTimeout(ctx, c.timeout)
 		defer cancel()
 	}
-	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), namespace: c.namespace}
+	call := call{method: method, request: request.(proto.Message), reply: reply.(proto.Message), sender: c.sender}
 	if v.token != nil {
 		call.token = *v.token
 		return c.failOver(ctx, &call)
@@ -48,15 +48,23 @@ func (v invoker) Invoke(ctx context.Context, method string, request, reply any, 
 }
 
 type call struct {
-	method           string
-	request, reply   proto.Message
-	token, namespace string
-	batchable        bool
+	method         string
+	request, reply proto.Message
+	token          string
+	sender         sender
+	batchable      bool
 }
 
-func withHeaders(ctx context.Context, token, namespace string) context.Context {
+// A sender has the headers that stay the same for a client.
+type sender struct{ namespace, consumer string }
+
+func withHeaders(ctx context.Context, token string, from sender) context.Context {
+	headers := metadata.Pairs("x-vault-token", token, "x-vault-namespace", from.namespace)
+	if from.consumer != "" {
+		headers.Set("strongroom-consumer", from.consumer)
+	}
 	// The metadata of the caller's own gRPC calls must not reach the cluster.
-	return metadata.NewOutgoingContext(ctx, metadata.Pairs("x-vault-token", token, "x-vault-namespace", namespace))
+	return metadata.NewOutgoingContext(ctx, headers)
 }
 
 // failOver tries the nodes in turn until the context's deadline. All attempts of a write have one idempotency key.

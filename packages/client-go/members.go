@@ -342,7 +342,7 @@ func (n *node) awaitHealth(ctx context.Context) *health {
 // read makes one attempt, and decodes the body of the response.
 func (n *node) read(ctx context.Context, path, token string, body any) error {
 	request := &pb.ExecuteRequest{Operation: pb.Operation_OPERATION_READ, Path: path}
-	reply, err := pb.NewLogicalServiceClient(n.connection()).Execute(withHeaders(ctx, token, ""), request)
+	reply, err := pb.NewLogicalServiceClient(n.connection()).Execute(withHeaders(ctx, token, sender{}), request)
 	if err != nil {
 		return err
 	}

@@ -100,7 +100,7 @@ func (n *node) invoke(ctx context.Context, call *call) *Error {
 	}
 	var trailer metadata.MD
 	var reached peer.Peer
-	ctx = withHeaders(ctx, call.token, call.namespace)
+	ctx = withHeaders(ctx, call.token, call.sender)
 	if err := conn.Invoke(ctx, call.method, call.request, call.reply, grpc.Trailer(&trailer), grpc.Peer(&reached)); err != nil {
 		return n.failure(err, trailer, reached.Addr != nil)
 	}
@@ -111,7 +111,7 @@ func (n *node) batchFor(call *call) *batch {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.batch == nil || n.batch.token != call.token || time.Now().After(n.batch.until) {
-		n.batch = openBatch(n, call.token, call.namespace)
+		n.batch = openBatch(n, call.token, call.sender)
 	}
 	return n.batch
 }

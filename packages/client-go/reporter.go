@@ -1,11 +1,14 @@
 package strongroom
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"io"
 	"math/rand/v2"
+	"net/url"
 	"strconv"
 	"strings"
 	"sync"
@@ -27,8 +30,9 @@ type reporter struct {
 	c              *Client
 	host, instance string
 	process        string // Empty for the first process of this name.
+	slot           io.Closer
 	wake           chan struct{}
-	stop           func()
+	stop           func() // Nil before start.
 
 	// Only the goroutine that sends uses these.
 	refresh time.Duration
@@ -42,26 +46,39 @@ type reporter struct {
 func newReporter(c *Client, host, instance string) *reporter {
 	r := &reporter{c: c, host: host, instance: instance, refresh: 10 * time.Minute}
 	r.wake, r.held, r.due = make(chan struct{}, 1), map[string]report{}, map[string]bool{}
-	process, slot := claimProcessSlot(host, instance)
-	r.process = process
-	ctx, cancel := context.WithCancel(c.life)
+	r.process, r.slot = claimProcessSlot(host, instance)
+	return r
+}
+
+// header returns the name by which the cluster knows this consumer's reads, or "" if the server would ignore it as too long.
+func (r *reporter) header() string {
+	name := url.PathEscape(r.host) + "/" + url.PathEscape(r.instance) + "/" + cmp.Or(r.process, "1")
+	if len(name) > 1024 {
+		return ""
+	}
+	return name
+}
+
+// start needs the client's token.
+func (r *reporter) start() {
+	if r == nil {
+		return
+	}
+	ctx, cancel := context.WithCancel(r.c.life)
 	var running sync.WaitGroup
 	running.Go(func() { r.run(ctx) })
 	r.stop = sync.OnceFunc(func() {
 		cancel()
 		running.Wait()
-		ctx, cancel := context.WithTimeout(c.life, 2*time.Second)
+		ctx, cancel := context.WithTimeout(r.c.life, 2*time.Second)
 		defer cancel()
 		r.send(ctx) // The cluster ignores the withdrawal of a report that it has not got.
 		r.repeat()
 		r.mu.Lock()
 		clear(r.held)
 		r.mu.Unlock()
-		if r.send(ctx); slot != nil {
-			slot.Close()
-		}
+		r.send(ctx)
 	})
-	return r
 }
 
 func (r *reporter) hold(secret report) { r.set(secret.Path, secret) }
@@ -70,8 +87,11 @@ func (r *reporter) release(path string) { r.set(path, report{}) }
 
 // close reports that no secret is in use any more.
 func (r *reporter) close() {
-	if r != nil {
+	if r != nil && r.stop != nil {
 		r.stop()
+	}
+	if r != nil && r.slot != nil {
+		r.slot.Close()
 	}
 }
 
@@ -107,7 +127,7 @@ func (r *reporter) run(ctx context.Context) {
 	for {
 		select {
 		case <-r.wake:
-		case <-login: // The cluster learns that the reads of the new token are this consumer's.
+		case <-login: // A cluster of release 0.5.0 learns that the reads of the new token are this consumer's.
 			login, r.refused = r.c.token.changed.next(), false
 			r.repeat()
 		case <-refresh:

@@ -29,7 +29,7 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 			return ctx.Err()
 		}
 		held, wasOpen := c.token.current.Load(), false
-		failure := s.read(withHeaders(ctx, held.value.text, c.namespace), n, func(message *T) bool {
+		failure := s.read(withHeaders(ctx, held.value.text, c.sender), n, func(message *T) bool {
 			failures, wasOpen = 1, true
 			return yield(message)
 		})

@@ -78,7 +78,13 @@ func (w watch) run(ctx context.Context, yield func(Event) bool) error {
 	}
 	return stream[pb.WatchResponse]{w.c, w.mount, open, onDisconnect}.run(ctx, func(response *pb.WatchResponse) bool {
 		w.after = response.Revision
-		return yield(eventOf(response))
+		event := eventOf(response)
+		if path := w.mount + "/data/" + event.Path; w.values && event.Type == EventDelete {
+			w.c.reporter.release(path)
+		} else if len(response.GetChange().GetData()) > 0 && event.Version > 0 {
+			w.c.reporter.hold(report{Path: path, Version: event.Version})
+		}
+		return yield(event)
 	})
 }
 

@@ -28,6 +28,8 @@ import { Subscriber } from "./subscription.ts";
 import type { Surroundings } from "./surroundings.ts";
 import type { DeliveryOptions, DeliveryParts, DeliveryStatus, SecretOptions, Subscription } from "./types.ts";
 
+type CloseOptions = Readonly<Partial<Record<"revoke" | "withdraw" | "passedOn", boolean>>>;
+
 const OVERLAP_MS = 30_000;
 export const POLL_MS = 300_000;
 const BACKOFF_MS_MAX = 10_000;
@@ -177,23 +179,18 @@ export class Delivery {
 
   /**
    * Stops all work and saves the state. With `revoke` it also revokes its leases, and the token unless that was given to
-   * it. With `withdraw` it reports that the delivered values are no longer in use. Idempotent.
+   * it. With `withdraw` it reports that the delivered values are no longer in use, and with `passedOn` that another
+   * program may keep them. Idempotent.
    */
-  close({
-    revoke = false,
-    withdraw = false,
-  }: {
-    readonly revoke?: boolean;
-    readonly withdraw?: boolean;
-  } = {}): Promise<void> {
-    this.#closing ??= this.#close({ revoke, withdraw });
+  close(options: CloseOptions = {}): Promise<void> {
+    this.#closing ??= this.#close(options);
     return this.#closing;
   }
 
-  async #close({ revoke, withdraw }: { readonly revoke: boolean; readonly withdraw: boolean }): Promise<void> {
+  async #close({ revoke = false, withdraw = false, passedOn = false }: CloseOptions): Promise<void> {
     const { session, context } = this.#around;
     this.#stop.abort();
-    const reported = this.#around.reports.close({ withdraw });
+    const reported = this.#around.reports.close({ withdraw, passedOn });
     const running = this.#sources.close();
     for (const subscriber of this.#subscribers) void subscriber.close();
     await waitFor(context, running, { deadlineMs: CLOSE_WAIT_MS }).catch(() => undefined);

@@ -38,6 +38,12 @@ export class Reports {
     return this.#paths.size > 0;
   }
 
+  /** The name for a read that these subscriptions share. It has none if one of them will not report the value. */
+  nameOfRead(subscriptions: Iterable<{ readonly reportAs: ConsumerName | undefined }>): ConsumerName | undefined {
+    const names = Array.from(subscriptions, ({ reportAs }) => reportAs ?? this.#options.consumer);
+    return names.includes(undefined) ? undefined : (names[0] ?? this.#options.consumer);
+  }
+
   /** Replaces all that `subscription` has reported. */
   set(subscription: object, reportAs: ConsumerName | undefined, delivered: readonly Delivered[]): void {
     const name = reportAs ?? this.#options.consumer;
@@ -64,7 +70,7 @@ export class Reports {
     for (const reporter of this.#byName.values()) reporter.repeat();
   }
 
-  async close(options: { readonly withdraw: boolean }): Promise<void> {
+  async close(options: Parameters<Reporter["close"]>[0]): Promise<void> {
     await Promise.all([...this.#byName.values()].map((reporter) => reporter.close(options)));
   }
 
@@ -73,7 +79,7 @@ export class Reports {
     const reporter =
       this.#byName.get(key) ??
       new Reporter(this.#session, name, async (path, data, options) => {
-        const { body } = await this.#session.call({ method: "POST", path, data }, options);
+        const { body } = await this.#session.call({ method: "POST", path, data, consumer: name }, options);
         const answer = (body["data"] ?? {}) as JsonObject;
         if (this.#options.follows === false && answer["refresh_seconds"] !== 0) this.#keepToken();
         return answer;

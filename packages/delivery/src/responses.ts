@@ -1,5 +1,5 @@
 /** Makes the request of a wanted secret, and reads the response. */
-import { type JsonObject, parseObject, replyOf } from "@strongroom/client/http";
+import { type ConsumerName, type JsonObject, parseObject, replyOf } from "@strongroom/client/http";
 import { fromUtf8 } from "@strongroom/runtime";
 import type { Wanted } from "./mounts.ts";
 import type { Surroundings } from "./surroundings.ts";
@@ -16,11 +16,15 @@ export interface Response {
   readonly issuedMs?: number | undefined;
 }
 
-export async function request({ session }: Surroundings, wanted: Wanted): Promise<Response> {
+export async function request(
+  { session }: Surroundings,
+  wanted: Wanted,
+  consumer: ConsumerName | undefined,
+): Promise<Response> {
   const isRead = wanted.request.method === "GET";
   await session.authenticated();
   try {
-    const { text, body, token, serverMs } = await session.call({ ...wanted.request, hasKey: !isRead });
+    const { text, body, token, serverMs } = await session.call({ ...wanted.request, consumer, hasKey: !isRead });
     return { secret: text === "" && isRead ? undefined : secretOf(text || "{}", wanted, body), token, serverMs };
   } catch (error) {
     if (isRead && isMissing(error)) return { secret: undefined, token: undefined };

@@ -2,6 +2,7 @@
  * The newest response to one request, shared by all consumers that want it. A plain secret is read again when its watch
  * reports a change, or by a slow poll while no watch covers it. A credential is kept by an `Issuer`.
  */
+import type { ConsumerName } from "@strongroom/client/http";
 import { isRetryable, TIMER_MS_MAX } from "@strongroom/client/http";
 import { asError, backoffMs, type Cancel, present, type Slots } from "@strongroom/runtime";
 import { type Issued, Issuer, type IssuerParts, issuedIn, restore, type Version } from "./issuer.ts";
@@ -20,6 +21,7 @@ import type { Certificate } from "./types.ts";
 
 export interface Dependent {
   readonly pollMs: number | undefined;
+  readonly reportAs: ConsumerName | undefined;
   /** Called when the source has a new version, or has begun to fail. */
   changed(source: Source): void;
 }
@@ -113,7 +115,11 @@ export class Source {
   async readEarlier(version: number): Promise<Version | undefined> {
     const { around, wanted } = this.#parts;
     const query = { ...wanted.request.query, version: String(version) };
-    const { secret } = await request(around, { ...wanted, request: { ...wanted.request, query } });
+    const { secret } = await request(
+      around,
+      { ...wanted, request: { ...wanted.request, query } },
+      around.reports.nameOfRead(this.dependents),
+    );
     around.note("read", this.path);
     // The audit trail must not end with this read, or it would show a reader of an old version after the consumer has moved on.
     if (around.follows) this.#reload();
@@ -176,7 +182,7 @@ export class Source {
     const send = (): Promise<Response> => {
       this.#hasRequested = true;
       this.#isFresh = true;
-      return request(around, wanted);
+      return request(around, wanted, around.reports.nameOfRead(this.dependents));
     };
     // A slow engine must not hold up the reads of other mounts.
     return slots.use(around.stopped, send, wanted.request.path.split("/")[0]);

@@ -16,6 +16,7 @@ const SUPERSEDED = new Error("the value is no longer the newest");
 const CLOSED = new ClientOptionsError("the subscription is closed");
 
 export class Subscriber<Value> implements Subscription, Dependent {
+  readonly reportAs: Dependent["reportAs"];
   readonly pollMs: number | undefined;
   readonly #around: Surroundings;
   readonly #sources: Sources;
@@ -43,6 +44,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   constructor(around: Surroundings, sources: Sources, consumer: Consumer<Value>, onClosed: () => void) {
     this.pollMs = consumer.pollMs;
+    this.reportAs = consumer.reportAs;
     this.#around = around;
     this.#sources = sources;
     this.#consumer = consumer;
@@ -110,7 +112,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
     this.#onClosed();
     // A running delivery may yet write a credential to the target.
     const release = Promise.resolve(this.#running).then(() => {
-      if (staysInUse) this.#around.reports.abandon(this, this.#consumer.reportAs);
+      if (staysInUse) this.#around.reports.abandon(this, this.reportAs);
       this.#keepOnly(new Map(), overlapMs);
     });
     if (this.#running === undefined) await release;
@@ -242,7 +244,7 @@ export class Subscriber<Value> implements Subscription, Dependent {
 
   #keepOnly(seen: Reading["seen"], overlapMs: number): void {
     const delivered = [...seen].map(([{ wanted }, version]) => ({ wanted, secret: version?.secret }));
-    this.#around.reports.set(this, this.#consumer.reportAs, delivered);
+    this.#around.reports.set(this, this.reportAs, delivered);
     const used = new Set([...seen.values()].map((version) => version?.credential));
     for (const credential of this.#held) if (!used.has(credential)) this.#release(credential, overlapMs);
     for (const source of this.#joined) {

@@ -31,8 +31,17 @@ export interface ConsumerReport extends ConsumerName {
   readonly token: string;
   readonly address: string;
   readonly entityId: string;
-  /** The time at which the consumer first reported with this token, if it had another one before. */
-  readonly tokenSinceMs?: number;
+  /** The consumer sends its name with each read, so other reads of its token are those of another program. */
+  readonly namesReads?: true;
+  /** It was an operator who stopped the report. */
+  readonly forgotten?: true;
+  /** What the consumer had when it last ended and may have left the value with another program. */
+  readonly passedOn?: { readonly held: SecretVersion; readonly atMs: number };
+  /**
+   * Set in the stopped report that an operator makes for a reader, whose name is in `host`. Its reads up to this time do not
+   * count, except those of the version `held`.
+   */
+  readonly forgetsUntilMs?: number;
 }
 
 /** `silent`: the report has expired. The consumer may be gone, or may still use the value. */
@@ -42,6 +51,10 @@ export type ReportState = "live" | "silent" | "stopped";
 export const REPORTS_VERSION = 9;
 /** The cluster version from which reports name their process, and no member drops one that was not withdrawn. */
 export const LASTING_REPORTS_VERSION = 10;
+/** The cluster version from which reports have the members of format 3. */
+export const NAMED_READS_VERSION = 11;
+/** Names the consumer that makes a request: its host, instance and process, each percent-encoded, with slashes between them. */
+export const CONSUMER_HEADER = "strongroom-consumer";
 /** 10,000 consumers then write less than 17 times a second. */
 export const REPORT_REFRESH_MS = 600_000;
 export const REPORTS_FOLDER = "consumers/";
@@ -55,9 +68,12 @@ const ROWS_PER_TRANSACTION = 256;
 const REPORTS_OF_A_COUNTER_MAX = 256;
 
 export const REPORT_ROW: JsonRow<ConsumerReport> = new JsonRow("a consumer's report", {
-  format: 2,
-  older: { 1: (stored) => stored as ConsumerReport },
-  versionOf: ({ process }) => (process === undefined ? 1 : 2),
+  format: 3,
+  older: { 1: (stored) => stored as ConsumerReport, 2: (stored) => stored as ConsumerReport },
+  versionOf({ process, namesReads, forgotten, passedOn }) {
+    if (namesReads || forgotten || passedOn) return 3;
+    return process === undefined ? 1 : 2;
+  },
 });
 const COUNTERS = new NamedRows<{ readonly count: number }>({ folder: "consumer-counts/", noun: "count", format: 1 });
 /** One row for each secret that has reports. No report is more than an hour newer than its `touchedMs`. */
@@ -66,6 +82,12 @@ const CONSUMED = new NamedRows<{ readonly touchedMs: number; readonly sweptMs: n
   noun: "consumed secret",
   format: 1,
 });
+
+/** Returns the value of `CONSUMER_HEADER`. A malformed one fails no read, which then counts as that of no consumer. */
+export function consumerHeaderIn(values: readonly string[] | undefined): string | undefined {
+  const value = values?.length === 1 ? values[0] : undefined;
+  return value !== undefined && /^[!-~]{3,1024}$/.test(value) ? value : undefined;
+}
 
 /** Returns 22 characters that are safe in a path. */
 export function shortHash(parts: readonly string[]): string {

@@ -48,8 +48,11 @@ export { requireClusterVersion } from "./cluster-version.ts";
 export { coerceField } from "./coerce.ts";
 export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
 export {
+  CONSUMER_HEADER,
+  consumerHeaderIn,
   isSameVersion,
   LASTING_REPORTS_VERSION,
+  NAMED_READS_VERSION,
   REPORT_REFRESH_MS,
   REPORT_ROW,
   REPORTS_FOLDER,

@@ -81,7 +81,7 @@ export type StandingScope = StandingContext & { readonly mountWith: MountWith };
 export interface Follower {
   readonly mountUuid: string;
   readonly name: string;
-  /** False while it lacks a change of a source. */
+  /** False while it lacks a change of a source, or keeps a value that it can no longer follow. */
   isCurrent(): Promise<boolean>;
 }
 

@@ -77,7 +77,7 @@ describe("consumers", () => {
       $ consumers -forget-silent secret/app/db
       Marked 0 reports as stopped. A consumer that reports again is listed again.
       $ consumers -forget=nobody secret/app/db
-      ! No consumer of secret/app/db is named "nobody".
+      ! No consumer or reader of secret/app/db is named "nobody".
       exit 2
       $ consumers -forget=d secret/app/db
       Marked 1 report as stopped. A consumer that reports again is listed again.
@@ -146,13 +146,14 @@ describe("consumers", () => {
 
       These clients have read it since 2029-12-31T00:02:00Z and do not report, so they may use any version:
 
-      Secret | Client | Role | Address | Version | Last read
-      secret/app/db | root | token <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
-      secret/app/db | token-cron | token <id> | 127.0.0.1 | 1 | 2030-01-01T00:00:00Z
+      Secret | Client | Role | Token | Address | Version | Last read
+      secret/app/db | root | - | <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
+      secret/app/db | token-cron | - | <id> | 127.0.0.1 | 1 | 2030-01-01T00:00:00Z
 
 
       Not finished:
       - 1 reader has last read an old version, without reporting
+      Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN.
       If the readers that do not report cannot matter, add -accept-readers.
       exit 3
       $ consumers -wait -accept-readers secret/app/db
@@ -174,6 +175,45 @@ describe("consumers", () => {
       - readers that do not report were not searched for
       If the readers that do not report cannot matter, add -accept-readers.
       exit 3"
+    `);
+  });
+
+  it("forgets the ended token of a program that has restarted, where no consumer reports", async () => {
+    const { site, app } = await open();
+    await site.read("secret/data/app/db", app);
+    await site.write("auth/token/revoke", { token: app });
+    site.time.jumpWall(MINUTE_MS);
+    await site.put("app/db", { password: "two" });
+    await site.read("secret/data/app/db", await site.token("app", { "secret/data/*": "read" }));
+    const wait = "consumers -wait -timeout=1ms secret/app/db";
+    const [, id] = /(\w+), ended/.exec((await site.run(wait)).out) ?? [];
+    expect(await site.session(wait, `consumers -forget=${id} secret/app/db`, wait)).toMatchInlineSnapshot(`
+      "$ consumers -wait -timeout=1ms secret/app/db
+      No consumer reports secret/app/db.
+
+      These clients have read it since 2029-12-31T00:01:00Z and do not report, so they may use any version:
+
+      Secret | Client | Role | Token | Address | Version | Last read
+      secret/app/db | token-app | - | <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
+      secret/app/db | token-app | - | <id>, ended | 127.0.0.1 | 1 | 2030-01-01T00:00:00Z
+
+
+      Not finished:
+      - 1 reader has last read an old version, without reporting
+      Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN.
+      exit 3
+      $ consumers -forget=<id> secret/app/db
+      Forgot 1 reader of an old version. Reads of the current version still count.
+      $ consumers -wait -timeout=1ms secret/app/db
+      No consumer reports secret/app/db.
+
+      These clients have read it since 2029-12-31T00:01:00Z and do not report, so they may use any version:
+
+      Secret | Client | Role | Token | Address | Version | Last read
+      secret/app/db | token-app | - | <id> | 127.0.0.1 | 2 | 2030-01-01T00:01:00Z
+
+
+      Finished: nothing known speaks against it."
     `);
   });
 

@@ -148,6 +148,19 @@ describe("an incident", () => {
 });
 
 describe("the consumers of a secret", () => {
+  it("come with the readers of an old version, which can be forgotten", async () => {
+    await site.write("secret/data/batch", { data: { a: "1" } });
+    const token = await site.token({ "secret/data/batch": "read" }, { display_name: "cron" });
+    await site.node.call("read", "secret/data/batch", { token });
+    await site.write("auth/token/revoke", { token });
+    await site.write("secret/data/batch", { data: { a: "2" } });
+    await site.open("secrets/secret/batch?view=consumers");
+    await shows(rows("Readers of an old version"), [expect.stringMatching(/^token-cron .+, ended .+ Forget$/)]);
+    await press("Forget");
+    await confirm("Forget");
+    await expect.poll(text).not.toContain("old version");
+  });
+
   it("are listed with their rollout, which is resumed", async () => {
     const { created_time: time } = await site.write("secret/data/web", { data: { a: "1" } });
     await site.open("secrets/secret/web?view=consumers");

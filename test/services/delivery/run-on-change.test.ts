@@ -68,6 +68,18 @@ describe("run -on-change", { timeout: 180_000 }, () => {
     expect(await reports()).toEqual(["2 stopped"]);
   });
 
+  it("counts as a reader after a command that has ended by itself with 0, and may have passed its values on", async () => {
+    await put("passed", { v: "1" });
+    const stopped = start(["secret/passed"], `trap "exit 0" TERM; echo $v; ${IDLE}`);
+    await stopped.prints("1");
+    stopped.child.kill("SIGTERM");
+    await Promise.all([stopped.closed, start(["secret/passed"], "true").closed]);
+    await put("passed", { v: "2" });
+    expect(await server.ask("GET", "sys/unreported-readers?path=secret/passed")).toMatchObject({
+      readers: [{ consumer: expect.stringContaining("/sh-"), version: 1, old: true }],
+    });
+  });
+
   it("restarts the command for a new value, and keeps it running if the secret is unusable", async () => {
     await put("a", { v: "1" });
     const run = start(["-on-change=restart", "secret/a"], `echo $v; [ $v = 3 ] && exit 7; ${IDLE}`);

@@ -271,6 +271,9 @@ const CONSUMER_MUTANTS = [
       "return true;",
     ],
   ]),
+  ...mutantsOf({ file: `${SYSTEM}/consumers/forget.ts`, test: `${SYSTEM}/consumers/readers.test.ts` }, [
+    ["forgets-any-reader", "a token forgets the reader of a denied follower", " && isAllowed(reader.path)"],
+  ]),
   ...mutantsOf({ file: `${SYSTEM}/consumers/unreported-readers.ts`, test: CONSUMERS }, [
     [
       "readers-need-no-audit-access",

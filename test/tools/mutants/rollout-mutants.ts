@@ -12,12 +12,7 @@ const inFleet = (file: string) => ({ file: `packages/${file}.ts`, test: "test/qu
 
 export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ...mutantsOf(inFleet("system/src/consumers/verdict"), [
-    [
-      "old-readers-ignored",
-      "the answer is yes while a reader has an old version",
-      "({ isOld }) => isOld)",
-      "() => false)",
-    ],
+    ["old-readers-ignored", "the answer is yes while a reader has an old version", "readers(old, ", "readers(0, "],
     ["failed-turn-ignored", "the answer is yes after a failed turn", 'turn === "failed"', "false"],
   ]),
   ...mutantsOf(inFleet("system/src/consumers/survey"), [

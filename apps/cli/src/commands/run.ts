@@ -95,6 +95,7 @@ With -on-change the command is restarted or signalled when a value changes. Inst
       return { ...inherited(context), ...settings, ...(token !== undefined && { VAULT_TOKEN: token }) };
     };
     let reason = "the program could not be started";
+    let passedOn = false;
     const supervise = async (): Promise<number | NodeJS.Signals> => {
       const variables = await feed.start();
       // The cache may have been saved with other options, or by an earlier release.
@@ -107,6 +108,8 @@ With -on-change the command is restarted or signalled when a value changes. Inst
       try {
         const end = await supervisor.run(context);
         reason = `the program ended with exit code ${exitCodeOf(end)}`;
+        // Such a program may have left its values in containers or files, as `docker compose up -d` does.
+        passedOn = end === 0 && !supervisor.wasInterrupted;
         return end;
       } finally {
         files?.remove();
@@ -116,7 +119,7 @@ With -on-change the command is restarted or signalled when a value changes. Inst
     try {
       ended = await supervise();
     } finally {
-      await Promise.all([output?.close(), feed.close(reason)]);
+      await Promise.all([output?.close(), feed.close(reason, { passedOn })]);
     }
     if (output?.failure !== undefined) throw output.failure;
     return endAs(ended);

@@ -119,9 +119,9 @@ export class SecretFeed {
   }
 
   /** Fails a running turn with `reason`, withdraws the reports, and revokes the leases and the token of a login. Idempotent. */
-  async close(reason?: string): Promise<void> {
+  async close(reason?: string, { passedOn = false }: { readonly passedOn?: boolean } = {}): Promise<void> {
     await this.#rollout?.close(reason);
-    await this.delivery.close({ revoke: true, withdraw: true });
+    await this.delivery.close({ revoke: true, withdraw: true, passedOn });
   }
 
   /** True if the program does not depend on the token any more. */

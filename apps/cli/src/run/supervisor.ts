@@ -46,6 +46,11 @@ export class Supervisor {
     this.#variables = variables;
   }
 
+  /** True if a signal has asked for the end. */
+  get wasInterrupted(): boolean {
+    return this.#ending !== undefined;
+  }
+
   /** Resolves with the exit code or signal once the program ends for any reason but a restart. */
   async run(context: Context): Promise<number | NodeJS.Signals> {
     const { program, args, environment, output, descriptors, stopTimeoutMs } = this.#options;

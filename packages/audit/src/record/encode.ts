@@ -139,6 +139,7 @@ export function requestJson(request: AuditRequest, auth: EncodedAuth | undefined
   const headers = headersJson(request.headers);
   if (headers !== "") parts.push(',"headers":', headers);
   if (request.via !== undefined) parts.push(',"via":', quote(request.via));
+  if (request.consumer !== undefined) parts.push(',"consumer":', quote(request.consumer));
   parts.push("}");
   return parts.join("");
 }

@@ -35,6 +35,7 @@ export interface SearchedRecord extends RecordSummary {
   readonly request?: RecordSummary["request"] & {
     readonly id?: string;
     readonly via?: string;
+    readonly consumer?: string;
     readonly remote_address?: string;
     readonly mount_type?: string;
     readonly client_token?: string;
@@ -85,6 +86,7 @@ export function foundRequest(record: SearchedRecord, tenantPath: string): FoundR
     operation: request?.operation ?? "",
     path: ((request?.namespace?.path ?? "") + (request?.path ?? "")).slice(tenantPath.length),
     via: request?.via ?? "",
+    ...consumerOf(record),
     version: record.status === undefined ? earlierVersionOf(record) : (record.kv_version ?? 0),
     result: error === "" ? outcomeOf(record) : isDenied(record, error) ? "denied" : "error",
     error: error.slice(0, ERROR_LENGTH_MAX),
@@ -107,6 +109,10 @@ export function principalOf({ auth = {}, request }: SearchedRecord): Principal {
     roleName: roleNameIn(auth),
     namespaceId: request?.namespace?.id ?? "",
   };
+}
+
+function consumerOf({ request }: SearchedRecord): Pick<FoundRequest, "consumer"> | undefined {
+  return request?.consumer === undefined ? undefined : { consumer: request.consumer };
 }
 
 function tokenOf({ lineage, accessor, client_token = "" }: RecordedAuth): string {

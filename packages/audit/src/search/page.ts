@@ -25,6 +25,7 @@ export function firstPage(found: readonly FoundRequest[], limit: number): Pick<S
     room -=
       request.path.length +
       request.via.length +
+      (request.consumer?.length ?? 0) +
       request.client.length +
       request.role.length +
       request.person.length +

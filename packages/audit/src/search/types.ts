@@ -13,7 +13,7 @@ export interface SearchQuery {
   readonly names?: ClientNames | undefined;
   /**
    * `untraced`: only the creations of tokens without a lineage. `reads`: only the last read of each path and version that
-   * may have returned a value. `readers`: only the last such read of each path by each token and address.
+   * may have returned a value. `readers`: only the last such read of each path by each token, address and consumer.
    */
   readonly only?: "untraced" | "reads" | "readers" | undefined;
   /** Source addresses and networks. */
@@ -64,6 +64,8 @@ export interface FoundRequest {
   readonly path: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
+  /** The name that a consumer has sent with a read. */
+  readonly consumer?: string;
   /** The version of a KV secret that was read; 0 for other requests. */
   readonly version: number;
   readonly result: RequestResult;

@@ -98,7 +98,18 @@ class KV:
         The first event is a bookmark or a resync: read the secrets after it. The watch continues on other nodes and
         with new tokens. `after` is the revision of an earlier event, and `values` adds the data to each "put".
         """
-        return watch(self._session, watch_pb2.WatchRequest(mount=self._mount, path=path, after=after, values=values))
+        request = watch_pb2.WatchRequest(mount=self._mount, path=path, after=after, values=values)
+        events = watch(self._session, request)
+        return self._reporting(events) if values else events
+
+    async def _reporting(self, events: AsyncGenerator[Event]) -> AsyncGenerator[Event]:
+        async with contextlib.aclosing(events):
+            async for event in events:
+                if event.type == "delete":
+                    self._report(event.path, None)
+                elif event.data is not None and event.version:
+                    self._reporter.hold(f"{self._mount}/data/{event.path}", {"version": event.version})
+                yield event
 
     async def _read(self, path: str, version: int = 0) -> Secret:
         request = kv_pb2.GetRequest(mount=self._mount, path=path, version=version)

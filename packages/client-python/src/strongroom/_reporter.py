@@ -4,9 +4,11 @@ import asyncio
 import contextlib
 import itertools
 import random
+from urllib.parse import quote
 
 from ._errors import OutcomeUnknownError, StrongroomError
 from ._keeper import Tasks, backoff
+from ._node import Headers
 from ._process_slot import ProcessSlot
 from ._session import Session
 from ._types import encode
@@ -15,6 +17,8 @@ from .v1 import logical_pb2
 Report = dict[str, str | int]
 
 _PATHS_PER_CALL = 256
+#: The server ignores a longer name.
+_HEADER_LENGTH_MAX = 1024
 
 
 class Reporter:
@@ -29,6 +33,8 @@ class Reporter:
         self._refused = False
         self._started = False
         self._slot: ProcessSlot | None = None
+        self._headers: Headers = ()
+        session.consumer_headers = self._claim_name
 
     def hold(self, path: str, report: Report | None) -> None:
         """Records the version in use, or with None that the secret is no longer used."""
@@ -41,7 +47,7 @@ class Reporter:
         self._due.add(path)
         self._wake.set()
         if not self._started:
-            self._started, self._slot = True, ProcessSlot(self._name)
+            self._started = True
             for work in (self._send_changes(), self._repeat_in_time(), self._repeat_after_logins()):
                 self._tasks.start(work)
 
@@ -60,6 +66,15 @@ class Reporter:
             if self._slot is not None:
                 self._slot.release()
 
+    def _claim_name(self) -> Headers:
+        """Returns the header that names the consumer's reads. A process takes its slot at its first call."""
+        if self._name is not None and self._slot is None:
+            self._slot = ProcessSlot(self._name)
+            parts = (self._name.host, self._name.instance, self._slot.process or "1")
+            name = "/".join(quote(part, safe="", errors="replace") for part in parts)
+            self._headers = (("strongroom-consumer", name),) if len(name) <= _HEADER_LENGTH_MAX else ()
+        return self._headers
+
     async def _send_changes(self) -> None:
         while await self._wake.wait():
             await asyncio.sleep(0.1)  # The changes of a moment share a call.
@@ -76,7 +91,7 @@ class Reporter:
             await asyncio.sleep(self._period)
 
     async def _repeat_after_logins(self) -> None:
-        """Tells the cluster that the reads of a new token are this consumer's."""
+        """Tells a cluster of release 0.5.0 that the reads of a new token are this consumer's."""
         while await self._session.token.changed.next.wait():
             self._repeat()
 

@@ -7,7 +7,7 @@ import os
 import re
 import time
 import uuid
-from collections.abc import Awaitable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextvars import ContextVar
 from typing import NamedTuple, TypeVar
 
@@ -83,6 +83,8 @@ class Session:
             self.token.current = Grant(Token(settings.token))
         self.closed = False
         self._discovers = settings.discovers and bool(settings.auth or settings.token)
+        #: Set by the reporter of a consumer.
+        self.consumer_headers: Callable[[], Headers] = tuple
         #: The process and the loop of the first call.
         self._pid: int | None = None
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -117,7 +119,7 @@ class Session:
         await self.tasks.cancel()
 
     def headers(self, token: str) -> Headers:
-        return (("x-vault-token", token), ("x-vault-namespace", self.settings.namespace))
+        return (("x-vault-token", token), ("x-vault-namespace", self.settings.namespace), *self.consumer_headers())
 
     def needs_login(self, error: StrongroomError) -> bool:
         return error.subcode == "invalid_token" and self.settings.auth is not None

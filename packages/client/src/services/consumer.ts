@@ -6,7 +6,7 @@ import type { ProcessSlot } from "../session/process-slot.ts";
 import { Reporter } from "../session/reporter.ts";
 import type { Session } from "../session/session.ts";
 import { onAbort } from "../transport/signals.ts";
-import type { ConsumerName, JsonObject, Secret } from "../types.ts";
+import type { ConsumerName, JsonObject, Secret, WatchEvent } from "../types.ts";
 
 /** Each read replaces what is reported for its path. */
 export class Consumer {
@@ -15,6 +15,7 @@ export class Consumer {
   constructor(session: Session, name: ConsumerName, { process, release }: ProcessSlot) {
     onAbort(session.context.closed, release);
     const sender = { ...name, process };
+    session.caller.callAs(sender);
     this.#reporter = new Reporter(session, sender, async (path, data, options) => {
       const request = { operation: Operation.WRITE, path, body: utf8(JSON.stringify(data)) };
       const { body } = await session.call(LogicalService.method.execute, request, options);
@@ -34,6 +35,14 @@ export class Consumer {
     const { number: version, createdTime } = secret?.version ?? {};
     const held = secret?.data === undefined ? undefined : { path, version, time: createdTime?.toISOString() };
     this.#reporter.hold(this, path, held);
+  }
+
+  /** Takes an event of a watch with values. */
+  usesEvent(mount: string, event: WatchEvent<unknown>): void {
+    if (event.type !== "put" && event.type !== "delete") return;
+    const [path, { version, data }] = [`${mount}/data/${event.path}`, event];
+    if (event.type === "delete") this.#reporter.hold(this, path, undefined);
+    else if (data !== undefined && version > 0) this.#reporter.hold(this, path, { path, version });
   }
 
   usesCredential(path: string, username: string, password: string): void {

@@ -185,7 +185,7 @@ export class Kv {
    * ```
    */
   watch<Data = JsonObject>(path = "", options: WatchOptions = {}): AsyncGenerator<WatchEvent<Data>, void> {
-    return watchSecrets<Data>(this.#session, { ...options, mount: this.#mount, path });
+    return watchSecrets<Data>(this.#session, { ...options, mount: this.#mount, path, consumer: this.#consumer });
   }
 
   async #read(path: string, options: GetOptions): Promise<Secret | undefined> {

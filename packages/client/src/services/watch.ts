@@ -3,11 +3,14 @@ import { WatchService } from "@strongroom/proto";
 import { type ResumeOptions, resume } from "../session/resume.ts";
 import type { Session } from "../session/session.ts";
 import type { WatchEvent, WatchOptions } from "../types.ts";
+import type { Consumer } from "./consumer.ts";
 import { eventFrom } from "./convert.ts";
 
 interface Watch extends WatchOptions, Pick<ResumeOptions, "onDisconnect"> {
   readonly mount: string;
   readonly path: string;
+  /** Reports the values that the watch hands over. */
+  readonly consumer?: Consumer | undefined;
 }
 
 export function watchSecrets<Data>(session: Session, watch: Watch): AsyncGenerator<WatchEvent<Data>, void> {
@@ -19,7 +22,9 @@ export function watchSecrets<Data>(session: Session, watch: Watch): AsyncGenerat
       const request = { mount, path, values, after };
       for await (const response of session.caller.stream(WatchService.method.watch, request, limits)) {
         after = response.revision;
-        yield eventFrom<Data>(response);
+        const event = eventFrom<Data>(response);
+        if (values) watch.consumer?.usesEvent(mount, event);
+        yield event;
       }
     },
     watch,

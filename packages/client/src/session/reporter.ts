@@ -47,6 +47,7 @@ export class Reporter {
   /** A token whose uses a report would spend. */
   #limitedToken: string | undefined;
   #isClosed = false;
+  #isPassedOn = false;
 
   constructor(session: TokenSession, name: ConsumerName, post: Post) {
     this.#session = session;
@@ -81,14 +82,23 @@ export class Reporter {
     this.#due.delete(path);
   }
 
-  /** Reports all secrets again. After a login, that tells the cluster that the new token's reads are this consumer's. */
+  /** Reports all secrets again. After a login, that tells a cluster of release 0.5.0 that the new token's reads are this consumer's. */
   repeat(): void {
     for (const path of this.#held.keys()) this.#due.add(path);
     this.#sendIn(GATHER_MS);
   }
 
-  /** Sends what is due, waiting two seconds at most. With `withdraw`, it reports that no secret is in use any more. */
-  async close({ withdraw }: { readonly withdraw: boolean }): Promise<void> {
+  /**
+   * Sends what is due, waiting two seconds at most. With `withdraw`, it reports that no secret is in use any more, and with
+   * `passedOn` that another program may keep the values.
+   */
+  async close({
+    withdraw,
+    passedOn = false,
+  }: {
+    readonly withdraw: boolean;
+    readonly passedOn?: boolean;
+  }): Promise<void> {
     this.#isClosed = true;
     this.#cancelSend?.();
     this.#cancelRefresh?.();
@@ -96,6 +106,7 @@ export class Reporter {
       // The cluster ignores the withdrawal of a report that it has not got, and would list the consumer as a reader.
       await this.#send();
       if (!withdraw) return;
+      this.#isPassedOn = passedOn;
       for (const path of this.#held.keys()) for (const paths of [this.#due, this.#released]) paths.add(path);
       this.#held.clear();
       await this.#send();
@@ -124,8 +135,7 @@ export class Reporter {
       if (session.hasLimitedUses || (token !== undefined && token === this.#limitedToken)) return;
       const paths = [...this.#due].slice(0, PATHS_PER_CALL);
       for (const path of paths) this.#due.delete(path);
-      const secrets = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
-      const body = { ...this.#name, secrets, released: paths.filter((path) => this.#released.has(path)) };
+      const body = this.#reportOf(paths);
       this.#isPosting = true;
       try {
         const data = await this.#post("sys/consumer-reports", body, { signal: session.context.closed });
@@ -143,6 +153,12 @@ export class Reporter {
         this.#isPosting = false;
       }
     }
+  }
+
+  #reportOf(paths: readonly string[]) {
+    const secrets = paths.flatMap((path) => oldest(this.#held.get(path)) ?? []);
+    const released = paths.filter((path) => this.#released.has(path));
+    return { ...this.#name, secrets, released, ...(this.#isPassedOn && { passed_on: true }) };
   }
 
   #failed(error: unknown, paths: readonly string[]): void {

@@ -11,6 +11,7 @@ import { fromUtf8, type Timers } from "@strongroom/runtime";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
 import type { Channel, StreamMethod, Try, UnaryMethod } from "./channel.ts";
+import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, type CallKind, Failover, type FailoverOptions, type StreamLimits } from "./failover.ts";
 import { readFailure } from "./failure.ts";
@@ -37,6 +38,7 @@ export class Caller {
   readonly #failover: Failover<Channel>;
   readonly #namespace: string | undefined;
   readonly #parts: CallerParts & { readonly backgroundTimers: Pick<Timers, "after"> };
+  #consumerHeader: Readonly<Record<string, string>> = {};
   #shared: { readonly token: Sender["token"]; readonly metadata: Metadata } | undefined;
 
   constructor(options: CallerOptions, parts: CallerParts & { readonly backgroundTimers: Pick<Timers, "after"> }) {
@@ -50,6 +52,12 @@ export class Caller {
   /** The addresses that calls use, of which the first is preferred. */
   get addresses(): string[] {
     return this.#members.usable.map(({ channel }) => channel.address);
+  }
+
+  /** Names the consumer in all later calls. */
+  callAs(consumer: ProcessName): void {
+    this.#consumerHeader = consumerHeader(consumer);
+    this.#shared = undefined;
   }
 
   /** Begins to learn the members. Resolves after the first attempt. */
@@ -137,6 +145,7 @@ export class Caller {
     const metadata = new Metadata();
     if (token !== undefined) metadata.set("x-vault-token", token);
     if (!nodeLocal && this.#namespace !== undefined) metadata.set("x-vault-namespace", this.#namespace);
+    if (!nodeLocal) for (const [name, value] of Object.entries(this.#consumerHeader)) metadata.set(name, value);
     return metadata;
   }
 }

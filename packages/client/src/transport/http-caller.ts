@@ -5,6 +5,7 @@ import { CallError, ClientOptionsError, OutcomeUnknownError, ResponseError, Unav
 import { checkNamespace, DEFAULT_DEADLINE_MS, DEFAULT_RETRY } from "../settings.ts";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { isLoopback } from "./address.ts";
+import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, Failover, type StreamLimits } from "./failover.ts";
 import type { Failure } from "./failure.ts";
@@ -28,6 +29,7 @@ export interface ApiRequest {
   readonly token?: string | undefined;
   /** Replaces the connection's namespace. */
   readonly namespace?: string | undefined;
+  readonly consumer?: ProcessName | undefined;
   /** Marks a write that must take effect only once. All attempts get one idempotency key. */
   readonly hasKey?: boolean;
 }
@@ -278,7 +280,7 @@ function kindOf(
   return awaitsUnseal && status === 503 && refusalOf(reply).code === "sealed" ? "clean" : undefined;
 }
 
-function rawOf({ method, path, query, data, token, namespace }: ApiRequest): RawRequest {
+function rawOf({ method, path, query, data, token, namespace, consumer }: ApiRequest): RawRequest {
   const segments = path.toWellFormed().split("/");
   // A URL would resolve these, and so reach another path than the one that was named.
   if (segments.some((segment) => segment === "." || segment === "..")) {
@@ -291,6 +293,7 @@ function rawOf({ method, path, query, data, token, namespace }: ApiRequest): Raw
     headers: {
       ...(token !== undefined && { "x-vault-token": token }),
       ...(namespace !== undefined && { "x-vault-namespace": namespace }),
+      ...(consumer && consumerHeader(consumer)),
       ...(data !== undefined && { "content-type": "application/json" }),
     },
     body: data && JSON.stringify(data),

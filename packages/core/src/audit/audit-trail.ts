@@ -12,7 +12,7 @@ import {
   REFUSED_OWNER,
   type RecordedRequest,
 } from "@strongroom/audit";
-import type { Ended, JsonObject, Operation } from "@strongroom/logical";
+import { CONSUMER_HEADER, consumerHeaderIn, type Ended, type JsonObject, type Operation } from "@strongroom/logical";
 import { asError, StrongroomError } from "@strongroom/runtime";
 import { OutcomeUnknownError } from "@strongroom/storage";
 import { outermost, ownerId, ROOT_NAMESPACE } from "../common/namespace.ts";
@@ -200,6 +200,9 @@ export class AuditTrail {
       body: body?.bytes(),
       query,
       wrapTtlSeconds,
+      // A token with limited uses makes no reports, so none may stand for its reads.
+      consumer:
+        this.operation === "read" && entry?.numUses === 0 ? consumerHeaderIn(header?.(CONSUMER_HEADER)) : undefined,
       via: this.#incoming.via ?? this.#incoming.batch?.path,
       headers: headers.length === 0 || header === undefined ? undefined : this.#headers(headers, header),
     };

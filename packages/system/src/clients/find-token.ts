@@ -9,6 +9,9 @@ import type { Review } from "../policies/review.ts";
 import { auditIdOf, type Client } from "./client.ts";
 
 export type TokenClient = Extract<Client, { kind: "token" }>;
+type TokenMoment = Pick<Review, "tx" | "nowMs"> & {
+  readonly services: Pick<Review["services"], "dependencies" | "tokens">;
+};
 
 /** Returns the tokens of `within` and of the namespaces below it. Only two tokens with the same id make it more than one. */
 export async function tokensNamed(review: Review, within: Namespace, name: string): Promise<TokenClient[]> {
@@ -31,14 +34,44 @@ function hashOfAccessor({ services: { tokens }, tx }: Review, accessor: string):
   return row === undefined ? [] : [tokens.store.openAccessor(key, row).hash];
 }
 
-/** An HMAC cannot be reversed, so this computes that of each accessor. `name` is the id, or the whole HMAC. */
-async function hashesOfId({ services, tx }: Review, id: string, name: string): Promise<Uint8Array[]> {
-  const { store } = services.tokens;
+/** Returns those of the ids that no live service token has. It knows of none if the cluster has more than `tokensMax` tokens. */
+export async function endedTokens(
+  moment: TokenMoment,
+  ids: readonly string[],
+  tokensMax: number,
+): Promise<ReadonlySet<string>> {
+  const { services, tx, nowMs } = moment;
+  const ended = new Set(ids.filter((id) => tokenIdOf(id) === id));
+  if (ended.size === 0) return ended;
+  let count = 0;
+  for await (const { hash, hmac } of accessorHmacs(moment)) {
+    const id = tokenIdOf(hmac) ?? "";
+    if (ended.has(id) && services.tokens.store.live(tx, hash, "read", nowMs) !== undefined) ended.delete(id);
+    if (++count > tokensMax) ended.clear();
+    if (ended.size === 0) break;
+  }
+  return ended;
+}
+
+/** `name` is the id, or the whole HMAC. */
+async function hashesOfId(review: Review, id: string, name: string): Promise<Uint8Array[]> {
   const found = [];
+  for await (const { hash, hmac } of accessorHmacs(review))
+    if (tokenIdOf(hmac) === id && hmac.includes(name)) found.push(hash);
+  return found;
+}
+
+/** An HMAC cannot be reversed, so this computes that of each accessor. */
+async function* accessorHmacs({
+  services,
+  tx,
+}: TokenMoment): AsyncGenerator<{ readonly hash: Uint8Array; readonly hmac: string }> {
+  const { store } = services.tokens;
   for await (const { key, row } of tx.rows(ACCESSOR_RANGE)) {
     const { hash, accessor } = store.openAccessor(key, row);
-    const hmac = services.dependencies.audit.hash(accessor || (store.lookup(tx, hash, "read")?.accessor ?? ""));
-    if (tokenIdOf(hmac) === id && hmac.includes(name)) found.push(hash);
+    yield {
+      hash,
+      hmac: services.dependencies.audit.hash(accessor || (store.lookup(tx, hash, "read")?.accessor ?? "")),
+    };
   }
-  return found;
 }

@@ -24,6 +24,27 @@ export function processOf(given: string): Pick<ConsumerName, "process"> {
   return given === "" || given === FIRST_PROCESS ? {} : { process: printable("process", given) };
 }
 
+/** Parses a value of `CONSUMER_HEADER`. Returns undefined if it is no name. */
+export function consumerNamed(header: string | undefined): ConsumerName | undefined {
+  if (header === undefined) return undefined;
+  try {
+    const [host = "", instance = "", process = "", ...rest] = header.split("/").map(decodeURIComponent);
+    if (rest.length > 0) return undefined;
+    return { host: printable("host", host), instance: printable("instance", instance), ...processOf(process) };
+  } catch {
+    return undefined;
+  }
+}
+
+export function displayName({ host, instance, process }: ConsumerName): string {
+  return `${host}/${instance}${process === undefined ? "" : `#${process}`}`;
+}
+
+/** The names by which an operator can forget a consumer. */
+export function namesOfConsumer({ host, instance, process = FIRST_PROCESS }: ConsumerName): readonly string[] {
+  return [host, `${host}/${instance}`, `${host}/${instance}#${process}`];
+}
+
 /** Throws `LogicalError`. */
 export function checkedPath(path: string): string {
   checkPath(path);

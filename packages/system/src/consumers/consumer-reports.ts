@@ -9,12 +9,15 @@ import {
   type SystemPath,
 } from "@strongroom/core/endpoint";
 import {
+  CONSUMER_HEADER,
   type ConsumerName,
   type ConsumerReport,
+  consumerHeaderIn,
   invalidField,
   type JsonNode,
   LASTING_REPORTS_VERSION,
   LogicalError,
+  NAMED_READS_VERSION,
   objectFields,
   REPORT_REFRESH_MS,
   REPORTS_VERSION,
@@ -23,7 +26,7 @@ import {
   type SecretVersion,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
-import { CONSUMER_FIELDS, checkedPath, consumerNameOf, printable, processOf } from "./consumer-name.ts";
+import { CONSUMER_FIELDS, checkedPath, consumerNamed, consumerNameOf, printable, processOf } from "./consumer-name.ts";
 import { identityOf } from "./identity.ts";
 import { type Consumed, currentVersionOf } from "./reports.ts";
 import { TokenSecrets } from "./token-secrets.ts";
@@ -51,6 +54,7 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
     run: "transaction",
     reply: "envelope",
     sparesUses: true,
+    requestHeaders: [CONSUMER_HEADER],
     fields: {
       ...CONSUMER_FIELDS,
       process: { type: "string", description: "Tells apart the processes with one name.", default: "1" },
@@ -60,11 +64,16 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
         description: "The secrets in use: objects with path, and version and time, or digest and username.",
       },
       released: { type: "string-slice", description: "The paths of secrets that the consumer no longer uses." },
+      passed_on: {
+        type: "bool",
+        description: "Another program may keep the released values, so the consumer goes on counting as their reader.",
+        default: false,
+      },
     },
     operations: {
       update: {
         summary: "Report the versions that a consumer has delivered.",
-        handler(context, fields) {
+        handler(context, fields, { headers }) {
           const clusterVersion = services.clusterVersion.of(context.transaction);
           if (clusterVersion < REPORTS_VERSION) {
             throw refused(`reports need cluster version ${REPORTS_VERSION}: upgrade all members first`);
@@ -76,8 +85,14 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
           // Such a token ends before its consumer could withdraw the report.
           if (context.bearer.useLimited) return { kind: "data", data: { refresh_seconds: 0, refused: [] } };
           const consumer = clusterVersion < LASTING_REPORTS_VERSION ? name : { ...name, ...process };
-          const reporting = new Reporting(services, systems(), context, consumer);
-          for (const path of released) reporting.release(checkedPath(path));
+          const isUpgraded = clusterVersion >= NAMED_READS_VERSION;
+          const namesReads = isUpgraded && consumerNamed(consumerHeaderIn(headers?.get(CONSUMER_HEADER))) !== undefined;
+          const reporting = new Reporting(services, systems(), context, {
+            ...consumer,
+            ...(namesReads && { namesReads }),
+          });
+          for (const path of released)
+            reporting.release(checkedPath(path), { isPassedOn: fields.get("passed_on"), isUpgraded });
           const refusals = secrets.flatMap(({ path, held }) => {
             const error = reporting.hold(path, held);
             return error === undefined ? [] : { path, error };
@@ -100,7 +115,12 @@ class Reporting {
   readonly #identity: string;
   readonly #sender: Omit<ConsumerReport, "held">;
 
-  constructor(services: Services, systems: readonly SystemBackend[], context: SystemContext, consumer: ConsumerName) {
+  constructor(
+    services: Services,
+    systems: readonly SystemBackend[],
+    context: SystemContext,
+    consumer: ConsumerName & Pick<ConsumerReport, "namesReads">,
+  ) {
     const { token, request, nowMs } = context;
     const { key, name } = identityOf(token);
     const hmac = services.dependencies.audit.hash(token.accessor || fromUtf8(request.token ?? new Uint8Array(0)));
@@ -128,13 +148,12 @@ class Reporting {
     if (before === undefined && currentVersionOf(this.#services, tx, secret, nowMs) === undefined) {
       return "the secret does not exist";
     }
-    const { token, address, reportedMs } = this.#sender;
-    const isSameSender = before?.token === token && before.address === address;
+    const { token, address, namesReads, reportedMs } = this.#sender;
+    const isSameSender = before?.token === token && before.address === address && before.namesReads === namesReads;
     const isRepeated = isSameSender && !before.stopped && JSON.stringify(before.held) === JSON.stringify(held);
     if (isRepeated && reportedMs < before.reportedMs + REWRITE_MS) return undefined;
-    const tokenSinceMs = isSameSender ? before.tokenSinceMs : before && reportedMs;
     try {
-      this.#write(secret, { ...this.#sender, held, ...(tokenSinceMs !== undefined && { tokenSinceMs }) });
+      this.#write(secret, { ...this.#sender, held, ...(before?.passedOn && { passedOn: before.passedOn }) });
       return undefined;
     } catch (error) {
       if (error instanceof LogicalError) return error.message;
@@ -143,11 +162,14 @@ class Reporting {
   }
 
   /** Needs no right to read, so that a consumer that has lost it can still leave. */
-  release(path: string): void {
+  release(path: string, { isPassedOn, isUpgraded }: Readonly<Record<"isPassedOn" | "isUpgraded", boolean>>): void {
     const secret = this.#secrets.find(path);
     const before = secret && this.#read(secret);
     if (secret === undefined || before === undefined || before.stopped) return;
-    this.#write(secret, { ...before, stopped: true, reportedMs: this.#sender.reportedMs });
+    const { reportedMs } = this.#sender;
+    const passedOn = isPassedOn && { passedOn: { held: before.held, atMs: reportedMs } };
+    // Older members do not know `passedOn`. Without a report, they too count the read as that of a reader.
+    this.#write(secret, isPassedOn && !isUpgraded ? undefined : { ...before, ...passedOn, stopped: true, reportedMs });
   }
 
   #read({ namespace, mount, name }: Consumed): ConsumerReport | undefined {
@@ -156,10 +178,14 @@ class Reporting {
     return inNamespace(tx, namespace, () => place.read(this.#services.mounts.storage(tx, mount)));
   }
 
-  #write({ namespace, mount, name }: Consumed, report: ConsumerReport): void {
+  #write({ namespace, mount, name }: Consumed, report: ConsumerReport | undefined): void {
     const tx = this.#context.transaction;
-    const place = ReportPlace.of(name, this.#identity, report);
-    inNamespace(tx, namespace, () => place.write(this.#services.mounts.storage(tx, mount), report));
+    const place = ReportPlace.of(name, this.#identity, this.#sender);
+    inNamespace(tx, namespace, () => {
+      const storage = this.#services.mounts.storage(tx, mount);
+      if (report === undefined) place.delete(storage);
+      else place.write(storage, report);
+    });
   }
 }
 

@@ -255,12 +255,16 @@ describe("sys/unreported-readers", () => {
       await report(token, "agent", 1);
     }
     await read(await tokenWith("refused", { elsewhere: ["read"] })).catch(() => undefined);
-    expect(await readers()).toEqual([]);
+    // The report names only the second login.
+    expect(await readers()).toMatchObject([{ role: "auth/approle/role/web", tokens: 1 }]);
     time.advance(1000);
     await read(await logIn());
     time.advance(1000);
     await read(batch, "127.0.0.9");
-    expect(await readers()).toMatchObject([{ address: "127.0.0.9" }, { role: "auth/approle/role/web", version: 1 }]);
+    expect(await readers()).toMatchObject([
+      { address: "127.0.0.9" },
+      { role: "auth/approle/role/web", version: 1, tokens: 2 },
+    ]);
   });
 
   it("names the readers of a follower too, until they report it", async () => {

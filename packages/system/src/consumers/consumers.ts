@@ -17,31 +17,17 @@ import {
 } from "@strongroom/logical";
 import { policyCheckOf } from "../policies/policy-body.ts";
 import { FIRST_PROCESS } from "./consumer-name.ts";
-import { type Consumed, consumedAt, covers, type FoundReport, visitReports } from "./reports.ts";
-import {
-  type ConsumerState,
-  followersAround,
-  type Holder,
-  type Moment,
-  type Survey,
-  type SurveyServices,
-  survey,
-} from "./survey.ts";
+import { type Asked, forget } from "./forget.ts";
+import { countReaders } from "./readers.ts";
+import { consumedAt, covers } from "./reports.ts";
+import { type ConsumerState, type Holder, type Moment, type Survey, type SurveyServices, survey } from "./survey.ts";
 import { consumerVerdict } from "./verdict.ts";
 
 type Services = SurveyServices & Pick<CoreServices, "clusterVersion" | "policies">;
 
-interface Asked {
-  readonly moment: Moment;
-  readonly asked: Consumed;
-  /** True for a secret for which the token could make the same request. */
-  readonly isAllowed: (path: string) => boolean;
-}
-
 /** The states of consumers, in the order in which the response lists them. */
 const STATES: readonly ConsumerState[] = ["outdated", "silent", "current", "stopped"];
 const ITEMS_MAX = 20_000;
-const FORGOTTEN_MAX = 256;
 
 export function consumersPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   const askedBy = (context: SystemContext, path = ""): Asked => {
@@ -87,7 +73,8 @@ export function consumersPath(services: Services, systems: () => readonly System
       },
       consumer: {
         type: "string",
-        description: "The consumer to forget: HOST, HOST/INSTANCE or HOST/INSTANCE#PROCESS.",
+        description:
+          "The consumer to forget: HOST, HOST/INSTANCE or HOST/INSTANCE#PROCESS. With since, also the role or the token ID of a reader.",
         default: "",
       },
       silent: { type: "bool", description: "Forget only consumers that have stopped reporting.", default: false },
@@ -115,7 +102,7 @@ export function consumersPath(services: Services, systems: () => readonly System
             shows: isAllowed,
             doubts: [
               ...(isPartial ? ["the token may not ask about some secrets in the folder"] : []),
-              ...(found.holders.some(isLive) ? [] : ["no consumer reports the secret"]),
+              ...(found.holders.some(isLive) || hasReviewedReader(found) ? [] : ["no consumer reports the secret"]),
             ],
           });
           const isComplete = !isPartial && shown.length === found.holders.length;
@@ -130,31 +117,12 @@ export function consumersPath(services: Services, systems: () => readonly System
         },
       },
       delete: {
-        summary: "Forget a consumer that is gone.",
+        summary: "Forget a consumer or a reader that is gone.",
         async handler(context, fields) {
           const [name, isSilent] = [fields.get("consumer"), fields.get("silent")];
           if (name === "" && !isSilent) throw refused("name the consumer to forget: HOST or HOST/INSTANCE");
-          const { moment, asked, isAllowed } = askedBy(context, fields.get("path"));
-          const found: (Pick<FoundReport, "place"> & Pick<Consumed, "mount">)[] = [];
-          for (const consumed of [asked, ...(await followersAround(services, moment, asked)).outside]) {
-            const { mount } = consumed;
-            await moment.pacer.step();
-            await visitReports(services, moment, consumed, ({ place, state, report }) => {
-              const { host, instance, process = FIRST_PROCESS } = report;
-              const isNamed = ["", host, `${host}/${instance}`, `${host}/${instance}#${process}`].includes(name);
-              const isMeant = isNamed && (isSilent ? state === "silent" : state !== "stopped");
-              if (isMeant && isAllowed(mount.info.path + place.name)) found.push({ place, mount });
-            });
-          }
-          // The listing of followers only finds candidates. Each report is read again, and so guarded, before it is written.
-          services.dependencies.barrier.answeredList(context.transaction);
-          for (const { place, mount } of found.slice(0, FORGOTTEN_MAX)) {
-            const storage = services.mounts.storage(context.transaction, mount);
-            const report = place.read(storage);
-            if (report) place.write(storage, { ...report, stopped: true, reportedMs: Math.floor(context.nowMs) });
-          }
-          const forgotten = Math.min(found.length, FORGOTTEN_MAX);
-          return { kind: "data", data: { forgotten, remaining: found.length - forgotten } };
+          const meant = { name, isSilent, since: fields.get("since") };
+          return { kind: "data", data: await forget(services, askedBy(context, fields.get("path")), meant) };
         },
       },
     },
@@ -165,7 +133,8 @@ export function consumersPath(services: Services, systems: () => readonly System
       "The verdict says whether every holder has the current version. It also counts the clients that only read, which " +
       "sys/unreported-readers names. A read returns consumers, their counts by state, the counts of readers, and " +
       "verdict with answer (yes, no or unknown) and reasons. Without since or accept_readers, the answer is never yes. " +
-      "A deletion returns forgotten and remaining; repeat it until none remain.",
+      "A deletion returns forgotten and remaining; repeat it until none remain. " +
+      "With since, it also returns the counts of the old_readers that it has forgotten, and of the current_readers of that name.",
   });
 }
 
@@ -179,7 +148,7 @@ async function withinRights(
 ): Promise<{ readonly found: Survey; readonly isPartial: boolean }> {
   const mount = asked.mount.info.path;
   const withheld = new Set<string>();
-  const readPaths = search?.readers.map(({ secret }) => secret) ?? [];
+  const readPaths = search?.readers.map(({ path }) => path) ?? [];
   for (const path of new Set([...holders.map((holder) => holder.path), ...lagging, ...readPaths])) {
     await moment.pacer.step();
     if (!isAllowed(path) && path.startsWith(mount) && covers(asked, path.slice(mount.length))) withheld.add(path);
@@ -187,7 +156,7 @@ async function withinRights(
   const found = {
     holders: holders.filter(({ path }) => !withheld.has(path)),
     lagging: lagging.filter((path) => !withheld.has(path)),
-    search: search && { ...search, readers: search.readers.filter(({ secret }) => !withheld.has(secret)) },
+    search: search && { ...search, readers: search.readers.filter(({ path }) => !withheld.has(path)) },
   };
   return { found, isPartial: withheld.size > 0 };
 }
@@ -213,11 +182,19 @@ async function listed(
   return { items, counts, isCut };
 }
 
+/**
+ * Where no consumer reports, a reader of the current version may be only the operator, while the programs have read before the
+ * period of the search. So it stands in for a consumer only after the operator has named the restarted readers.
+ */
+function hasReviewedReader({ search }: Survey): boolean {
+  return search?.readers.some(({ path, state }) => state === "current" && search.reviewed.has(path)) === true;
+}
+
 function readersOf({ search }: Survey): JsonValue {
   if (search === undefined) return null;
   const { since, readers, gaps } = search;
-  const old = readers.filter(({ isOld }) => isOld).length;
-  return { since, old, current: readers.length - old, gaps: [...new Set(gaps.map(({ kind }) => kind))] };
+  const { old, unattributed, current } = countReaders(readers);
+  return { since, old: old + unattributed, current, gaps: [...new Set(gaps.map(({ kind }) => kind))] };
 }
 
 function itemOf({ path, report, state, shown, current, turn }: Holder, prefix: string): JsonValue {

@@ -1,123 +1,148 @@
-/** Finds the clients that have read a secret, and for which no report vouches. */
-import { EVERY_REQUEST, type FoundRequest, parseSearchQuery, type SearchGap } from "@strongroom/audit";
-import type { CoreServices } from "@strongroom/core/endpoint";
-import type { ConsumerReport, Pacer, SecretVersion } from "@strongroom/logical";
-import { searchMembers, tenantOf } from "../audit/search-members.ts";
-import type { Consumed } from "./reports.ts";
+/** Tells the reads that belong to a report from those of readers: the clients that may keep a value without saying so. */
+import type { FoundRequest } from "@strongroom/audit";
+import { type ConsumerName, type ConsumerReport, isSameVersion, type SecretVersion } from "@strongroom/logical";
+import { consumerNamed, displayName, namesOfConsumer } from "./consumer-name.ts";
+import { type Consumed, pathOf } from "./reports.ts";
 
-export interface Reads {
-  readonly since: string;
-  /** The last reads of each token and address, the latest first. Their paths begin at the secret's namespace. */
-  readonly reads: readonly FoundRequest[];
-  readonly gaps: readonly SearchGap[];
-}
+/** A read in the audit trail, or a value that a consumer has passed on. Only the latter has `held`. */
+type Read = Pick<
+  FoundRequest,
+  "time" | "client" | "entity_id" | "role" | "token" | "batch" | "address" | "version" | "result"
+> & {
+  readonly held?: SecretVersion;
+};
 
-export interface Reader extends FoundRequest {
+export interface Reader {
+  readonly secret: Consumed;
   /** The path of the secret, as in commands. */
-  readonly secret: string;
-  /** True unless its last read has returned the current version. */
-  readonly isOld: boolean;
+  readonly path: string;
+  readonly current: SecretVersion | undefined;
+  /** Its last read. */
+  readonly read: Read;
+  readonly consumer: ConsumerName | undefined;
+  /** `unattributed`: it has read an old version, but may be a consumer that does not name its reads. */
+  readonly state: "current" | "old" | "unattributed";
 }
 
-/** Describes the secret of a read. Undefined if the read does not count. */
-type SecretOf = (
-  read: FoundRequest,
-) => { readonly path: string; readonly current: SecretVersion | undefined } | undefined;
-
-const READS_MAX = 50_000;
 /** Audit records have the time of a node's clock, and rows the log time. */
 const CLOCK_SKEW_MS = 2000;
 /** A write has its time before it commits, so a read this soon after that time may have returned the previous value. */
 const COMMIT_MS = 100;
 
-export const TOO_MANY_READERS: SearchGap = {
-  node: "",
-  kind: "failed",
-  message: "there are more readers than one search can list",
-};
+/** Finds the readers of one secret. It takes all reports first, and then the reads, the latest first. */
+export class SecretReaders {
+  readonly #of: Pick<Reader, "secret" | "path" | "current">;
+  /** The reports by the `clientKey` of the reads that belong to them. */
+  readonly #reports = new Map<string, ConsumerReport[]>();
+  /** The entities, or else the tokens, of consumers that do not name their reads. */
+  readonly #unnamed = new Set<string>();
+  readonly #forgotten = new Map<string, ConsumerReport>();
+  readonly #seen = new Set<string>();
 
-/** Searches the audit trail of all members. Throws `LogicalError` if `since` is no time. */
-export async function searchReads(
-  services: Pick<CoreServices, "dependencies" | "namespaces">,
-  {
-    asked,
-    followers,
-    since,
-  }: { readonly asked: Consumed; readonly followers: readonly Consumed[]; readonly since: string },
-): Promise<Reads> {
-  const pathOf = ({ mount, dataPrefix, name }: Consumed): string => mount.info.path + dataPrefix + name;
-  const period = { ...EVERY_REQUEST, since, tenant: tenantOf(services, asked.namespace) };
-  const query = parseSearchQuery(period, services.dependencies.clock.wallMs());
-  const pages = await searchMembers(services, {
-    ...query,
-    path: pathOf(asked) + (asked.isSecret ? "" : "*"),
-    alsoRead: followers.length === 0 ? undefined : followers.map(pathOf),
-    operations: ["read"],
-    only: "readers",
-    limit: READS_MAX,
-  });
-  return {
-    since: query.since,
-    reads: pages
-      .flatMap(({ requests }) => requests)
-      .sort((a, b) => (a.time < b.time ? 1 : a.time > b.time ? -1 : b.seq - a.seq)),
-    gaps: [...pages.flatMap(({ gaps }) => gaps), ...(pages.some(({ more }) => more) ? [TOO_MANY_READERS] : [])],
-  };
+  constructor(secret: Consumed, current: SecretVersion | undefined) {
+    this.#of = { secret, path: pathOf(secret), current };
+  }
+
+  /** True if an operator has forgotten a reader since the last change. */
+  get isReviewed(): boolean {
+    return [...this.#forgotten.values()].some(({ held }) => isSameVersion(held, this.#of.current));
+  }
+
+  addReport(report: ConsumerReport): void {
+    const { entityId, token, address } = report;
+    if (report.forgetsUntilMs !== undefined) {
+      this.#forgotten.set(report.host, report);
+      return;
+    }
+    const sender = { entity_id: entityId, token, address };
+    this.#index(clientKey(sender, report), report);
+    if (report.namesReads) return;
+    this.#unnamed.add(entityId || token);
+    // `run` of release 0.5.0 withdraws its report even if the program has passed the value on.
+    if (!report.stopped || report.forgotten) this.#index(clientKey(sender, undefined), report);
+  }
+
+  /** Returns undefined if the client has read again, if the read belongs to a report, or if it is forgotten. */
+  ofRead(read: FoundRequest): Reader | undefined {
+    const consumer = consumerNamed(read.consumer);
+    const key = clientKey(read, consumer);
+    // Jobs have neither a token nor an address.
+    const own = read.address === "" ? `${key} ${read.client}` : key;
+    if (this.#seen.has(own)) return undefined;
+    this.#seen.add(own);
+    if (this.#reports.get(key)?.some((report) => this.#accountsFor(report, read))) return undefined;
+    return this.#readerOf(read, consumer);
+  }
+
+  /** Returns the reader that stands for the programs to which a consumer may have passed the value since `sinceMs`. */
+  ofReport(report: ConsumerReport, sinceMs: number): Reader | undefined {
+    const { passedOn, identity, entityId, token, address } = report;
+    if (passedOn === undefined || passedOn.atMs < sinceMs) return undefined;
+    const { held, atMs } = passedOn;
+    const client = { client: identity, role: entityId && identity, entity_id: entityId, token, address };
+    const time = new Date(atMs).toISOString();
+    return this.#readerOf({ ...client, time, held, version: held.version ?? 0, result: "ok" }, report);
+  }
+
+  #index(key: string, report: ConsumerReport): void {
+    const known = this.#reports.get(key);
+    if (known === undefined) this.#reports.set(key, [report]);
+    else known.push(report);
+  }
+
+  /** False if the consumer's last read has given it a value about which its report says nothing. */
+  #accountsFor({ stopped, reportedMs, held }: ConsumerReport, read: FoundRequest): boolean {
+    const { current } = this.#of;
+    if (stopped) return Date.parse(read.time) <= reportedMs + CLOCK_SKEW_MS;
+    if (!isSameVersion(held, current) || read.version === 0 || !isOldRead(read, current)) return true;
+    // The secret was created again, which a report without a time cannot show.
+    if (read.version === held.version) return held.timeMs !== undefined;
+    // The consumers of one controller share their reads, so the current version may have come under another name.
+    return read.consumer !== undefined && Date.parse(read.time) < (current?.timeMs ?? 0);
+  }
+
+  #readerOf(read: Read, consumer: ConsumerName | undefined): Reader | undefined {
+    const reader = { ...this.#of, read, consumer };
+    if (!isOldRead(read, reader.current)) return { ...reader, state: "current" };
+    const isForgotten = namesOfReader(reader).some((name) => {
+      const { forgetsUntilMs = Number.NEGATIVE_INFINITY, held } = this.#forgotten.get(name) ?? {};
+      return Date.parse(read.time) <= forgetsUntilMs && isOldRead(read, held);
+    });
+    if (isForgotten) return undefined;
+    const mayBeConsumer =
+      consumer === undefined &&
+      this.#unnamed.has(read.entity_id || read.token) &&
+      !this.#reports.has(clientKey(read, undefined));
+    return { ...reader, state: mayBeConsumer ? "unattributed" : "old" };
+  }
 }
 
-/** Tells the reads of consumers that report from those of other clients. */
-export class Reporters {
-  /** The time up to which the reads of a token, or of an entity with any token, are those of a consumer. */
-  readonly #untilMs = new Map<string, number>();
-  /** The tokens of current consumers. Such a report does not vouch for a token whose last read names an old version. */
-  readonly #current = new Set<string>();
+/** The names by which an operator can forget a reader. */
+export function namesOfReader({ read, consumer }: Pick<Reader, "read" | "consumer">): readonly string[] {
+  return [read.token || read.client, read.role, ...(consumer === undefined ? [] : namesOfConsumer(consumer))];
+}
 
-  add(secret: string, report: ConsumerReport, { isCurrent }: { readonly isCurrent: boolean }): void {
-    const { token, entityId, address, stopped, reportedMs, tokenSinceMs } = report;
-    const key = `token ${token} ${address} ${secret}`;
-    if (isCurrent) this.#current.add(key);
-    else this.#extend(key, stopped ? reportedMs + CLOCK_SKEW_MS : Number.POSITIVE_INFINITY);
-    // A report names only the newest of the consumer's tokens.
-    if (tokenSinceMs !== undefined && entityId !== "")
-      this.#extend(`entity ${entityId} ${address} ${secret}`, tokenSinceMs);
-  }
+/** Equal for the readers that are counted as one: a job that logs in each minute would otherwise fill every list. */
+export function groupOf({ path, read, consumer, state }: Reader): string {
+  const name = consumer && displayName(consumer);
+  return JSON.stringify([path, read.client, read.entity_id || read.token, read.address, name, state]);
+}
 
-  /**
-   * Returns the other clients, the latest first. Each token counts by its own last read, since the tokens of one entity
-   * may be those of different programs. They are listed as one reader of an old version, and one of the current.
-   */
-  async others(reads: readonly FoundRequest[], secretOf: SecretOf, pacer: Pacer): Promise<readonly Reader[]> {
-    const seen = new Set<string>();
-    const readers = new Map<string, Reader>();
-    for (const read of reads) {
-      await pacer.step();
-      const { client, token, entity_id: entityId, address } = read;
-      const secret = secretOf(read);
-      const own = `${client} ${token} ${address} ${secret?.path}`;
-      if (secret === undefined || seen.has(own)) continue;
-      seen.add(own);
-      const isOld = isOldRead(read, secret.current);
-      if (this.#vouchFor(secret.path, read, isOld && read.version > 0)) continue;
-      const key = JSON.stringify([secret.path, client, entityId || token, address, isOld]);
-      if (!readers.has(key)) readers.set(key, { ...read, secret: secret.path, isOld });
-    }
-    return [...readers.values()];
-  }
+export function countReaders(readers: readonly Reader[]): Readonly<Record<Reader["state"], number>> {
+  const counts = { current: 0, old: 0, unattributed: 0 };
+  for (const state of new Map(readers.map((reader) => [groupOf(reader), reader.state])).values()) counts[state]++;
+  return counts;
+}
 
-  #vouchFor(secret: string, { token, entity_id: entityId, address, time }: FoundRequest, namesOld: boolean): boolean {
-    const byToken = `token ${token} ${address} ${secret}`;
-    if (!namesOld && this.#current.has(byToken)) return true;
-    const keys = [byToken, `entity ${entityId} ${address} ${secret}`];
-    return keys.some((key) => Date.parse(time) <= (this.#untilMs.get(key) ?? Number.NEGATIVE_INFINITY));
-  }
-
-  #extend(key: string, untilMs: number): void {
-    this.#untilMs.set(key, Math.max(untilMs, this.#untilMs.get(key) ?? untilMs));
-  }
+/** A consumer is the same client with each token of its entity. The other tokens of one entity may be those of different programs. */
+function clientKey(sender: Pick<Read, "entity_id" | "token" | "address">, name: ConsumerName | undefined): string {
+  if (name === undefined) return `${sender.token} ${sender.address}`;
+  return `${sender.entity_id}\n${name.host}\n${name.instance}\n${name.process ?? ""}`;
 }
 
 /** A record without a version is judged by its time. */
-function isOldRead({ version, time, address, result }: FoundRequest, current: SecretVersion | undefined): boolean {
+function isOldRead({ version, time, address, result, held }: Read, current: SecretVersion | undefined): boolean {
+  if (held !== undefined) return !isSameVersion(held, current);
   if (current === undefined || result === "unknown") return true;
   const sinceWriteMs = Date.parse(time) - (current.timeMs ?? Number.POSITIVE_INFINITY);
   // A secret that was deleted and created again has other values under the same numbers.

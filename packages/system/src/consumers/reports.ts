@@ -68,6 +68,11 @@ export function consumedAt(services: Services, tx: Transaction, path: string, no
   return { ...folder, isSecret };
 }
 
+/** The path as in commands. */
+export function pathOf({ mount, name }: Consumed): string {
+  return mount.info.path + name;
+}
+
 export function covers({ name, isSecret }: Consumed, secret: string): boolean {
   return secret === name || (!isSecret && secret.startsWith(name === "" || name.endsWith("/") ? name : `${name}/`));
 }

@@ -7,8 +7,9 @@ import { isSameVersion, type Pacer, type SecretVersion } from "@strongroom/logic
 import type { Transaction } from "@strongroom/storage";
 import { followersOf, type MountedFollower } from "../followers.ts";
 import { readGroups, type Turn, turnStateOf } from "../rollouts/groups.ts";
-import { type Reader, Reporters, searchReads } from "./readers.ts";
-import { type Consumed, covers, currentVersionOf, type FoundReport, visitReports } from "./reports.ts";
+import { type Reader, SecretReaders } from "./readers.ts";
+import { type Consumed, covers, currentVersionOf, type FoundReport, pathOf, visitReports } from "./reports.ts";
+import { searchReads } from "./search-reads.ts";
 
 export type SurveyServices = Pick<CoreServices, "dependencies" | "identities" | "mounts" | "namespaces">;
 
@@ -35,9 +36,16 @@ export interface Survey {
   /** The paths of the followers that lack a change of a source. */
   readonly lagging: readonly string[];
   /** Undefined without a search. */
-  readonly search:
-    | { readonly since: string; readonly readers: readonly Reader[]; readonly gaps: readonly SearchGap[] }
-    | undefined;
+  readonly search: Search | undefined;
+}
+
+interface Search {
+  readonly since: string;
+  /** One for each token or consumer, the latest first. */
+  readonly readers: readonly Reader[];
+  readonly gaps: readonly SearchGap[];
+  /** The paths of the secrets of which an operator has forgotten a reader since their last change. */
+  readonly reviewed: ReadonlySet<string>;
 }
 
 /** The secrets that follow the asked ones. `outside` has those that are not among the asked ones themselves. */
@@ -79,32 +87,39 @@ export async function survey(
     // The current version of a follower that lags is yet to be written.
     currents.set(pathOf(secret), undefined);
   }
-  const [holders, reporters, turnOf] = [[] as Holder[], new Reporters(), turnFinder(services, moment, asked.namespace)];
+  const [holders, turnOf] = [[] as Holder[], turnFinder(services, moment, asked.namespace)];
+  const bySecret = new Map<string, SecretReaders>();
+  const readersOf = (secret: Consumed): SecretReaders => {
+    const known = bySecret.get(pathOf(secret)) ?? new SecretReaders(secret, currentOf(secret));
+    bySecret.set(pathOf(secret), known);
+    return known;
+  };
   for (const consumed of [asked, ...outside]) {
     await pacer.step();
     await visitReports(services, moment, consumed, (found) => {
       const secret = { ...consumed, name: found.place.name };
       const [path, current] = [pathOf(secret), currentOf(secret)];
-      const shown = stateOf(found, current);
-      holders.push({ ...found, path, shown, current, turn: turnOf(found) });
-      reporters.add(path, found.report, { isCurrent: shown === "current" });
+      if (searching !== undefined) readersOf(secret).addReport(found.report);
+      if (found.report.forgetsUntilMs === undefined)
+        holders.push({ ...found, path, shown: stateOf(found, current), current, turn: turnOf(found) });
     });
   }
   if (searching === undefined) return { holders, lagging, search: undefined };
   const { reads, ...search } = await searching;
   const prefix = asked.mount.info.path + asked.dataPrefix;
   const followers = new Map(outside.map((each) => [each.mount.info.path + each.dataPrefix + each.name, each]));
-  const secretOf = (read: FoundRequest) => {
+  const sinceMs = Date.parse(search.since);
+  const readers = holders.flatMap(({ path, report }) => bySecret.get(path)?.ofReport(report, sinceMs) ?? []);
+  for (const read of reads) {
+    await pacer.step();
     const name = read.path.slice(prefix.length);
     const secret = read.path.startsWith(prefix) && covers(asked, name) ? { ...asked, name } : followers.get(read.path);
-    if (secret === undefined || !keepsValue(services, tx, read)) return undefined;
-    return { path: pathOf(secret), current: currentOf(secret) };
-  };
-  return { holders, lagging, search: { ...search, readers: await reporters.others(reads, secretOf, pacer) } };
-}
-
-function pathOf({ mount, name }: Consumed): string {
-  return mount.info.path + name;
+    const reader = secret !== undefined && keepsValue(services, tx, read) && readersOf(secret).ofRead(read);
+    if (reader) readers.push(reader);
+  }
+  readers.sort(({ read: a }, { read: b }) => Number(a.time < b.time) - Number(a.time > b.time));
+  const reviewed = new Set([...bySecret.keys()].filter((path) => bySecret.get(path)?.isReviewed));
+  return { holders, lagging, search: { ...search, readers, reviewed } };
 }
 
 function stateOf({ report, state }: FoundReport, current: SecretVersion | undefined): ConsumerState {

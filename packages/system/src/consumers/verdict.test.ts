@@ -100,6 +100,19 @@ describe("the verdict about the holders of a secret", () => {
     expect(await ask()).toBe(OLD_READER);
   });
 
+  it("is no while a broken reference serves the old value, but not for a key that has another source", async () => {
+    const { world, report, ask, runJobs } = await scene();
+    await world.put("other", 1);
+    await world.write("secret/references/copy", { keys: { a: "secret/app#value", b: "secret/other#value" } });
+    await world.write("secret/data/other", { data: { renamed: 2 } });
+    await runJobs();
+    expect(await ask()).toBe("yes");
+    await world.write(APP, { data: { renamed: 2 } });
+    await report(2);
+    await runJobs();
+    expect(await ask()).toBe("no: 1 follower has not received the change");
+  });
+
   it("tells the processes of one name apart, and keeps each until it is forgotten", async () => {
     const { world, report, rotate, ask, forget, runJobs } = await scene();
     for (const process of ["2", "3"]) await report(1, { process });

@@ -3,6 +3,8 @@ import type { Endpoints } from "@strongroom/core/endpoint";
 import { LASTING_REPORTS_VERSION } from "@strongroom/logical";
 import { type Verdict, verdictOf } from "@strongroom/runtime";
 import { clusterVersionOf } from "@strongroom/storage";
+import { displayName } from "./consumer-name.ts";
+import { countReaders } from "./readers.ts";
 import { consumedAt } from "./reports.ts";
 import { type Holder, type Survey, survey } from "./survey.ts";
 
@@ -44,7 +46,9 @@ export function consumerVerdict({ holders, lagging, search }: Survey, question: 
     ),
   ];
   if (acceptsReaders) return verdictOf({ against, doubts });
-  const old = search?.readers.filter(({ isOld }) => isOld).map(() => undefined) ?? [];
+  const { old, unattributed } = countReaders(search?.readers ?? []);
+  const readers = (length: number, predicate: string): readonly string[] =>
+    counted(Array.from({ length }), "reader has", "readers have", predicate);
   const kinds = [...new Set(search?.gaps.map(({ kind }) => kind))].join(", ");
   const gaps = [
     search === undefined && "readers that do not report were not searched for",
@@ -53,8 +57,12 @@ export function consumerVerdict({ holders, lagging, search }: Survey, question: 
       "until all members are upgraded, reports do not tell processes of one name apart",
   ].filter((gap) => gap !== false);
   return verdictOf({
-    against: [...against, ...counted(old, "reader has", "readers have", "last read an old version, without reporting")],
-    doubts: [...doubts, ...gaps],
+    against: [...against, ...readers(old, "last read an old version, without reporting")],
+    doubts: [
+      ...doubts,
+      ...readers(unattributed, "last read an old version, and may belong to a consumer that does not name its reads"),
+      ...gaps,
+    ],
   });
 }
 
@@ -83,6 +91,6 @@ function counted(subjects: readonly (string | undefined)[], ...[one, several, pr
   return [`${subjects.length} ${subjects.length === 1 ? one : several} ${predicate}${list}`];
 }
 
-function nameOf({ host, instance, process, identity }: Holder["report"]): string {
-  return `${host}/${instance}${process === undefined ? "" : `#${process}`} (${identity})`;
+function nameOf(report: Holder["report"]): string {
+  return `${displayName(report)} (${report.identity})`;
 }

@@ -179,6 +179,23 @@ describe.concurrent("background work", () => {
 describe("under Gunicorn, the library for Python", { timeout: SERVICE_START_MS }, () => gunicornScenarios(world));
 
 describe("a consumer", () => {
+  it("names its reads with each of its tokens, and reports the values of a watch", () =>
+    world.each(async (library) => {
+      const [kv, path] = [world.root.kv("secret"), `app/named/${library.name}`];
+      const client = await world.connect(library, { consumer: `ü/${library.name} +`, login: await world.approle() });
+      await kv.put(path, {});
+      await times(100, () => client.get({ path }));
+      await client.getMany({ paths: [path] });
+      await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
+      await startWatch(client, path);
+      await kv.put(path, {});
+      await expect.poll(() => consumersOf(`secret/${path}`)).toEqual(["current"]);
+      const listing = await world.root.logical.read(`sys/consumers/secret/${path}`, { query: { since: "1h" } });
+      expect(listing?.data).toMatchObject({ readers: { old: 0, current: 0 } });
+      await kv.delete(path);
+      await expect.poll(() => consumersOf(`secret/${path}`)).toEqual(["stopped"]);
+    }));
+
   it("is told apart from another process of its name, and reports no read of one version", () =>
     world.each(async (library) => {
       const [kv, path] = [world.root.kv("secret"), `app/twins/${library.name}`];

@@ -32,7 +32,13 @@ interface ReaderCounts {
 
 export interface Readers {
   readonly readers: readonly Readonly<
-    Record<"path" | "client" | "role" | "token" | "address" | "last_read", string> & { version: number; old?: boolean }
+    Record<"path" | "client" | "role" | "token" | "address" | "last_read", string> & {
+      version: number;
+      old?: boolean;
+      consumer?: string;
+      tokens?: number;
+      token_ended?: boolean;
+    }
   >[];
   readonly since?: string;
   readonly complete: boolean;
@@ -54,7 +60,9 @@ export function verdictAbout(listing: Listing, { acceptsReaders }: { readonly ac
   });
 }
 
-interface Advice {
+export interface Advice {
+  /** True if naming a reader can help. */
+  readonly mayForget: boolean;
   /** True if only readers and gaps are in the way. */
   readonly mayAccept: boolean;
 }
@@ -69,8 +77,11 @@ export function waitingText(reasons: readonly string[], advice: Advice): string 
   return `${reasonsText("Still waiting:", reasons, advice)}\n`;
 }
 
-function reasonsText(title: string, reasons: readonly string[], { mayAccept }: Advice): string {
-  const advice = mayAccept ? ["If the readers that do not report cannot matter, add -accept-readers."] : [];
+function reasonsText(title: string, reasons: readonly string[], { mayAccept, mayForget }: Advice): string {
+  const advice = [
+    ...(mayForget ? ["Once a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN."] : []),
+    ...(mayAccept ? ["If the readers that do not report cannot matter, add -accept-readers."] : []),
+  ];
   return [title, ...reasons.map((reason) => `- ${withoutControls(reason)}`), ...advice].join("\n");
 }
 
@@ -127,18 +138,31 @@ export function readersText(found: Readers | undefined): string {
   const lines = gaps.map(({ node, message }) => `Readers may be missing: ${node === "" ? "" : `${node}: `}${message}.`);
   const rest = lines.map((line) => withoutControls(line));
   if (readers.length === 0) return complete ? `No other client has read it since ${seconds(since)}.` : rest.join("\n");
-  const rows = readers.map(({ path, client, role, token, address, version, old, last_read: time }) => [
+  const rows = readers.map(({ path, client, consumer, role, address, version, old, last_read: time, ...tokens }) => [
     path,
-    client,
-    role || `token ${token}`,
+    consumer || client,
+    role || "-",
+    tokensText(tokens),
     address || "-",
     version === 0 ? (old === undefined ? "-" : old ? "old" : "current") : String(version),
     seconds(time),
   ]);
   const title = `These clients have read it since ${seconds(since)} and do not report, so they may use any version:`;
-  return ["", title, "", clean(["Secret", "Client", "Role", "Address", "Version", "Last read"], rows), ...rest].join(
-    "\n",
-  );
+  return [
+    "",
+    title,
+    "",
+    clean(["Secret", "Client", "Role", "Token", "Address", "Version", "Last read"], rows),
+    ...rest,
+  ].join("\n");
+}
+
+function tokensText({
+  token,
+  tokens = 1,
+  token_ended: hasEnded,
+}: Pick<Readers["readers"][number], "token" | "tokens" | "token_ended">): string {
+  return `${token || "-"}${tokens > 1 ? ` and ${tokens - 1} more` : ""}${hasEnded ? ", ended" : ""}`;
 }
 
 function sorted(rows: readonly string[][]): readonly string[][] {

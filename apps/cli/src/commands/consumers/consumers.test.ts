@@ -22,7 +22,7 @@ describe("consumers -wait", () => {
     };
     expect(await node.run(["consumers", "-wait", "secret/app"])).toMatchObject({
       code: 0,
-      err: `Still waiting:\n- ${REASON}\nIf the readers that do not report cannot matter, add -accept-readers.\n`,
+      err: `Still waiting:\n- ${REASON}\nOnce a reader has restarted or ended, say so with -forget=ROLE or -forget=TOKEN.\nIf the readers that do not report cannot matter, add -accept-readers.\n`,
     });
   });
 });

@@ -12,6 +12,7 @@ import { ProgressBar } from "../../output/progress-bar.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { pause } from "../../wait.ts";
 import {
+  type Advice,
   CURRENT_SHOWN,
   consumersText,
   type Listing,
@@ -45,7 +46,8 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
 
   strongroom consumers secret/app
   strongroom consumers -wait database/static-creds/app
-  strongroom consumers -forget=web-3 secret/app`,
+  strongroom consumers -forget=web-3 secret/app
+  strongroom consumers -forget=auth/approle/role/shop secret/app`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
@@ -57,7 +59,11 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     timeout: { kind: "string", value: "DURATION", help: "The longest wait (default 10m); 0 for no limit." },
     all: { kind: "switch", help: "List all consumers, also many current ones and those that have stopped." },
     since: { kind: "string", value: "TIME", help: "Search for readers since then (default 24h); 0 for no search." },
-    forget: { kind: "string", value: "HOST[/INSTANCE]", help: "Mark a consumer that is gone for good as stopped." },
+    forget: {
+      kind: "string",
+      value: "NAME",
+      help: "Forget a consumer that is gone for good (HOST or HOST/INSTANCE), or the old reads of a role or a token ID.",
+    },
     "forget-silent": { kind: "switch", help: "Mark all consumers that have not reported for 30 minutes as stopped." },
   },
   positional: { min: 1, max: 1 },
@@ -72,7 +78,12 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
     if (forgets && flags.wait) throw new LocalError("-forget and -wait exclude each other.");
     const api = new ServerApi(connectionFrom(context, flags));
     const path = await consumedPath(api, given);
-    if (forgets) return printDone(context, format, await forget(api, path, flags.forget, flags["forget-silent"]));
+    if (forgets)
+      return printDone(
+        context,
+        format,
+        await forget(api, path, { name: flags.forget, isSilent: flags["forget-silent"], since }),
+      );
     const acceptsReaders = flags["accept-readers"];
     const ask: Ask = ({ searches }) =>
       list(api, path, {
@@ -102,12 +113,12 @@ Exit codes with -wait: 0 for success, 3 with the reasons at the timeout or if wa
   },
 });
 
-function adviceAbout(
-  { counts, readers, hidden = 0 }: Listing,
-  acceptsReaders: boolean,
-): { readonly mayAccept: boolean } {
+function adviceAbout({ counts, readers, hidden = 0 }: Listing, acceptsReaders: boolean): Advice {
   const isOpen = readers == null || readers.old + readers.gaps.length > 0;
+  const { old = 0, current = 0 } = readers ?? {};
+  const hasConsumer = counts.current + counts.outdated + counts.silent + hidden > 0;
   return {
+    mayForget: hasConsumer ? !acceptsReaders && old > 0 : old + current > 0,
     mayAccept: !acceptsReaders && isOpen && counts.current + hidden > 0 && counts.outdated + counts.silent === 0,
   };
 }
@@ -155,7 +166,7 @@ async function waitForAll(
       const verdict = verdictAbout(listing, { acceptsReaders });
       const { answer } = verdict;
       const nowMs = nodeClock.monotonicMs();
-      const mayClose = answer === "unknown" && listing.readers?.gaps.some((kind) => PASSING_GAPS.has(kind)) === true;
+      const mayClose = answer === "unknown" && mayPass(listing, acceptsReaders);
       const isOver = nowMs >= endMs || (answer !== "no" && !mayClose);
       if (isOver && searches) return body;
       // The bar is full by now, and does not show what is left.
@@ -178,6 +189,13 @@ async function waitForAll(
   }
 }
 
+/** True if a doubt may end while the command waits. */
+function mayPass({ readers }: Listing, acceptsReaders: boolean): boolean {
+  return (
+    readers != null && ((readers.old > 0 && !acceptsReaders) || readers.gaps.some((kind) => PASSING_GAPS.has(kind)))
+  );
+}
+
 /** Asks for the names of the readers that the listing has counted. A token that may not search the audit trail gets a gap. */
 async function readersOf(
   api: ServerApi,
@@ -195,15 +213,32 @@ async function readersOf(
   return { readers: [], complete: false, gaps: [{ node: "", kind: "denied", message }] };
 }
 
-async function forget(api: ServerApi, path: string, consumer: string | undefined, isSilent: boolean): Promise<string> {
-  const query = { ...(consumer !== undefined && { consumer }), ...(isSilent && { silent: "true" }) };
-  let total = 0;
+async function forget(
+  api: ServerApi,
+  path: string,
+  { name, isSilent, since }: { readonly name: string | undefined; readonly isSilent: boolean; readonly since: string },
+): Promise<string> {
+  const query = {
+    ...(name !== undefined && { consumer: name }),
+    ...(isSilent ? { silent: "true" } : since !== "0" && { since }),
+  };
+  let [reports, old, current] = [0, 0, 0];
   for (let remaining = 1; remaining > 0; ) {
     const { json } = await api.call({ method: "DELETE", path: `sys/consumers/${path}`, query });
-    total += Number(json?.data?.["forgotten"]);
-    remaining = Number(json?.data?.["remaining"]);
+    const count = (member: string): number => Number(json?.data?.[member] ?? 0);
+    reports += count("forgotten");
+    old += count("old_readers");
+    [current, remaining] = [count("current_readers"), count("remaining")];
   }
-  if (total === 0 && !isSilent)
-    throw new RemoteError(`No consumer of ${path} is named ${JSON.stringify(consumer)}.`, 404);
-  return `Marked ${total} ${total === 1 ? "report" : "reports"} as stopped. A consumer that reports again is listed again.`;
+  const hasReaders = old + current > 0;
+  if (reports === 0 && !hasReaders && !isSilent)
+    throw new RemoteError(`No consumer or reader of ${path} is named ${JSON.stringify(name)}.`, 404);
+  return [
+    (reports > 0 || !hasReaders) &&
+      `Marked ${reports} ${reports === 1 ? "report" : "reports"} as stopped. A consumer that reports again is listed again.`,
+    hasReaders &&
+      `Forgot ${old} ${old === 1 ? "reader" : "readers"} of an old version. Reads of the current version still count.`,
+  ]
+    .filter(Boolean)
+    .join("\n");
 }

@@ -14,6 +14,7 @@ import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
 import { SecretLink } from "./references.tsx";
 import type { Entry } from "./store.ts";
+import { OldReaders } from "./unreported-readers.tsx";
 
 type Consumer = Readonly<
   Record<"path" | "host" | "instance" | "identity" | "state" | "version" | "last_report", string> & { process?: string }
@@ -24,6 +25,7 @@ interface Reports {
   readonly counts: Readonly<Record<string, number>>;
   /** A node of release 0.4.0 sends none. */
   readonly verdict?: Verdict;
+  readonly readers?: { readonly old: number };
 }
 
 interface Group extends Readonly<Record<"group" | "identity" | "identity_id" | "state", string>> {
@@ -57,6 +59,8 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
       <p>The consumer counts as stopped until it reports again. Do this only if it is gone for good.</p>
     </ActionButton>
   );
+  const oldReaders = (count = 0): ReactNode =>
+    count > 0 && may("sys/audit-tail", "sudo") && <OldReaders path={entry.path} count={count} />;
   const tableOf = (consumers: readonly Consumer[], nameOf = namesAmong(consumers)): ReactNode => (
     <SearchTable<Consumer>
       label="Consumers"
@@ -78,7 +82,7 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
   );
   return (
     <Loaded query={useLoad(["secret", path], load, { everyMs: POLL_MS })}>
-      {({ data: { consumers, counts, verdict }, warnings }) => (
+      {({ data: { consumers, counts, verdict, readers }, warnings }) => (
         <>
           {warnings?.map((warning) => (
             <Notice key={warning} tone="warn">
@@ -100,10 +104,11 @@ export function Consumers({ entry }: { readonly entry: Entry }): ReactNode {
               tableOf(consumers)
             )}
           </Card>
+          {oldReaders(readers?.old)}
           <p className="muted small">
             {verdict?.answer === "yes"
               ? "Nothing is known to have an old version. That includes the clients that have only read it in the last 24 hours."
-              : "A client that reads without reporting is not listed."}
+              : "A client that reads without reporting is not among the consumers."}
           </p>
           {consumers.length > 0 && may("sys/rollouts", "read") && <Rollouts consumers={consumers} />}
           <Command words={["consumers", "-all", entry.path]} />

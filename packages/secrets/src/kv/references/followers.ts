@@ -74,10 +74,12 @@ export async function allFollowers(
   const names = [...(name === folder ? [] : [name]), ...below.map((each) => folder + each)].filter(covers);
   const waiting: Place[] = names.map((each) => ({ mountUuid: mount.uuid, name: each }));
   const found = new Map<string, Follower>();
+  const selected = new Set(waiting.map(idOf));
+  const isTraced = (source: Place): boolean => selected.has(idOf(source)) || found.has(idOf(source));
   for (let source = waiting.pop(); source !== undefined; source = waiting.pop()) {
     for (const place of await followerPlaces(scope, source)) {
       if (found.has(idOf(place))) continue;
-      found.set(idOf(place), { ...place, isCurrent: () => isCurrent(scope, place, new Set()) });
+      found.set(idOf(place), { ...place, isCurrent: () => isCurrent(scope, place, isTraced, new Set()) });
       waiting.push(place);
     }
     await storage.pacer.step();
@@ -153,12 +155,19 @@ export async function versionWarnings(
     : [];
 }
 
-async function isCurrent(scope: StandingScope, place: Place, seen: Set<string>): Promise<boolean> {
+/** A broken key keeps its last value. That matters if one of its sources `isTraced`. */
+async function isCurrent(
+  scope: StandingScope,
+  place: Place,
+  isTraced: (source: Place) => boolean,
+  seen: Set<string>,
+): Promise<boolean> {
   const [home, reference] = [scope.mountWith(place.mountUuid), referenceAt(scope, place)];
   if (home === undefined || reference === undefined || seen.has(idOf(place))) return true;
   seen.add(idOf(place));
-  const { lagging } = await compare({ ...scope, ...home }, place.name, reference.keys);
+  const { lagging, problems } = await compare({ ...scope, ...home }, place.name, reference.keys);
   if (lagging.size > 0) return false;
-  for (const source of placesOf(reference.keys)) if (!(await isCurrent(scope, source, seen))) return false;
+  if (reference.keys.some((each) => problems.has(each.key) && sourcesOf(each).some(isTraced))) return false;
+  for (const source of placesOf(reference.keys)) if (!(await isCurrent(scope, source, isTraced, seen))) return false;
   return true;
 }

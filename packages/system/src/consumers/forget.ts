@@ -1,0 +1,100 @@
+/** Stores an operator's word that a consumer or a reader no longer has an old value. */
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { NAMED_READS_VERSION, ReportPlace, refused, shortHash } from "@strongroom/logical";
+import { namesOfConsumer } from "./consumer-name.ts";
+import { countReaders, namesOfReader, type Reader } from "./readers.ts";
+import { type Consumed, type FoundReport, visitReports } from "./reports.ts";
+import { followersAround, type Moment, type SurveyServices, survey } from "./survey.ts";
+
+type Services = SurveyServices & Pick<CoreServices, "clusterVersion">;
+
+export interface Asked {
+  readonly moment: Moment;
+  readonly asked: Consumed;
+  /** True for a secret for which the token could make the same request. */
+  readonly isAllowed: (path: string) => boolean;
+}
+
+interface Meant {
+  /** Empty for all names. */
+  readonly name: string;
+  readonly isSilent: boolean;
+  /** Empty: no readers. */
+  readonly since: string;
+}
+
+type Counts = Readonly<Record<string, number>>;
+
+const ROWS_MAX = 256;
+/** No client has this identity, so none can change these reports. */
+const FORGOTTEN_READERS = shortHash(["readers"]);
+
+/** Throws `LogicalError`. */
+export async function forget(services: Services, question: Asked, meant: Meant): Promise<Counts> {
+  const { tx, nowMs, pacer } = question.moment;
+  const isUpgraded = services.clusterVersion.of(tx) >= NAMED_READS_VERSION;
+  const reports = await reportsMeant(services, question, meant);
+  const readers = isUpgraded || reports.length === 0 ? await readersMeant(services, question, meant) : [];
+  if (readers.length > 0 && !isUpgraded)
+    throw refused(`forgetting a reader needs cluster version ${NAMED_READS_VERSION}: upgrade all members first`);
+  // The listing of followers only finds candidates. Each report is read again, and so guarded, before it is written.
+  services.dependencies.barrier.answeredList(tx);
+  const stop = {
+    stopped: true,
+    reportedMs: Math.floor(nowMs),
+    ...(isUpgraded && ({ forgotten: true } as const)),
+  } as const;
+  for (const { place, mount } of reports.slice(0, ROWS_MAX)) {
+    const storage = services.mounts.storage(tx, mount);
+    const report = place.read(storage);
+    if (report) place.write(storage, { ...report, ...stop });
+  }
+  // Each secret gets one row, from its latest old read. The secrets that have none come last, and never remain.
+  const isOld = ({ state }: Reader): boolean => state !== "current";
+  const latest = new Map<string, Reader>();
+  for (const reader of [...readers.filter(isOld), ...readers])
+    if (!latest.has(reader.path)) latest.set(reader.path, reader);
+  const name = { host: meant.name, instance: "", identity: "", entityId: "", token: "", address: "" };
+  for (const { secret, path, read, current = {} } of [...latest.values()].slice(0, ROWS_MAX)) {
+    await pacer.step();
+    const [storage, place] = [
+      services.mounts.storage(tx, secret.mount),
+      ReportPlace.of(secret.name, FORGOTTEN_READERS, name),
+    ];
+    const forgetsUntilMs = Math.max(Date.parse(read.time), place.read(storage)?.forgetsUntilMs ?? 0);
+    place.write(storage, { ...name, ...stop, held: current, forgetsUntilMs });
+    latest.delete(path);
+  }
+  const forgotten = Math.min(reports.length, ROWS_MAX);
+  const { old, unattributed, current } = countReaders(readers.filter(({ path }) => !latest.has(path)));
+  const remaining = reports.length - forgotten + [...latest.values()].filter(isOld).length;
+  return {
+    forgotten,
+    remaining,
+    ...(meant.since !== "" && { old_readers: old + unattributed, current_readers: current }),
+  };
+}
+
+async function reportsMeant(services: Services, { moment, asked, isAllowed }: Asked, { name, isSilent }: Meant) {
+  const found: (Pick<FoundReport, "place"> & Pick<Consumed, "mount">)[] = [];
+  for (const consumed of [asked, ...(await followersAround(services, moment, asked)).outside]) {
+    const { mount } = consumed;
+    await moment.pacer.step();
+    await visitReports(services, moment, consumed, ({ place, state, report }) => {
+      const isNamed = name === "" || namesOfConsumer(report).includes(name);
+      const isMeant = isNamed && (isSilent ? state === "silent" : state !== "stopped");
+      if (isMeant && isAllowed(mount.info.path + place.name)) found.push({ place, mount });
+    });
+  }
+  return found;
+}
+
+async function readersMeant(services: Services, { moment, asked, isAllowed }: Asked, { name, isSilent, since }: Meant) {
+  const found: Reader[] = [];
+  if (isSilent || since === "") return found;
+  for (const reader of (await survey(services, moment, asked, since)).search?.readers ?? []) {
+    await moment.pacer.step();
+    if (namesOfReader(reader).includes(name) && isAllowed(reader.path)) found.push(reader);
+  }
+  return found;
+}
