@@ -214,8 +214,7 @@ describe("mounts", () => {
 
   it("leave no row behind of writes during their removal", async () => {
     const other = new TestNode([kvFactory], { seed: 2, store: node.store });
-    other.unsealKeys = node.unsealKeys;
-    await other.unseal();
+    await other.join(node);
     const before = await node.store.rowCount();
     for (let round = 0; round < 5; round++) {
       await mountKv();
@@ -275,8 +274,7 @@ describe("mounts", () => {
   it("are updated in the caches of another worker at once", async () => {
     const other = new TestNode([kvFactory], { seed: 2, store: node.store });
     const rootToken = node.rootToken;
-    other.unsealKeys = node.unsealKeys;
-    await other.unseal();
+    await other.join(node);
     const list = (): Promise<string> => wireCode(other.call("read", "secret/data/a", { token: rootToken }));
     expect(await list()).toMatch(/^unsupported_path/);
     await mountKv();
@@ -289,8 +287,7 @@ describe("mounts", () => {
     await mountKv();
     await node.call("read", "secret/data/a");
     const other = new TestNode([kvFactory], { seed: 2, store: node.store });
-    other.unsealKeys = node.unsealKeys;
-    await other.unseal();
+    await other.join(node);
     node.store.lagBehind();
     await node.call("delete", "sys/mounts/secret");
     const write = other.call("update", "secret/data/a", { token: node.rootToken, body: { data: {} } });

@@ -18,8 +18,7 @@ async function twoNodes(): Promise<TwoNodes> {
   await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
   const behind = new LaggingStore(node.store);
   const other = new TestNode([kvFactory], { seed: 2, store: behind as unknown as MemoryStore });
-  other.unsealKeys = node.unsealKeys;
-  await other.unseal();
+  await other.join(node);
   const token = node.rootToken;
   await other.call("update", "secret/data/a", { token, body: { data: { n: 1 } } });
   await other.call("read", "secret/data/a", { token });

@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { StreamWorld } from "./testing/stream-world.ts";
+import type { MemoryCluster } from "./testing/memory-cluster.ts";
+import { clientToken, streamScene } from "./testing/scenes/streams.ts";
 import { authOf, bodyOf, type CallOptions } from "./testing/test-node.ts";
 
-let world: StreamWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await StreamWorld.create();
+  world = await streamScene();
 });
 afterEach(() => world.node.core.close());
 
@@ -25,11 +26,11 @@ const paths = (...names: string[]): string[] => names.map((name) => `secret/data
 
 describe("sys/batch-read", () => {
   it("returns each path's result in order, and a denied or malformed path fails alone", async () => {
-    for (const name of ["a", "b ", "hidden", "deleted"]) await world.put(name, name);
-    await world.put("a", "newer");
+    for (const name of ["a", "b ", "hidden", "deleted"]) await world.put(name, { value: name });
+    await world.put("a", { value: "newer" });
     await world.node.call("delete", "secret/data/deleted");
-    await world.allow({ "secret/data/*": ["read"], "secret/data/hidden": ["deny"] });
-    const token = await world.token({ no_default_policy: true });
+    await world.policy("client", { "secret/data/*": ["read"], "secret/data/hidden": ["deny"] });
+    const token = await clientToken(world, { no_default_policy: true });
     const asked = [...paths("a", "hidden", "b ", "absent", "deleted", "x/../hidden", "a"), "other/a"];
     expect(await batch({ paths: asked, versions: [0, 0, 0, 0, 0, 0, 1, 0] }, { token })).toEqual([
       "newer",
@@ -47,16 +48,16 @@ describe("sys/batch-read", () => {
     await world.put("a");
     const policy = 'path "secret/data/a" { capabilities = ["read"], denied_parameters = { version = [] } }';
     await world.write("sys/policies/acl/client", { policy });
-    const token = await world.token();
+    const token = await clientToken(world);
     expect(await batch({ paths: paths("a", "a"), versions: [0, 1] }, { token })).toEqual([1, "permission_denied"]);
   });
 
   it("reads all paths on one state, whatever is written meanwhile", async () => {
-    await world.put("a", "before");
+    await world.put("a", { value: "before" });
     const { core } = world.node;
     const handle = core.handle.bind(core);
     vi.spyOn(core, "handle").mockImplementation(async (request) => {
-      if (request.id.endsWith(".100")) await world.put("a", "after");
+      if (request.id.endsWith(".100")) await world.put("a", { value: "after" });
       return handle(request);
     });
     expect(new Set(await batch({ paths: Array(200).fill("secret/data/a") }))).toEqual(new Set(["before"]));
@@ -65,8 +66,8 @@ describe("sys/batch-read", () => {
 
   it("audits each path as a read of its own, and the values only there", async () => {
     await world.put("a");
-    await world.allow({ "secret/data/a": ["read"] });
-    await batch({ paths: paths("a", "b") }, { token: await world.token() });
+    await world.policy("client", { "secret/data/a": ["read"] });
+    await batch({ paths: paths("a", "b") }, { token: await clientToken(world) });
     const responses = world.node.auditRecords().filter(({ type }) => type === "response");
     const whole = responses.at(-1) as { request: { id: string } };
     const read = { operation: "read", via: "sys/batch-read" };
@@ -97,7 +98,7 @@ describe("sys/batch-read", () => {
   });
 
   it("finds a tenant's secrets by header or by path, and no others", async () => {
-    await world.put("a", "root's");
+    await world.put("a", { value: "root's" });
     await world.write("sys/namespaces/team", {});
     await world.write("team/sys/mounts/secret", { type: "kv-v2" });
     await world.write("team/secret/data/a", { data: { value: "team's" } });
@@ -111,7 +112,7 @@ describe("sys/batch-read", () => {
   });
 
   it("withholds the values beyond 8 MiB, and audits them as errors", async () => {
-    await world.put("a", "x".repeat(1_000_000));
+    await world.put("a", { value: "x".repeat(1_000_000) });
     const results = await batch({ paths: Array(70).fill("secret/data/a") });
     expect(results.filter((each) => each === "value_too_large")).toHaveLength(62);
     const reads = world.node
@@ -126,7 +127,7 @@ describe("sys/batch-read", () => {
     await expect(batch({ paths: Array(1001).fill("secret/data/a") })).rejects.toThrow("1 to 1000");
     await expect(batch({ ...one, versions: [1, 2] })).rejects.toThrow("for each path");
     await expect(batch(one, { wrapTtlSeconds: 60 })).rejects.toThrow("cannot be wrapped");
-    await expect(batch(one, { token: await world.token({ num_uses: 5 }) })).rejects.toThrow("number of uses");
+    await expect(batch(one, { token: await clientToken(world, { num_uses: 5 }) })).rejects.toThrow("number of uses");
     await expect(batch(one, { token: "unknown" })).rejects.toThrow("permission denied");
   });
 });

@@ -1,10 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { StreamWorld } from "./testing/stream-world.ts";
+import type { MemoryCluster } from "./testing/memory-cluster.ts";
+import { clientToken, streamScene } from "./testing/scenes/streams.ts";
 import { authOf, bodyOf, type CallOptions } from "./testing/test-node.ts";
 
-let world: StreamWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await StreamWorld.create();
+  world = await streamScene();
 });
 afterEach(() => world.node.core.close());
 
@@ -68,7 +69,7 @@ describe("sys/batch-write", () => {
       path "secret/data/hidden" { capabilities = ["deny"] }
       path "secret/data/careful" { capabilities = ["create"], required_parameters = ["options"] }`;
     await world.write("sys/policies/acl/client", { policy });
-    const token = await world.token({ no_default_policy: true });
+    const token = await clientToken(world, { no_default_policy: true });
     for (const name of ["old", "hidden", "careful"]) {
       await expect(batch(writesOf({ a: 0, [name]: undefined }), { token })).rejects.toMatchObject({
         code: "permission_denied",
@@ -99,8 +100,8 @@ describe("sys/batch-write", () => {
   });
 
   it("audits the writes of a failed batch as errors, and only the refused one as denied", async () => {
-    await world.allow({ "secret/data/a": ["create"] });
-    await expect(batch(writesOf({ a: 0, b: 0 }), { token: await world.token() })).rejects.toThrow();
+    await world.policy("client", { "secret/data/a": ["create"] });
+    await expect(batch(writesOf({ a: 0, b: 0 }), { token: await clientToken(world) })).rejects.toThrow();
     expect(partRecords().filter(({ type }) => type === "response")).toMatchObject([
       { request: { path: "secret/data/a" }, status: "invalid_request" },
       { request: { path: "secret/data/b" }, status: "permission_denied" },
@@ -108,7 +109,7 @@ describe("sys/batch-write", () => {
   });
 
   it("raises an event for each of 500 secrets", async () => {
-    const watch = await world.open("sys/watch/secret");
+    const watch = await world.stream("sys/watch/secret");
     await watch.next();
     await batch(many(500));
     expect(new Set((await watch.take(500)).map(({ path }) => path)).size).toBe(500);
@@ -116,12 +117,12 @@ describe("sys/batch-write", () => {
   });
 
   it("raises a mount's events in the order of the writes, and a watch can continue between them", async () => {
-    const watch = await world.open("sys/watch/secret");
+    const watch = await world.stream("sys/watch/secret");
     await watch.next();
     await batch(writesOf({ c: 0, a: 0, b: 0 }));
     const [first, ...rest] = await watch.take(3);
     expect([first, ...rest]).toMatchObject([{ path: "c" }, { path: "a" }, { path: "b" }]);
-    const continued = await world.open(`sys/watch/secret?after=${String(first?.["revision"])}`);
+    const continued = await world.stream(`sys/watch/secret?after=${String(first?.["revision"])}`);
     expect(await continued.take(2)).toEqual(rest);
     await Promise.all([watch.close(), continued.close()]);
   });
@@ -174,7 +175,7 @@ describe("sys/batch-write", () => {
   });
 
   it("stops as soon as the writes exceed a command", async () => {
-    await world.put("large", "x".repeat(1_000_000));
+    await world.put("large", { value: "x".repeat(1_000_000) });
     await world.put("a");
     const copies = Array.from({ length: 20 }, (_, i) => [
       `secret/copy/${i === 0 ? "large" : `copy${i - 1}`}`,
@@ -207,7 +208,9 @@ describe("sys/batch-write", () => {
     await expect(batch({ "secret/data/a": {} })).rejects.toThrow("no data provided (write 1");
     await expect(batch(many(1), { wrapTtlSeconds: 60 })).rejects.toThrow("wrapped");
     await expect(batch(many(1), { token: "s.unknown" })).rejects.toThrow("permission denied");
-    await world.allow({ "secret/data/*": ["create"] });
-    await expect(batch(many(2), { token: await world.token({ num_uses: 3 }) })).rejects.toThrow("limited number");
+    await world.policy("client", { "secret/data/*": ["create"] });
+    await expect(batch(many(2), { token: await clientToken(world, { num_uses: 3 }) })).rejects.toThrow(
+      "limited number",
+    );
   });
 });

@@ -3,21 +3,22 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { LiveStream } from "@strongroom/core";
 import { present } from "@strongroom/runtime";
 import { describe, expect, it, vi } from "vitest";
-import { PLAIN_KDF } from "./testing/identity-world.ts";
-import { TenantWorld } from "./testing/tenant-world.ts";
-import { type TestNodeOptions, wrapOf } from "./testing/test-node.ts";
+import type { ClusterOptions, MemoryCluster } from "./testing/memory-cluster.ts";
+import { PLAIN_KDF } from "./testing/memory-cluster.ts";
+import { addTenant, tenantLease, tenantScene } from "./testing/scenes/tenants.ts";
+import { wrapOf } from "./testing/test-node.ts";
 
 const MIB = 1024 * 1024;
 
-async function tenants(options: TestNodeOptions = {}) {
-  const world = await TenantWorld.open(options);
-  const [a, b] = [{ token: await world.tenant("a/") }, { token: await world.tenant("b/") }];
+async function tenants(options: ClusterOptions = {}) {
+  const world = await tenantScene(options);
+  const [a, b] = [{ token: await addTenant(world, "a/") }, { token: await addTenant(world, "b/") }];
   await world.write("b/secret/x", { value: "small" });
   return { world, a, b, budgets: world.node.dependencies.budgets };
 }
 
 /** Opens a stream and begins to read it, as a listener does. */
-async function open(world: TenantWorld, path: string, token: string, query = new Map<string, string[]>()) {
+async function open(world: MemoryCluster, path: string, token: string, query = new Map<string, string[]>()) {
   const stream = present(LiveStream.of(await world.node.call("read", path, { token, query })), "a stream");
   const messages = stream.messages()[Symbol.asyncIterator]();
   await messages.next();
@@ -44,11 +45,11 @@ const overloaded = (text: string) => ({ code: "overloaded", message: expect.stri
 describe("streams", () => {
   it("leave room for other tenants and the operator, whatever tokens and namespaces a tenant makes", async () => {
     const { world, a, b, budgets } = await tenants({ limits: { streams: 64 } });
-    const inner = await world.tenant("a/inner/");
+    const inner = await addTenant(world, "a/inner/");
     const first = await exhaust(() => open(world, "a/sys/leases/watch", a.token));
     expect(first).toMatchObject({ results: { length: 36 }, error: overloaded("this client") });
     const others = await exhaust(async () => {
-      const token = await world.token("a/inner/auth/token/create", { policies: ["default"] });
+      const token = (await world.logIn("a/inner/auth/token/create", { policies: ["default"] })).token;
       return open(world, "a/inner/sys/leases/watch", token);
     });
     expect(others.error).toMatchObject(overloaded("limits.streams"));
@@ -63,7 +64,7 @@ describe("streams", () => {
 
   it("count the leases that they watch", async () => {
     const { world, a, budgets } = await tenants();
-    for (let index = 0; index < 20; index++) await world.lease("a/", a);
+    for (let index = 0; index < 20; index++) await tenantLease(world, "a/", a);
     const watches = [
       await open(world, "a/sys/leases/watch", a.token),
       await open(world, "a/sys/leases/watch", a.token),
@@ -138,7 +139,7 @@ describe("a batch of reads", () => {
       return (result as unknown as { data: { results: object[] } }).data.results.filter((one) => "data" in one).length;
     });
     await nextTurn();
-    await world.call("read", "b/secret/x", b);
+    await world.read("b/secret/x", b);
     expect(answered).toBeLessThan(3);
     expect(await Promise.all(batches)).toEqual(Array(12).fill(4));
     expect(budgets.responses.used).toBe(0);
@@ -165,12 +166,12 @@ describe("a batch of writes", () => {
     const { results, error } = await exhaust(() => world.write("a/sys/batch-write", { writes }, a));
     expect(results.length).toBeLessThan(20);
     expect(error).toMatchObject(overloaded("limits.audit_rate"));
-    await world.call("read", "b/secret/x", b);
+    await world.read("b/secret/x", b);
   });
 
   it("charges the time of each write by itself, so that its turn can end between them", async () => {
     const { world, a, budgets } = await tenants();
-    const { id } = await world.call("read", "sys/namespaces/a");
+    const { id } = await world.read("sys/namespaces/a");
     const spend = vi.spyOn(budgets.turns, "spend");
     await world.write("a/sys/batch-write", { writes }, a);
     expect(spend.mock.calls.filter(([{ tenant }]) => tenant === id).length).toBeGreaterThan(200);
@@ -181,7 +182,7 @@ describe("the audit bytes of a second", () => {
   it("include the records of requests that fail", async () => {
     const { world, a } = await tenants({ limits: { audit: MIB / 8 } });
     const fail = () =>
-      world.call("update", "a/sys/policies/acl/x", { ...a, body: { policy: "{" } }).catch((error) => {
+      world.data("update", "a/sys/policies/acl/x", { ...a, body: { policy: "{" } }).catch((error) => {
         if (error.code !== "invalid_policy") throw error;
       });
     expect((await exhaust(fail)).error).toMatchObject(overloaded("limits.audit_rate"));
@@ -190,20 +191,20 @@ describe("the audit bytes of a second", () => {
   it("refuse only the tenant that has used its share, until the next second", async () => {
     const { world, a, b } = await tenants({ limits: { audit: MIB } });
     await world.write("a/secret/x", { value: "small" });
-    const { results, error } = await exhaust(() => world.call("read", "a/secret/x", a));
+    const { results, error } = await exhaust(() => world.read("a/secret/x", a));
     expect(results.length).toBeGreaterThan(100);
     expect(error).toMatchObject(overloaded("limits.audit_rate"));
-    await world.call("read", "b/secret/x", b);
+    await world.read("b/secret/x", b);
     world.time.advance(1000);
-    await world.call("read", "a/secret/x", a);
+    await world.read("a/secret/x", a);
   });
 });
 
 describe("the owner of audit records", () => {
   it("is the tenant of the token, and another one for logins and for refusals without a token", async () => {
     const { world, a } = await tenants({ auditShareBytes: 0 });
-    const inner = await world.tenant("a/inner/");
-    const { id } = await world.call("read", "sys/namespaces/a");
+    const inner = await addTenant(world, "a/inner/");
+    const { id } = await world.read("sys/namespaces/a");
     const ownerOf = async (call: Promise<unknown>): Promise<string | undefined> => {
       const before = new Map(world.node.auditDisk.files);
       await call.catch(() => undefined);
@@ -214,9 +215,9 @@ describe("the owner of audit records", () => {
         .find((file) => file.startsWith(`${name.split(".")[0]}.owner-`))
         ?.split(".owner-")[1];
     };
-    expect(await ownerOf(world.call("read", "a/inner/secret/x", { token: inner }))).toBe(id);
-    expect(await ownerOf(world.call("read", "a/secret/x"))).toBe("root");
-    expect(await ownerOf(world.call("read", "b/secret/x", a))).toBe("refused");
+    expect(await ownerOf(world.read("a/inner/secret/x", { token: inner }))).toBe(id);
+    expect(await ownerOf(world.read("a/secret/x"))).toBe("root");
+    expect(await ownerOf(world.read("b/secret/x", a))).toBe("refused");
     expect(await ownerOf(world.write("a/inner/auth/userpass/login/alice", { password: "no" }))).toBe(
       `logins-${String(id)}`,
     );
@@ -228,11 +229,11 @@ describe("a result that does not fit", () => {
     const { world, a, budgets } = await tenants({ limits: { responses: MIB } });
     await world.write("a/secret/large", { value: "x".repeat(300_000) });
     const wrapping = wrapOf(await world.node.call("read", "a/secret/large", { ...a, wrapTtlSeconds: 60 })).token;
-    const once = await world.token("a/auth/token/create", { num_uses: 1 }, a);
+    const once = (await world.logIn("a/auth/token/create", { num_uses: 1 }, a)).token;
     const other = { tenant: "other", client: "" };
     budgets.responses.add(other, 0.6 * MIB);
-    await expect(world.call("read", "a/secret/large", a)).rejects.toMatchObject(overloaded("limits.response_memory"));
-    await world.call("read", "a/secret/large", { token: once });
+    await expect(world.read("a/secret/large", a)).rejects.toMatchObject(overloaded("limits.response_memory"));
+    await world.read("a/secret/large", { token: once });
     const unwrap = () => world.node.call("update", "a/sys/wrapping/unwrap", { token: wrapping });
     await expect(unwrap()).rejects.toMatchObject(overloaded("limits.response_memory"));
     budgets.responses.add(other, -0.6 * MIB);
@@ -260,7 +261,7 @@ describe("the queue for password hashes", () => {
       world.write(`a/auth/userpass/login/u${index}`, { password: "wrong" }).catch(({ code }) => code),
     );
     await flood.at(-1);
-    await world.token("b/auth/userpass/login/alice", { password: "pw" });
+    await world.logIn("b/auth/userpass/login/alice", { password: "pw" });
     expect(atThread).toBe(2);
     gate.resolve();
     expect((await Promise.all(flood)).filter((code) => code === "overloaded")).toHaveLength(21);

@@ -4,7 +4,7 @@ import { JsonNode } from "@strongroom/runtime/json";
 import { BYTES_A_STEP } from "@strongroom/storage";
 import { describe, expect, it, vi } from "vitest";
 import { setClusterVersion } from "./testing/cluster-version.ts";
-import { TenantWorld } from "./testing/tenant-world.ts";
+import { addTenant, tenantScene } from "./testing/scenes/tenants.ts";
 import type { TestNodeOptions } from "./testing/test-node.ts";
 
 const KIB = 1024;
@@ -14,12 +14,12 @@ const COUNT = 8;
 /** Work may read four large rows at once. */
 async function tenant(limits: TestNodeOptions["limits"] = {}) {
   const onOverrun = vi.fn();
-  const world = await TenantWorld.open({ limits, pauses: { stepsMax: (4.5 * LARGE) / BYTES_A_STEP, onOverrun } });
+  const world = await tenantScene({ limits, pauses: { stepsMax: (4.5 * LARGE) / BYTES_A_STEP, onOverrun } });
   await setClusterVersion(world.node, 9);
-  const token = await world.tenant("a/");
+  const token = await addTenant(world, "a/");
   await world.write("a/sys/mounts/kv", { type: "kv-v2" });
   const put = (name: string, data: object) => world.write(`a/kv/data/${name}`, { data });
-  const get = async (name: string) => (await world.call("read", `a/kv/data/${name}`))["data"];
+  const get = async (name: string) => (await world.read(`a/kv/data/${name}`))["data"];
   const runJobs = async (): Promise<void> => {
     for (const task of ["job-keeper", "scheduler"]) await world.node.core.background.run(task);
   };
@@ -93,13 +93,13 @@ describe("a request pauses between large rows", () => {
     const { world, token, put, onOverrun } = await tenant();
     for (const name of names(COUNT)) {
       await put("db", { password: "kept", rest: large(name) });
-      await world.call("read", "a/kv/data/db", { token });
+      await world.read("a/kv/data/db", { token });
     }
     await put("db", { password: "kept", rest: "new" });
     const secrets = [{ path: "kv/data/db", keys: ["password"] }];
-    expect(await world.call("read", "a/sys/offboard/alice")).toMatchObject({ secrets });
+    expect(await world.read("a/sys/offboard/alice")).toMatchObject({ secrets });
     await world.write("a/sys/offboard/alice");
-    const { items } = await world.call("read", "a/sys/expiring");
+    const { items } = await world.read("a/sys/expiring");
     expect(items).toContainEqual(expect.objectContaining({ kind: "due_secret", name: "kv/data/db" }));
     expect(onOverrun).not.toHaveBeenCalled();
   });
@@ -107,7 +107,7 @@ describe("a request pauses between large rows", () => {
   it("and within a version of many values that a client has read", async () => {
     const { world, token, put, budgets } = await tenant();
     await put("db", Object.fromEntries(names(5000).map((name) => [name, name])));
-    await world.call("read", "a/kv/data/db", { token });
+    await world.read("a/kv/data/db", { token });
     const chances = vi.spyOn(budgets.turns, "spend");
     const decoded = vi.spyOn(JsonNode.prototype, "asString");
     await world.write("a/sys/offboard/alice");
@@ -129,11 +129,11 @@ describe("a request pauses between large rows", () => {
     const policy = `path "a" { capabilities = ["read"] } # ${large("")}`;
     for (const name of names(COUNT)) await world.write(`a/sys/policies/acl/${name}`, { policy });
     const parsed = vi.spyOn(world.node.services.policies, "get");
-    const listed = await world.call("list", "a/sys/policies/detailed/acl/");
+    const listed = await world.data("list", "a/sys/policies/detailed/acl/");
     expect(listed).toMatchObject({ key_info: { n7: { policy } } });
     expect(parsed).not.toHaveBeenCalled();
     for (const name of names(COUNT)) await world.write(`a/sys/policies/acl/more-${name}`, { policy });
-    await expect(world.call("list", "a/sys/policies/detailed/acl/")).rejects.toThrow("limits.response_memory");
+    await expect(world.data("list", "a/sys/policies/detailed/acl/")).rejects.toThrow("limits.response_memory");
     expect(budgets.responses.used).toBe(0);
     expect(onOverrun).not.toHaveBeenCalled();
   });
@@ -141,13 +141,13 @@ describe("a request pauses between large rows", () => {
 
 describe("a handler", () => {
   it("fails in a test if it reads too much without a pause, and is counted", async () => {
-    const world = await TenantWorld.open();
+    const world = await tenantScene();
     const { policies, dependencies } = world.node.services;
     vi.spyOn(policies, "textOf").mockImplementation((tx) => {
       for (const name of names(3000)) policies.stored(tx, name);
       return "";
     });
-    await expect(world.call("read", "sys/policies/acl/default")).rejects.toThrow("without a pause");
+    await expect(world.read("sys/policies/acl/default")).rejects.toThrow("without a pause");
     expect(metricsText(await dependencies.allMetrics())).toContain("strongroom_budget_overruns_total 1\n");
   });
 
@@ -159,7 +159,7 @@ describe("a handler", () => {
       return ["default"];
     });
     const spend = vi.spyOn(budgets.turns, "spend");
-    await world.call("list", "a/sys/policies/acl/", { token });
+    await world.data("list", "a/sys/policies/acl/", { token });
     expect(spend).toHaveBeenCalledWith({ tenant: expect.not.stringMatching("root"), client: expect.any(String) }, 30);
   });
 });

@@ -7,7 +7,7 @@ import { MemoryStore } from "@strongroom/storage/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { setClusterVersion } from "./testing/cluster-version.ts";
-import { PLAIN_KDF } from "./testing/identity-world.ts";
+import { PLAIN_KDF } from "./testing/memory-cluster.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "./testing/test-node.ts";
 
 type Body = Readonly<Record<string, unknown>>;

@@ -4,8 +4,9 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { resolve } from "node:path";
 import { startService } from "@strongroom/network/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { setClusterVersion } from "@strongroom/system/testing";
-import { World } from "../../services/directory/world.ts";
+import { directoryLogin, directoryScene } from "../../services/directory/directory-scene.ts";
 import { isSandboxed, raiseLoopback, run, runSandboxed } from "../chaos/sandbox.ts";
 
 const PACKAGES = ["samba", "samba-ad-provision", "samba-dsdb-modules", "samba-vfs-modules"];
@@ -36,9 +37,9 @@ async function check(name: string, body: () => Promise<unknown>): Promise<void> 
   process.stdout.write(`ok  ${name}\n`);
 }
 
-async function checkDomain(world: World): Promise<void> {
+async function checkDomain(world: MemoryCluster): Promise<void> {
   const login = (name: unknown, password: unknown = PASSWORD) =>
-    world.login(`ldap/login/${String(name)}`, { password });
+    directoryLogin(world, `ldap/login/${String(name)}`, { password });
   const isStaffWith = async (settings: object) => {
     await world.write("auth/ldap/config", settings);
     assert.deepEqual((await login("Ada")).policies, ["default", "staff"]);
@@ -75,11 +76,11 @@ async function checkDomain(world: World): Promise<void> {
   });
   await check("a static role", async () => {
     await world.write("ldap/static-role/app", { username: "app@example.org", rotation_period: "1h" });
-    await login("app", (await world.call("read", "ldap/static-cred/app"))["password"]);
+    await login("app", (await world.read("ldap/static-cred/app"))["password"]);
   });
   await check("a dynamic user in a group", async () => {
     await world.write("ldap/role/web", ROLE);
-    const { username, password } = await world.call("read", "ldap/creds/web");
+    const { username, password } = await world.read("ldap/creds/web");
     assert.deepEqual((await login(username, password)).policies, ["default", "staff"]);
     await world.write("sys/leases/revoke-prefix/ldap/creds");
     await assert.rejects(login(username, password), /failed to bind/);
@@ -90,7 +91,7 @@ if (isSandboxed()) {
   raiseLoopback();
   const samba = await startService("samba", () => once(connect(636, "127.0.0.1").end().resume(), "close"));
   try {
-    const world = await World.open();
+    const world = await directoryScene();
     world.node.core.background.start();
     setInterval(() => world.time.advance(10), 10).unref();
     await checkDomain(world);

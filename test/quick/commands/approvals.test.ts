@@ -14,7 +14,7 @@ async function open() {
   await site.put("db", { password: "first" });
   await site.write("sys/policies/acl/people", { policy: POLICY });
   await site.policy("prod", { "secret/data/prod": "read" });
-  const people = { ann: await site.person("ann", "people"), bob: await site.person("bob", "people") };
+  const people = { ann: await site.person("ann", ["people"]), bob: await site.person("bob", ["people"]) };
   const { id } = await site.write("identity/group", { name: "security", member_entity_ids: [people.bob.id] });
   await site.write("identity/group", {
     name: "prod",
@@ -25,7 +25,7 @@ async function open() {
   const ann = (line: string) => ({ line, token: people.ann.token });
   const bob = (line: string) => ({ line, token: people.bob.token });
   const pending = async () =>
-    (await site.read<{ requests: { id: string }[] }>("sys/approvals", people.bob.token)).requests.at(-1)?.id;
+    (await site.read<{ requests: { id: string }[] }>("sys/approvals", { token: people.bob.token })).requests.at(-1)?.id;
   /** Runs a command of Ann's. Bob decides once it says that it waits. */
   const decided = async (line: string, decision: string) => {
     let decides: Promise<unknown> | undefined;

@@ -9,8 +9,8 @@ async function open() {
   const ann = await site.token("ann", { "secret/data/app": "read" });
   const steps = [
     () => site.put("app", { n: 1 }),
-    () => site.read("secret/data/app", ann),
-    () => site.read("secret/data/other", ann).catch(() => undefined),
+    () => site.read("secret/data/app", { token: ann }),
+    () => site.read("secret/data/other", { token: ann }).catch(() => undefined),
     () => site.put("app", { n: 2 }),
   ];
   for (const step of steps) {

@@ -11,7 +11,7 @@ async function open() {
     site.write(
       "sys/consumer-reports",
       { host, instance: "1", secrets: [{ path: `secret/data/${name}`, version }], ...more },
-      app,
+      { token: app },
     );
   return { site, app, report };
 }
@@ -118,7 +118,7 @@ describe("consumers", () => {
     const { site, report } = await open();
     const deploy = await site.token("deploy", { "sys/consumers/*": "read" });
     await report("a", 1);
-    await site.read("secret/data/app/db", await site.token("cron", { "secret/data/*": "read" }));
+    await site.read("secret/data/app/db", { token: await site.token("cron", { "secret/data/*": "read" }) });
     site.time.jumpWall(MINUTE_MS);
     expect(await site.session({ line: "consumers secret/app/db", token: deploy })).toMatchInlineSnapshot(`
       "$ consumers secret/app/db
@@ -180,11 +180,11 @@ describe("consumers", () => {
 
   it("forgets the ended token of a program that has restarted, where no consumer reports", async () => {
     const { site, app } = await open();
-    await site.read("secret/data/app/db", app);
+    await site.read("secret/data/app/db", { token: app });
     await site.write("auth/token/revoke", { token: app });
     site.time.jumpWall(MINUTE_MS);
     await site.put("app/db", { password: "two" });
-    await site.read("secret/data/app/db", await site.token("app", { "secret/data/*": "read" }));
+    await site.read("secret/data/app/db", { token: await site.token("app", { "secret/data/*": "read" }) });
     const wait = "consumers -wait -timeout=1ms secret/app/db";
     const [, id] = /(\w+), ended/.exec((await site.run(wait)).out) ?? [];
     expect(await site.session(wait, `consumers -forget=${id} secret/app/db`, wait)).toMatchInlineSnapshot(`
@@ -280,7 +280,7 @@ describe("rollout", () => {
       return { path: "secret/data/app/db", version: metadata["version"], time: metadata["created_time"] };
     };
     const send = (verb: string, body: object, token = app) =>
-      site.write(`sys/rollouts/${verb}`, { group: "web", host: "h", instance: "a", ...body }, token);
+      site.write(`sys/rollouts/${verb}`, { group: "web", host: "h", instance: "a", ...body }, { token });
     await send("start", await newest());
     site.time.jumpWall(5000);
     await site.put("app/db", { password: "bad" });

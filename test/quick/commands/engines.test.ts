@@ -99,7 +99,7 @@ describe("ssh -no-exec", () => {
     const { site, key } = await open();
     mkdirSync(join(site.folder, ".ssh"));
     site.file(".ssh/id_ed25519.pub", "has no private key");
-    site.file(".ssh/id_rsa.pub", key);
+    site.file(".ssh/id_rsa.pub", String(key));
     site.file(".ssh/id_rsa", "");
     const signed = async (flags: string) => {
       const { out } = await site.run(`${SSH} -mode=ca -field=signed_key ${flags} alice@127.0.0.1 -p 1`);

@@ -147,7 +147,7 @@ describe("a secret whose current version is deleted", () => {
       for (const version of ["first", "second"])
         await site.put(`app/${name}`, { password: `Zq7-${version}-${name}-9xK` });
     }
-    await site.call("delete", "secret/data/app/deleted");
+    await site.data("delete", "secret/data/app/deleted");
     await site.write("secret/destroy/app/destroyed", { versions: [2] });
     await site.write("secret/metadata/app/empty", { max_versions: 3 });
     return site;

@@ -16,7 +16,7 @@ async function open(role: object = {}) {
     const ended = site.run({ line: `${LOGIN} ${words}`, token: "", onError });
     return { ended, address: await printed.promise };
   };
-  const nameOf = async (token: string) => (await site.read("auth/token/lookup-self", token))["display_name"];
+  const nameOf = async (token: string) => (await site.read("auth/token/lookup-self", { token }))["display_name"];
   return { site, start, nameOf };
 }
 

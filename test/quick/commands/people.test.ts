@@ -21,7 +21,7 @@ async function requireCodes(site: Site, namespace = ""): Promise<string | undefi
   const { method_id: id } = await site.write(`${namespace}identity/mfa/method/totp`, { issuer: "Shop" });
   const enforcement = { mfa_method_ids: [id], auth_method_types: ["userpass"] };
   await site.write(`${namespace}identity/mfa/login-enforcement/all`, enforcement);
-  return id;
+  return String(id);
 }
 
 describe("invite", () => {
@@ -124,7 +124,9 @@ describe("invite accept", () => {
       ! Link (will be hidden): POST identity/invitation/ann/lookup: 400 * this link is used, replaced, withdrawn or incomplete: log in if you have a password, or ask for a new link
       exit 2"
     `);
-    expect(await site.read("auth/token/lookup-self", storedToken(site))).toMatchObject({ display_name: "staff-ann" });
+    expect(await site.read("auth/token/lookup-self", { token: storedToken(site) })).toMatchObject({
+      display_name: "staff-ann",
+    });
   });
 
   it("gives up after three passwords that are refused, and logs nobody in with -no-login", async () => {
@@ -176,7 +178,7 @@ describe("invite accept", () => {
 
       To log in again: strongroom login -method=userpass username='bob@example.com'"
     `);
-    expect(await site.read("team/auth/token/lookup-self", storedToken(site))).toMatchObject({
+    expect(await site.read("team/auth/token/lookup-self", { token: storedToken(site) })).toMatchObject({
       meta: { username: "bob@example.com" },
     });
   });
@@ -187,7 +189,10 @@ describe("login with a second factor", () => {
     const site = await Site.open();
     const ann = await site.person("ann");
     const method_id = await requireCodes(site);
-    const { url = "" } = await site.write("identity/mfa/method/totp/admin-generate", { method_id, entity_id: ann.id });
+    const { url } = await site.write<{ url: string }>("identity/mfa/method/totp/admin-generate", {
+      method_id,
+      entity_id: ann.id,
+    });
     const line = "login -no-print -method=userpass username=ann";
     const logIn = (interactive: boolean, ...codes: string[]) =>
       site.run({ line, token: "", interactive, typed: typing("pw", ...codes) });
@@ -196,7 +201,9 @@ describe("login with a second factor", () => {
       "! Password (will be hidden): Code for totp method <id> (will be hidden): The code is wrong or was used before. Try again.
       ! Code for totp method <id> (will be hidden):"
     `);
-    expect(await site.read("auth/token/lookup-self", storedToken(site))).toMatchObject({ entity_id: ann.id });
+    expect(await site.read("auth/token/lookup-self", { token: storedToken(site) })).toMatchObject({
+      entity_id: ann.id,
+    });
     expect(site.shown(await logIn(false, "0"))).toMatchInlineSnapshot(`
       "! Password (will be hidden): Code for totp method <id> (will be hidden): POST sys/mfa/validate: 403 * failed to satisfy enforcement all. error: MFA credentials not supplied or incorrect
       !
@@ -255,8 +262,8 @@ describe("offboard", () => {
     await site.write("secret/rotation/db", { period: "720h", key: "password" });
     await site.write("secret/references/copy", { keys: { url: "db://{{secret/api#password}}" } });
     await site.policy("staff", { "secret/data/*": "read" });
-    const mia = await site.person("mia", "staff");
-    for (const name of ["db", "copy"]) await site.read(`secret/data/${name}`, mia.token);
+    const mia = await site.person("mia", ["staff"]);
+    for (const name of ["db", "copy"]) await site.read(`secret/data/${name}`, { token: mia.token });
     site.time.jumpWall(1000);
     expect(
       await site.session({ line: "offboard -rotate mia", answer: "no" }, "offboard -rotate mia"),

@@ -11,7 +11,7 @@ async function open(ageDays = 0, ttl = "87600h") {
   for (const path of ["root", "pki"])
     await site.write(`sys/mounts/${path}`, { type: "pki", config: { max_lease_ttl: "87600h" } });
   await site.write("root/root/generate/internal", { common_name: "Root", issuer_name: "top", key_type: "ec", ttl });
-  const certificate = async (path: string) => new X509Certificate((await site.read(path))["certificate"] ?? "");
+  const certificate = async (path: string) => new X509Certificate(String((await site.read(path))["certificate"]));
   return { site, certificate };
 }
 

@@ -91,7 +91,7 @@ describe("the holders of a policy", () => {
     const site = await Site.open();
     await site.put("app/db", { password: "first" });
     await site.policy("app", { "secret/data/app/*": "read update", "secret/data/app/root": "deny" });
-    const ann = await site.person("ann", "app");
+    const ann = await site.person("ann", ["app"]);
     await site.write("identity/group/name/staff", { policies: "app", member_entity_ids: [ann.id] });
     await site.write("secret/references/copy", { keys: { password: "secret/app/db#password" } });
     await site.token("job", { "secret/data/copy": "read" });
@@ -131,7 +131,7 @@ describe("the holders of a policy", () => {
     expect(
       await site.session("policy diff -client=ann app ~/app.hcl", {
         line: "policy diff app -",
-        input: before["policy"] ?? "",
+        input: String(before["policy"]),
       }),
     ).toMatchInlineSnapshot(`
       "$ policy diff -client=ann app ~/app.hcl

@@ -57,7 +57,7 @@ describe("operator raft hold reconcile", () => {
     ["release 0.3.0", ofOldRelease],
   ])("ends tokens, secret IDs and leases again by the records of %s", async (_release, change) => {
     const old = await Site.open();
-    const create = (body = {}, parent?: string) => old.logIn("auth/token/create", body, parent);
+    const create = (body = {}, parent?: string) => old.logIn("auth/token/create", body, { token: parent });
     const parent = await create();
     const tokens = {
       revoked: await create(),
@@ -80,15 +80,15 @@ describe("operator raft hold reconcile", () => {
       once: await issue({ num_uses: 1 }),
       kept: await issue(),
     };
-    const logIn = (at: Site, id: Record<string, string>) =>
+    const logIn = (at: Site, id: Record<string, unknown>) =>
       at.write("auth/approle/login", { role_id: "web", secret_id: id["secret_id"] });
     const { site, reconcile } = await restored(old, async () => {
       await old.write("auth/token/revoke", { token: tokens.revoked.token });
-      await old.write("auth/token/revoke-self", {}, tokens.self.token);
+      await old.write("auth/token/revoke-self", {}, { token: tokens.self.token });
       await old.write("auth/token/revoke-accessor", { accessor: tokens.byAccessor.accessor });
-      await old.read("sys/mounts", tokens.spent.token);
+      await old.read("sys/mounts", { token: tokens.spent.token });
       await old.write("auth/token/revoke-orphan", { token: parent.token });
-      expect(await works(old.write("auth/token/revoke", { token: tokens.kept.token }, "wrong"))).toBe(false);
+      expect(await works(old.write("auth/token/revoke", { token: tokens.kept.token }, { token: "wrong" }))).toBe(false);
       await old.write("sys/wrapping/unwrap", { token: wrapped.token });
       await old.write("auth/approle/role/web/secret-id/destroy", { secret_id: ids.destroyed["secret_id"] });
       const { secret_id_accessor } = ids.named;
@@ -121,8 +121,8 @@ describe("operator raft hold reconcile", () => {
     const old = await Site.open();
     await old.put("bank", { password: "known-to-mia" });
     await old.policy("staff", { "secret/*": "read" });
-    const [mia, ci] = [await old.person("mia", "staff"), await old.person("ci")];
-    await old.read("secret/data/bank", mia.token);
+    const [mia, ci] = [await old.person("mia", ["staff"]), await old.person("ci")];
+    await old.read("secret/data/bank", { token: mia.token });
     const { site, reconcile } = await restored(old, async () => {
       await old.write("sys/offboard/mia");
       await old.write("sys/leases/revoke-prefix/auth/userpass/login/ci");
@@ -130,7 +130,7 @@ describe("operator raft hold reconcile", () => {
       await old.person("new");
       await old.write("sys/offboard/new");
     });
-    const isValid = (token: string) => works(site.read("auth/token/lookup-self", token));
+    const isValid = (token: string) => works(site.read("auth/token/lookup-self", { token }));
     const later = (line: string) => (line.slice(9, 33) > "2030-01-01T00:10" ? line : "");
     expect((await reconcile(later, "-plan ")).replace(/1 to \d+/, "1 to N")).toMatchInlineSnapshot(`
       "The backup is from 2030-01-01T00:10:00.000Z.
@@ -198,7 +198,7 @@ describe("operator raft hold reconcile", () => {
       for (const key of ["same", "later"]) await encrypt(old, key);
     });
     await site.write("transit/keys/reused/rotate");
-    const revoked = async () => (await site.call<{ keys: string[] }>("list", "pki/certs/revoked/"))?.keys ?? [];
+    const revoked = async () => (await site.data<{ keys: string[] }>("list", "pki/certs/revoked/"))?.keys ?? [];
     expect(await reconcile(ofOldRelease, "-plan ")).toMatchInlineSnapshot(`
       "The backup is from 2030-01-01T00:10:00.000Z.
 
@@ -274,7 +274,7 @@ describe("operator raft hold reconcile", () => {
       exit 2"
     `);
     await reconcile();
-    expect(await works(site.read("sys/mounts", token))).toBe(false);
+    expect(await works(site.read("sys/mounts", { token }))).toBe(false);
     expect(await tasks()).toEqual(["no records node-1"]);
   });
 
@@ -340,7 +340,7 @@ describe("operator raft hold reconcile", () => {
             The write is lost: make it again. Last by root (its outcome is unknown)",
       ]
     `);
-    expect(await works(site.read("sys/mounts", token))).toBe(false);
+    expect(await works(site.read("sys/mounts", { token }))).toBe(false);
   });
 });
 
@@ -354,11 +354,11 @@ describe("the tasks of a hold", () => {
       await old.policy("brief", { a: "read" });
       await old.write("sys/mounts/brief", { type: "kv" });
       old.time.jumpWall(1000);
-      await old.call("delete", "sys/mounts/brief");
-      for (const name of ["brief", "old", "older"]) await old.call("delete", `sys/policies/acl/${name}`);
+      await old.data("delete", "sys/mounts/brief");
+      for (const name of ["brief", "old", "older"]) await old.data("delete", `sys/policies/acl/${name}`);
     });
     await reconcile();
-    await site.call("delete", "sys/policies/acl/older");
+    await site.data("delete", "sys/policies/acl/older");
     await reconcile();
     const shown = await site.session(
       `${HOLD} status`,

@@ -9,14 +9,14 @@ async function damaged() {
   await site.write("sys/mounts/old", { type: "kv" });
   await site.write("old/db", { value: "saved" });
   for (const name of NAMES) await site.put(`app/${name}`, { value: "saved" });
-  await site.call("delete", "secret/data/app/gone");
+  await site.data("delete", "secret/data/app/gone");
   const url = `${site.address}/v1/sys/storage/raft/snapshot-load`;
   const loaded = await fetch(url, { method: "POST", headers: { "X-Vault-Token": site.node.rootToken }, body: "rows" });
   const { snapshot_id: id } = ((await loaded.json()) as { data: { snapshot_id: string } }).data;
   await site.put("app/changed", { value: "newer" });
-  await site.call("delete", "secret/data/app/deleted");
-  await site.call("delete", "secret/metadata/app/sub/lost");
-  await site.call("delete", "old/db");
+  await site.data("delete", "secret/data/app/deleted");
+  await site.data("delete", "secret/metadata/app/sub/lost");
+  await site.data("delete", "old/db");
   const values = async (folder = "app") => {
     const secrets = await Promise.all(NAMES.map((name) => site.get(`${folder}/${name}`)));
     return secrets.map((data) => (data as { value: string } | null)?.value ?? "-").join(" ");

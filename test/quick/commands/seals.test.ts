@@ -12,7 +12,8 @@ async function areValid(site: Site, shares: readonly string[]): Promise<boolean>
   return shown.includes("Encoded Token");
 }
 
-const policiesOf = async (site: Site, token: string) => (await site.read("auth/token/lookup-self", token))["policies"];
+const policiesOf = async (site: Site, token: string) =>
+  (await site.read("auth/token/lookup-self", { token }))["policies"];
 
 describe("operator generate-root", () => {
   it("gives a token that only the one-time password decodes", async () => {

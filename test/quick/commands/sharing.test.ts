@@ -138,7 +138,7 @@ describe("kv unshare", () => {
   it("takes a share back, names what was read, and marks it as due on request", async () => {
     const { site, ann, may } = await open();
     await site.run("kv share secret/shop ann viewer");
-    for (const name of ["shop/prod/db", "shop/db"]) await site.read(`secret/data/${name}`, ann.token);
+    for (const name of ["shop/prod/db", "shop/db"]) await site.read(`secret/data/${name}`, { token: ann.token });
     site.time.jumpWall(1000);
     expect(await site.session({ line: "kv unshare -plan secret/shop ann", answer: "y" })).toMatchInlineSnapshot(`
       "$ kv unshare -plan secret/shop ann
@@ -195,10 +195,10 @@ describe("kv unshare", () => {
   it("says that another way remains, and ends the credential of an application", async () => {
     const { site } = await open();
     await site.policy("wide", { "secret/data/*": "read" });
-    await site.person("cy", "wide");
+    await site.person("cy", ["wide"]);
     await site.run("kv share -copy-rights secret/shop cy viewer");
     const { out: token } = await site.run("kv share -app=token -field=token secret/shop web viewer");
-    await site.read("secret/data/shop/db", token);
+    await site.read("secret/data/shop/db", { token });
     site.time.jumpWall(1000);
     expect(await site.session("kv unshare secret/shop cy", "kv unshare secret/shop web")).toMatchInlineSnapshot(`
       "$ kv unshare secret/shop cy

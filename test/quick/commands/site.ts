@@ -2,25 +2,10 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startHttpServer } from "@strongroom/api";
-import { testBodies } from "@strongroom/api/testing";
+import { serveNode } from "@strongroom/api/testing";
 import { type Result, type RunOptions, run } from "@strongroom/cli/testing";
-import { SUPPORTED_VERSION } from "@strongroom/cluster";
-import type { Operation } from "@strongroom/logical";
-import { type Cancel, silentLogger } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
-import { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryStore } from "@strongroom/storage/testing";
-import {
-  authOf,
-  bodyOf,
-  leaseEngine,
-  OutsideWorld,
-  PLAIN_KDF,
-  setClusterVersion,
-  TestNode,
-} from "@strongroom/system/testing";
+import { MemoryCluster } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 import { memoryBackups } from "../model/server/memory-backups.ts";
 
@@ -29,7 +14,6 @@ type Line = string | readonly string[];
 /** A command line, or one with input or an environment of its own. */
 type Step = string | FullStep;
 type FullStep = RunOptions & { readonly line: Line; readonly token?: string };
-type Rules = Readonly<Record<string, string>>;
 
 const UPGRADE_AGE_MS = 33 * 86_400_000;
 
@@ -44,40 +28,24 @@ const RANDOM: readonly (readonly [RegExp, string])[] = [
   [/(?<=-(?:viewer|editor|approver)-)[0-9a-f]{8}\b/g, "<id>"],
 ];
 
-/** Code that yields between its steps goes on while time stands still. */
-class Time extends VirtualTime {
-  override immediate(callback: () => void): Cancel {
-    const handle = setImmediate(callback);
-    return () => clearImmediate(handle);
-  }
-}
-
-export class Site {
-  /** The node's time. The commands have the machine's. */
-  readonly time: VirtualTime;
-  readonly node: TestNode;
-  /** The system in which leases have their credentials. */
-  readonly outside: OutsideWorld = new OutsideWorld();
+/** `time` is that of the node. The commands have the machine's. */
+export class Site extends MemoryCluster {
   /** The home of the commands. */
   readonly folder: string = mkdtempSync(join(tmpdir(), "strongroom-commands-"));
   address = "";
 
   private constructor(startMs: number, seed: number) {
-    this.time = new Time(startMs);
-    const store = new MemoryStore({ clock: this.time, timers: this.time });
-    const options = { store, seed, kdf: PLAIN_KDF, backups: memoryBackups(store) };
-    this.node = new TestNode([...BACKENDS, leaseEngine(this.outside)], options);
+    super({ backends: BACKENDS, background: true, backups: memoryBackups, startMs, seed });
   }
 
   /** Starts a site for one test, with KV at `secret/`. Its time stands at `startMs`, by default in 2030. */
   static async open(startMs: number = Date.UTC(2030, 0, 1)): Promise<Site> {
     const site = new Site(startMs - UPGRADE_AGE_MS, 1);
     await site.#listen();
-    await site.node.initialize();
-    await setClusterVersion(site.node, SUPPORTED_VERSION);
+    await site.start();
     await site.write("sys/mounts/secret", { type: "kv-v2" });
     // The node begins at an old release, so reviews of access are unsure until the batch tokens of that have expired.
-    await site.node.core.background.run("batch-logins");
+    await site.runTasks("batch-logins");
     site.time.jumpWall(UPGRADE_AGE_MS);
     return site;
   }
@@ -89,89 +57,24 @@ export class Site {
       const site = new Site(this.time.wallMs(), 2);
       await site.#listen();
       site.node.store.install(rows.map(({ key, row }) => ({ key, ...row })));
-      site.node.rootToken = this.node.rootToken;
-      site.node.unsealKeys = this.node.unsealKeys;
-      await site.node.unseal();
-      await setClusterVersion(site.node, SUPPORTED_VERSION);
+      await site.node.join(this.node);
+      await site.setVersion();
       return site;
     };
   }
 
   async #listen(): Promise<void> {
-    const { core, dependencies } = this.node;
-    const { clock, entropy } = dependencies;
-    const parts = { core, clock, entropy, timers: nodeTimers, logger: silentLogger, bodies: testBodies() };
-    const server = await startHttpServer({ host: "127.0.0.1", port: 0 }, parts);
-    this.address = `http://127.0.0.1:${server.address.port}`;
+    const server = await serveNode(this.node);
+    this.address = `http://127.0.0.1:${server.port}`;
     // Some commands go on to the addresses of the members.
     const { cluster } = this.node;
     const own = { apiAddress: this.address, clusterAddress: new URL(this.address).host };
     const members = cluster.summary.members.map((member) => ({ ...member, ...own }));
     cluster.summary = { ...cluster.summary, members };
     onTestFinished(async () => {
-      await server.close(0);
-      await this.time.advanceUntil(core.close());
+      await this.time.advanceUntil(server.close());
       rmSync(this.folder, { recursive: true });
     });
-  }
-
-  /** Sends a request past the command line, by default with the root token. Returns the data of the response. */
-  async call<Data = Record<string, string>>(
-    operation: Operation,
-    path: string,
-    { body, token = this.node.rootToken }: { readonly body?: object; readonly token?: string | undefined } = {},
-  ): Promise<Data> {
-    return bodyOf(await this.node.call(operation, path, { token, ...(body && { body }) })) as Data;
-  }
-
-  write(path: string, body: object = {}, token?: string): Promise<Record<string, string>> {
-    return this.call("update", path, { body, token });
-  }
-
-  read<Data = Record<string, string>>(path: string, token?: string): Promise<Data> {
-    return this.call("read", path, { token });
-  }
-
-  /** Writes a version of a secret of `secret/`. */
-  async put(name: string, data: object): Promise<void> {
-    await this.write(`secret/data/${name}`, { data });
-  }
-
-  /** Returns the current data of a secret of `secret/`. */
-  async get(name: string): Promise<unknown> {
-    return (await this.read<{ data?: unknown } | undefined>(`secret/data/${name}`))?.data;
-  }
-
-  /** `rules` has the capabilities of each path, separated by spaces. */
-  async policy(name: string, rules: Rules): Promise<void> {
-    const lines = Object.entries(rules).map(
-      ([path, may]) => `path "${path}" { capabilities = ${JSON.stringify(may.split(" "))} }\n`,
-    );
-    await this.write(`sys/policies/acl/${name}`, { policy: lines.join("") });
-  }
-
-  /** Returns a token with the display name `name`, and a policy of that name. */
-  async token(name: string, rules: Rules): Promise<string> {
-    await this.policy(name, rules);
-    return (await this.logIn("auth/token/create", { display_name: name, policies: [name] })).token;
-  }
-
-  async logIn(
-    path: string,
-    body: object = {},
-    token: string = this.node.rootToken,
-  ): Promise<ReturnType<typeof authOf>> {
-    return authOf(await this.node.call("update", path, { body, token }));
-  }
-
-  /** Creates a user of `userpass` with the password `pw`, whose entity has the same name, and logs it in. */
-  async person(name: string, ...policies: readonly string[]): Promise<{ readonly id: string; readonly token: string }> {
-    if (!("userpass/" in (await this.read("sys/auth")))) await this.write("sys/auth/userpass", { type: "userpass" });
-    await this.write(`auth/userpass/users/${name}`, { password: "pw", token_policies: policies });
-    const { token } = await this.logIn(`auth/userpass/login/${name}`, { password: "pw" });
-    const { entity_id: id = "" } = await this.read("auth/token/lookup-self", token);
-    await this.write(`identity/entity/id/${id}`, { name });
-    return { id, token };
   }
 
   /** Writes a file, and returns its path. */

@@ -102,7 +102,7 @@ describe("the editor of policies", () => {
   });
 
   it("offers a reader no change", async () => {
-    const token = await site.token({ "sys/policies/acl/shop": "read", "sys/policies/acl/none": "read" });
+    const token = await site.tokenWith({ "sys/policies/acl/shop": "read", "sys/policies/acl/none": "read" });
     await site.open("access/policies/shop", token);
     await sees('"secret/data/shop/*"');
     expect([actions(), rows("Breadcrumbs")()]).toEqual([[], []]);
@@ -115,7 +115,7 @@ describe("the editor of policies", () => {
 
 describe("the questions about access", () => {
   it("name the deciding rule of another token", async () => {
-    const accessor = String((await site.read("auth/token/lookup-self", mia.token))?.["accessor"]);
+    const accessor = String((await site.read("auth/token/lookup-self", { token: mia.token }))?.["accessor"]);
     await site.open("access/explain");
     await fill({ "API path": "secret/data/shop/db", "Token accessor": accessor });
     await submit("API path");
@@ -125,7 +125,7 @@ describe("the questions about access", () => {
   });
 
   it("list the holders of a path, and revoke a token", async () => {
-    const token = await site.token({ "secret/data/lone/*": "read" }, { display_name: "ci" });
+    const token = await site.tokenWith({ "secret/data/lone/*": "read" }, { display_name: "ci" });
     await site.open("access/who-can");
     await fill({ "API path": "secret/data/lone/db" });
     await press("Find");
@@ -133,7 +133,7 @@ describe("the questions about access", () => {
     await press("Revoke", "token-ci");
     await shows(title, "Revoke token-ci?");
     await confirm("Revoke");
-    await expect(site.read("auth/token/lookup-self", token)).rejects.toThrow();
+    await expect(site.read("auth/token/lookup-self", { token })).rejects.toThrow();
     await press("Revoke", "root");
     await sees("This is your own token.", "Type root to confirm");
   });

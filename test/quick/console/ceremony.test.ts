@@ -103,7 +103,7 @@ describe("the ceremony room", () => {
     await press("Give another share");
     await give(shares[1]);
     const token = await copied("the root token");
-    expect(await site.read("auth/token/lookup-self", token)).toMatchObject({ policies: ["root"] });
+    expect(await site.read("auth/token/lookup-self", { token })).toMatchObject({ policies: ["root"] });
     await press("I have saved the token");
     await shows(actions, ["Open the console"]);
   });

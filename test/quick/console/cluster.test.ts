@@ -13,7 +13,7 @@ const site: Site = new Site(async () => {
 
 describe("the page of the cluster", () => {
   it("shows each node, and what expires", async () => {
-    await site.token({ "secret/data/a": "read" }, { display_name: "ci", ttl: "200h", no_parent: true });
+    await site.tokenWith({ "secret/data/a": "read" }, { display_name: "ci", ttl: "200h", no_parent: true });
     await site.open("cluster");
     await sees("Cluster Guide live", "3 of 4 serving", "a majority is 2 of 3 voters", "No backup is scheduled");
     expect(facts()).toMatchObject({ Leader: "node-1", "May still fail": "0 nodes" });
@@ -73,7 +73,7 @@ describe("the page of the cluster", () => {
   });
 
   it("offers a token that may only look no action", async () => {
-    await site.open("cluster", await site.token({ "sys/overview": "read" }));
+    await site.open("cluster", await site.tokenWith({ "sys/overview": "read" }));
     await sees("node-4");
     expect(actions().filter((name) => name.startsWith("Actions"))).toEqual([]);
   });

@@ -60,7 +60,7 @@ describe("an engine", () => {
   });
 
   it("encrypts and decrypts text, with the keys that the token may use", async () => {
-    const token = await site.token({
+    const token = await site.tokenWith({
       "transit/keys": "list",
       "transit/encrypt/orders": "update",
       "transit/decrypt/*": "update",
@@ -108,7 +108,7 @@ describe("an engine", () => {
 
 describe("a PKI mount", () => {
   it("issues a certificate, lists it, and revokes it", async () => {
-    await site.open("engines/pki/", await site.token({ "pki/*": "read list update" }, { ttl: "10m" }));
+    await site.open("engines/pki/", await site.tokenWith({ "pki/*": "read list update" }, { ttl: "10m" }));
     await fill({ common_name: "www.example.com", alt_names: "example.com" });
     await shows(commands, ["write pki/issue/web common_name=www.example.com alt_names=example.com"]);
     await submit("common_name");
@@ -137,7 +137,7 @@ describe("a PKI mount", () => {
   });
 
   it("does not call a certificate valid if the token may not list revocations", async () => {
-    await site.open("engines/pki/certs", await site.token({ "pki/certs/detailed": "list" }));
+    await site.open("engines/pki/certs", await site.tokenWith({ "pki/certs/detailed": "list" }));
     await sees("Your token may not list revocations", "not expired");
     expect(actions()).not.toContain("Revoke");
   });
@@ -220,7 +220,7 @@ describe("the form of an object", () => {
   });
 
   it("shows a reader the values without a form", async () => {
-    await site.open("engines/pki/roles/web", await site.token({ "pki/roles/web": "read" }));
+    await site.open("engines/pki/roles/web", await site.tokenWith({ "pki/roles/web": "read" }));
     await shows(facts, expect.objectContaining({ ttl: "1h", key_type: "ec", allow_any_name: "true" }));
     expect([labels(), actions(), commands()]).toEqual([[], [], ["read pki/roles/web"]]);
   });

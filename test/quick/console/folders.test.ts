@@ -51,7 +51,7 @@ describe("a folder", () => {
   });
 
   it("shows a token that may not list the names in its rules", async () => {
-    const token = await site.token({ "secret/data/shop/readme": "read", "secret/data/shop/dev/*": "read" });
+    const token = await site.tokenWith({ "secret/data/shop/readme": "read", "secret/data/shop/dev/*": "read" });
     await site.open("secrets/secret/shop/", token);
     await shows(rows("Secrets"), ["dev/", "readme"]);
     await sees("may not list this folder. That needs list on secret/metadata/shop/. The page shows the names");
@@ -98,7 +98,7 @@ describe("a comparison", () => {
   });
 
   it("shows only the keys where the token may read no more", async () => {
-    const token = await site.token({
+    const token = await site.tokenWith({
       "secret/data/shop/dev/*": "read",
       "secret/metadata/shop/dev/*": "list",
       "secret/subkeys/shop/prod/db": "read",
@@ -196,7 +196,7 @@ describe("a copy or a move", () => {
   });
 
   it("is only a copy of the newest values for a token that may read and create", async () => {
-    const token = await site.token({ "secret/data/shop/readme": "read", "secret/data/mine/*": "create" });
+    const token = await site.tokenWith({ "secret/data/shop/readme": "read", "secret/data/mine/*": "create" });
     await site.open("secrets/secret/shop/readme", token);
     await press("Copy to");
     await fill({ "New name": "theirs/readme" });

@@ -28,8 +28,8 @@ const site: Site = new Site(async () => {
   await site.write("secret/rotation/shop/db", { period: "720h", key: "password" });
   await site.policy("shop", { "secret/data/shop/*": "read" });
   mia = await site.person("mia", ["shop"]);
-  await site.read(PATH, mia.token);
-  await expect(site.read("secret/data/other", mia.token)).rejects.toThrow("permission denied");
+  await site.read(PATH, { token: mia.token });
+  await expect(site.read("secret/data/other", { token: mia.token })).rejects.toThrow("permission denied");
 });
 
 describe("the audit trail", () => {
@@ -57,7 +57,7 @@ describe("the audit trail", () => {
     await site.open("audit?path=secret/data/live");
     await sees("The newest 200 requests live", "Waiting for requests");
     await site.write("secret/data/live", { data: { a: "1" } });
-    await expect(site.read("secret/data/live", mia.token)).rejects.toThrow("permission denied");
+    await expect(site.read("secret/data/live", { token: mia.token })).rejects.toThrow("permission denied");
     await shows(rows("Requests"), [
       "TIME | mia | read | secret/data/live | denied | 127.0.0.1 | node-1",
       "TIME | root | create | secret/data/live | ok | 127.0.0.1 | node-1",
@@ -75,7 +75,7 @@ describe("the audit trail", () => {
     await shows(commands, ["audit enable -path=siem http uri=@uri.txt"]);
     await confirm("Enable");
     await shows(rows("Audit devices"), [`siem | http | ${url}/records | starting | Disable`]);
-    await site.open("audit", await site.token({ "sys/audit": "read sudo" }));
+    await site.open("audit", await site.tokenWith({ "sys/audit": "read sudo" }));
     await shows(rows("Audit devices"), [`siem | http | ${url}/records`]);
     expect([actions(), rows("Views")()]).toEqual([[], ["Devices"]]);
     await site.open("audit/devices");
@@ -88,7 +88,7 @@ describe("the audit trail", () => {
 
 describe("an incident", () => {
   it("tells a token without rights what each step needs", async () => {
-    await site.open(`incident/${PATH}`, await site.token({ "secret/rotation/*": "read" }));
+    await site.open(`incident/${PATH}`, await site.tokenWith({ "secret/rotation/*": "read" }));
     await sees(
       "Your token cannot see the readers",
       "needs update and sudo on sys/policies/who-can",
@@ -150,7 +150,7 @@ describe("an incident", () => {
 describe("the consumers of a secret", () => {
   it("come with the readers of an old version, which can be forgotten", async () => {
     await site.write("secret/data/batch", { data: { a: "1" } });
-    const token = await site.token({ "secret/data/batch": "read" }, { display_name: "cron" });
+    const token = await site.tokenWith({ "secret/data/batch": "read" }, { display_name: "cron" });
     await site.node.call("read", "secret/data/batch", { token });
     await site.write("auth/token/revoke", { token });
     await site.write("secret/data/batch", { data: { a: "2" } });
@@ -165,17 +165,17 @@ describe("the consumers of a secret", () => {
     const { created_time: time } = await site.write("secret/data/web", { data: { a: "1" } });
     await site.open("secrets/secret/web?view=consumers");
     await sees("No consumer reports on this secret");
-    const token = await site.token({ "secret/data/web": "read" }, { display_name: "web" });
+    const token = await site.tokenWith({ "secret/data/web": "read" }, { display_name: "web" });
     const own = { host: "web-1", instance: "shop", group: "web" };
     const turn = { ...own, turn: "0123456789abcdef" };
     await site.write(
       "sys/consumer-reports",
       { host: own.host, instance: own.instance, secrets: [{ path: "secret/data/web", version: 1, time }] },
-      token,
+      { token },
     );
-    await site.write("sys/rollouts/join", own, token);
-    await site.write("sys/rollouts/take", turn, token);
-    await site.write("sys/rollouts/finish", { ...turn, result: "failed", reason: "exit code 1" }, token);
+    await site.write("sys/rollouts/join", own, { token });
+    await site.write("sys/rollouts/take", turn, { token });
+    await site.write("sys/rollouts/finish", { ...turn, result: "failed", reason: "exit code 1" }, { token });
     await site.write("secret/data/web", { data: { a: "2" } });
     await site.open("secrets/secret/web?view=consumers");
     await shows(rows("Consumers"), [expect.stringMatching(/^web-1\/shop \| .+ \| 1 \| outdated \| TIME \| Forget$/)]);

@@ -22,7 +22,7 @@ import {
 import { Site } from "./site.ts";
 
 const isValid = (token: string) =>
-  site.read("auth/token/lookup-self", token).then(
+  site.read("auth/token/lookup-self", { token }).then(
     () => true,
     () => false,
   );
@@ -56,7 +56,7 @@ describe("the login", () => {
     await fill({ Token: "hvs.wrong" });
     await press("Log in");
     await shows(notices, ["This token is not valid here. It may be mistyped, expired or of another namespace."]);
-    await fill({ Token: await site.token({ "secret/data/a": "read" }, { num_uses: 5 }) });
+    await fill({ Token: await site.tokenWith({ "secret/data/a": "read" }, { num_uses: 5 }) });
     await press("Log in");
     await sees("This token has too few uses for the console.");
     await fill({ Token: ` ${site.node.rootToken} ` });
@@ -198,7 +198,7 @@ describe("the tabs of a browser", () => {
   });
 
   it("renew the token when that is due, and end the login with it", async () => {
-    await site.open("token", await site.token({ "secret/data/a": "read" }, { ttl: "1h" }));
+    await site.open("token", await site.tokenWith({ "secret/data/a": "read" }, { ttl: "1h" }));
     const { messages, send } = await otherTab();
     send({ renewAtMs: 0, expiresAtMs: Date.now() + 600_000 });
     await shows(() => messages.length, 3);
@@ -226,7 +226,7 @@ describe("the page of the token", () => {
   });
 
   it("warns that the token ends soon, and revokes it", async () => {
-    const token = await site.token({ "secret/data/a": "read" }, { ttl: "110s", renewable: false });
+    const token = await site.tokenWith({ "secret/data/a": "read" }, { ttl: "110s", renewable: false });
     await site.open("token", token);
     await shows(actions, ["Revoke"]);
     await sees("Your token ends within two minutes and cannot be renewed.");
@@ -237,7 +237,7 @@ describe("the page of the token", () => {
   });
 
   it("says what a token that may not read its rules lacks", async () => {
-    await site.open("", await site.token({ "sys/internal/ui/resultant-acl": "deny" }));
+    await site.open("", await site.tokenWith({ "sys/internal/ui/resultant-acl": "deny" }));
     await sees("Your token may not read its own rules");
     await press("Your token token");
     await shows(notices, [

@@ -73,20 +73,20 @@ describe("the list of people", () => {
   });
 
   it("offers a token only what its rules allow", async () => {
-    await site.open("people", await site.token({ "identity/group/id/": "list" }));
+    await site.open("people", await site.tokenWith({ "identity/group/id/": "list" }));
     await sees("There are none yet");
     expect([address(), actions(), rows("Views")()]).toEqual(["people/groups", [], ["Groups"]]);
-    await site.open(`people/${mia}`, await site.token({ "identity/entity/id/*": "read" }));
+    await site.open(`people/${mia}`, await site.tokenWith({ "identity/entity/id/*": "read" }));
     await shows(rows("Logins"), ["mia | auth/userpass/"]);
     expect([actions(), rows("Views")()]).toEqual([[], []]);
-    await site.open("people", await site.token({ "secret/data/*": "read" }));
+    await site.open("people", await site.tokenWith({ "secret/data/*": "read" }));
     await sees("Your token cannot list people");
   });
 });
 
 describe("the entities by name", () => {
   it("serve a token whose rules name only those paths, and lead any other to the person", async () => {
-    await site.open("access/entities", await site.token({ "identity/entity/name/*": "list read" }));
+    await site.open("access/entities", await site.tokenWith({ "identity/entity/name/*": "list read" }));
     await press("mia");
     await shows(facts, expect.objectContaining({ name: "mia", policies: "readers" }));
     expect(address()).toBe("access/entities/mia");
@@ -267,7 +267,7 @@ describe("an invitation", () => {
 
   it("is withdrawn by a token that sees only invitations", async () => {
     await site.write("identity/invitation/guest");
-    await site.open("people", await site.token({ "identity/invitation/*": "list delete" }));
+    await site.open("people", await site.tokenWith({ "identity/invitation/*": "list delete" }));
     await sees("Your token sees only the invitations.");
     await press("Withdraw", "guest");
     await confirm("Withdraw");

@@ -133,7 +133,7 @@ describe("the values of a secret", () => {
     await put("blind", { a: "1", b: "1", c: "1" });
     await site.open(
       "secrets/secret/blind",
-      await site.token({ "secret/data/blind": "patch", "secret/subkeys/blind": "read" }),
+      await site.tokenWith({ "secret/data/blind": "patch", "secret/subkeys/blind": "read" }),
     );
     await sees("That needs read on secret/data/blind. The keys are a, b, c.");
     expect([actions(), commands(), rows("Views")()]).toEqual([["Import .env", "Change keys"], [], ["Values"]]);
@@ -152,7 +152,7 @@ describe("the values of a secret", () => {
   it("are replaced by a token that may only write, which must name the version", async () => {
     await put("strict", { a: "1" });
     await site.write("secret/metadata/strict", { cas_required: true });
-    await site.open("secrets/secret/strict", await site.token({ "secret/data/strict": "update" }));
+    await site.open("secrets/secret/strict", await site.tokenWith({ "secret/data/strict": "update" }));
     await press("Write");
     await shows(notices, ["Your token cannot read this secret. Saving replaces all of its keys with these."]);
     await fill({ "Key 1": "b", "Value of b": "2" });
@@ -253,7 +253,7 @@ describe("the versions of a secret", () => {
     for (const round of ["1", "2"]) await put(way, { round });
     await site.write(`secret/metadata/${way}`, { custom_metadata: { old: "x" } });
     const grants = { "secret/metadata/*": `read ${way}`, ...(way === "patch" && { "secret/config": "read" }) };
-    await site.open(`secrets/secret/${way}?view=versions`, await site.token(grants));
+    await site.open(`secrets/secret/${way}?view=versions`, await site.tokenWith(grants));
     const [kept, lifetime, cas] = way === "patch" ? ["10", "never", "no"] : ["unknown", "unknown", "unknown"];
     await shows(rows("Settings"), [
       `Versions kept | ${kept} | not set | ${engine}`,
@@ -353,7 +353,7 @@ describe("the sharing of a folder", () => {
     await fill({ "New name": "crew" });
     await confirm("Move folder");
     await sees("Moved 1 secret from secret/team/. Moved the share with mia");
-    expect(await site.read("secret/data/crew/db", token)).toMatchObject({ data: { a: "1" } });
+    expect(await site.read("secret/data/crew/db", { token })).toMatchObject({ data: { a: "1" } });
     await press("Share");
     await press("End the access of mia");
     await shows(commands, ["kv unshare secret/crew/ person:mia"]);
@@ -361,7 +361,7 @@ describe("the sharing of a folder", () => {
     await sees("Ended the access of mia. No other way to the folder remains.", "Read by mia: ");
     await press("Mark as due");
     await sees("Due for new values: 1 secret.");
-    await expect(site.read("secret/data/crew/db", token)).rejects.toThrow("permission denied");
+    await expect(site.read("secret/data/crew/db", { token })).rejects.toThrow("permission denied");
   });
 
   it("gives an application a token for a time, and makes changes need approval", async () => {
@@ -376,7 +376,7 @@ describe("the sharing of a folder", () => {
     await press("Create access");
     await sees(`${HIDDEN} It contains the credential, and is shown only once. It works until TIME.`);
     const [token = ""] = /hvs\.[\w.-]+/.exec(await copied("the line")) ?? [];
-    expect(await site.read("secret/data/service/db", token)).toMatchObject({ data: { a: "1" } });
+    expect(await site.read("secret/data/service/db", { token })).toMatchObject({ data: { a: "1" } });
     await fill({ "Require approval for changes": true });
     await fill({ Approvers: "ida" });
     await press("Set approvers");

@@ -199,10 +199,10 @@ describe("the set-up", () => {
   });
 
   it("offers a token only those that its rules allow", async () => {
-    await site.open("setup/ca", await site.token({ "secret/data/a": "read" }));
+    await site.open("setup/ca", await site.tokenWith({ "secret/data/a": "read" }));
     await sees("Your token may run none of the set-ups");
     await site.write("sys/auth/apps", { type: "approle" });
-    await site.open("setup", await site.token({ "auth/apps/role/*": "read update" }));
+    await site.open("setup", await site.tokenWith({ "auth/apps/role/*": "read update" }));
     await shows(() => text().replace(/^.*do the same\. /, ""), "AppRole A login for an application");
     await press("AppRole A login for an application");
     await shows(steps, [

@@ -1,37 +1,26 @@
-/** A node in memory behind a real listener, and the console that it would serve, for a whole test file. */
-import { startTestServer } from "@strongroom/api/testing";
+import { serveNode, type TestServer } from "@strongroom/api/testing";
 import { VERSION } from "@strongroom/runtime";
-import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { kvFactory } from "@strongroom/secrets";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, PLAIN_KDF, setClusterVersion, type TestNode } from "@strongroom/system/testing";
+import { type Grants, MemoryCluster } from "@strongroom/system/testing";
 import { afterAll, afterEach, beforeAll, expect, onTestFailed, vi } from "vitest";
 import { text } from "./page.ts";
 import { downloads, enterWindow, window } from "./window.ts";
 
-/** The capabilities of each path, with spaces between them. */
-type Grants = Readonly<Record<string, string>>;
-type Data = Record<string, unknown>;
-
-export class Site {
-  node!: TestNode;
-  #server!: Awaited<ReturnType<typeof startTestServer>>;
+export class Site extends MemoryCluster {
+  #server!: TestServer;
   #tab!: typeof import("@strongroom/console/testing/tab");
   #closeTab: (() => void) | undefined;
   #policies = 0;
 
   /** Call at the top of a test file. An initialized node has KV at `secret/`. */
   constructor(prepare?: () => Promise<void>, { initialize = true } = {}) {
+    super({ backends: BACKENDS, background: true, realTime: true });
     let leaveWindow: () => void;
     beforeAll(async () => {
-      const backends = BACKENDS.filter(({ type }) => type !== kvFactory.type);
-      const store = new MemoryStore({ clock: nodeClock, timers: nodeTimers });
-      this.#server = await startTestServer(kvFactory, { backends, store, kdf: PLAIN_KDF, initialize: false });
-      this.node = this.#server.node;
+      this.#server = await serveNode(this.node);
       // With the version of a test node, the cluster would count as upgraded from an old release.
       Object.assign(this.node.dependencies, { version: VERSION });
-      await setClusterVersion(this.node);
+      await this.setVersion();
       if (initialize) {
         await this.node.initialize();
         await this.write("sys/mounts/secret", { type: "kv-v2" });
@@ -66,40 +55,21 @@ export class Site {
     this.#closeTab = await this.#tab.openTab(token);
   }
 
-  async write(path: string, body: object = {}, token = this.node.rootToken): Promise<Data> {
-    return bodyOf(await this.node.call("update", path, { body, token })) as Data;
-  }
-
-  /** Returns the `data` of a response, and undefined if nothing is at the path. */
-  async read(path: string, token = this.node.rootToken): Promise<Data | undefined> {
-    return bodyOf(await this.node.call("read", path, { token })) as Data | undefined;
-  }
-
-  async policy(name: string, grants: Grants): Promise<void> {
-    const rules = Object.entries(grants).map(
-      ([path, may]) => `path "${path}" { capabilities = ${JSON.stringify(may.split(" "))} }`,
-    );
-    await this.write(`sys/policies/acl/${name}`, { policy: rules.join("\n") });
-  }
-
   /** Returns a token with the default policy and these grants. */
-  async token(grants: Grants, options: object = {}): Promise<string> {
+  async tokenWith(grants: Grants, settings: object = {}): Promise<string> {
     const name = `grants-${++this.#policies}`;
     await this.policy(name, grants);
-    return authOf(await this.node.call("update", "auth/token/create", { body: { policies: [name], ...options } }))
-      .token;
+    return (await this.createToken({ policies: [name], ...settings })).token;
   }
 
-  /** Creates a person with the password `NAME's` at `auth/userpass`, and logs in. */
-  async person(name: string, policies: readonly string[] = []): Promise<{ id: string; token: string }> {
-    if (!("userpass/" in ((await this.read("sys/auth")) ?? {}))) {
+  /** As in the console's own set-up, the policies are the entity's, and the password `NAME's` can be changed. */
+  override async person(name: string, policies: readonly string[] = []): Promise<{ id: string; token: string }> {
+    if (!("userpass/" in (await this.read("sys/auth")))) {
       await this.write("sys/auth/userpass", { type: "userpass", options: { password_change: "true" } });
     }
-    const body = { password: `${name}'s` };
-    await this.write(`auth/userpass/users/${name}`, body);
-    const { token, entityId: id } = authOf(await this.node.call("update", `auth/userpass/login/${name}`, { body }));
-    await this.write(`identity/entity/id/${id}`, { name, policies });
-    return { id, token };
+    const person = await super.person(name, [], `${name}'s`);
+    await this.write(`identity/entity/id/${person.id}`, { policies });
+    return person;
   }
 
   async #close(): Promise<void> {

@@ -10,7 +10,7 @@ import { EffectMount, EngineTrials, faultContract, HttpProxy, Receiver } from "@
 import { BACKENDS } from "@strongroom/server/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { linkOperations } from "./links/link-faults.ts";
-import { LinkWorld } from "./links/link-world.ts";
+import { linkScene, runLink } from "./links/link-scene.ts";
 
 /** Starts a test server behind a proxy. The server names the proxy's address as its own. */
 function proxied(server: { url: string; listen(): Promise<void>; close(): Promise<void> }): HttpProxy {
@@ -117,16 +117,16 @@ describe("a webhook", () => {
   });
   afterAll(() => receiver.close());
   const rotation = async () => {
-    const world = await LinkWorld.start(9, { background: false });
+    const world = await linkScene(9, { background: false });
     await world.put("app", { password: "first" });
     await world.write("secret/rotation/app", { period: "2000h", key: "password", webhook_url: proxy.url });
     receiver.calls.length = 0;
     return {
       run: () => world.write("secret/rotate/app"),
       async check() {
-        await world.pass(120);
+        await runLink(world, 120);
         const values = [...new Set(receiver.calls.map(({ value }) => value))];
-        expect([await world.secret("app")]).toEqual(
+        expect([await world.get("app")]).toEqual(
           (values.length > 0 ? values : ["first"]).map((password) => ({ password })),
         );
         await world.node.core.close();

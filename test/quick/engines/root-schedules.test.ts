@@ -2,10 +2,11 @@
 import { CATALOGUE } from "@strongroom/catalogue";
 import { AzureGraph, GoogleIam, googleFailure } from "@strongroom/cloud/testing";
 import { encodeHold, HOLD_KEY, runTransaction } from "@strongroom/storage";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { setClusterVersion } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { SAMPLE_BODIES } from "../routes/samples.ts";
-import { type Body, LinkWorld, rule } from "./links/link-world.ts";
+import { type Body, clientWith, jobRecords, linkScene, rule, runLink } from "./links/link-scene.ts";
 
 const HOUR_S = 3600;
 const DAY_S = 24 * HOUR_S;
@@ -18,19 +19,19 @@ const ROOTS = CATALOGUE.flatMap(({ category, type, routes }) =>
     .map(({ effects }) => `${category === "auth" ? "auth/" : ""}${type}/${effects?.update?.also}`),
 );
 
-let world: LinkWorld;
+let world: MemoryCluster;
 let google: GoogleIam;
 let azure: AzureGraph;
 
 beforeEach(async () => {
   [google, azure] = [new GoogleIam(), new AzureGraph()];
-  [world] = await Promise.all([LinkWorld.start(10), google.listen(), azure.listen()]);
+  [world] = await Promise.all([linkScene(10), google.listen(), azure.listen()]);
 });
 
 afterEach(() => Promise.all([world.node.core.close(), google.close(), azure.close()]));
 
-const read = (path: string) => world.call("read", path);
-const rotations = () => world.records("rotation").map(({ request, error }) => [request.path, error ?? ""]);
+const read = (path: string) => world.read(path);
+const rotations = () => jobRecords(world, "rotation").map(({ request, error }) => [request.path, error ?? ""]);
 
 /** Enables the backend of a path such as `auth/gcp/config`. */
 function enable(path: string, namespace = ""): Promise<unknown> {
@@ -46,7 +47,7 @@ async function schedule(fields: object, namespace = ""): Promise<void> {
 /** Lets time pass, and returns whether the clouds have other credentials afterwards. None may be left over. */
 async function rotatesAfter(seconds: number): Promise<boolean> {
   const before = [...google.objects(), ...azure.objects()];
-  await world.pass(seconds);
+  await runLink(world, seconds);
   const after = [...google.objects(), ...azure.objects()];
   expect(after).toHaveLength(before.length);
   return after.join() !== before.join();
@@ -98,7 +99,7 @@ describe("the settings of a root credential", () => {
   it("lose their schedule when they are deleted", async () => {
     await enable("azure");
     await world.write("azure/config", { ...azure.fields(), rotation_period: "1h" });
-    await world.call("delete", "azure/config");
+    await world.data("delete", "azure/config");
     await world.write("azure/config", azure.fields());
     expect([await read("azure/config"), await rotatesAfter(DAY_S)]).toMatchObject([DEFAULTS, false]);
   });
@@ -117,7 +118,7 @@ describe("the settings of a root credential", () => {
       "admin",
       `${rule("gcp/config", "update")} path "gcp/config/rotate-root" { capabilities = ["update"] ${gate} }`,
     );
-    const admin = await world.token(["admin"]);
+    const admin = await clientWith(world, ["admin"]);
     await world.write("gcp/config", { ttl: 60 }, admin);
     await world.write("gcp/config", { rotation_period: "1h" }, admin).catch(() => undefined);
     expect(await read("gcp/config")).toMatchObject({ ttl: 60, rotation_period: 0 });
@@ -128,7 +129,7 @@ describe("the settings of a root credential", () => {
 
   it("wait for cluster version 10, as do the new routes", async () => {
     await world.node.core.close();
-    world = await LinkWorld.start(9);
+    world = await linkScene(9);
     await schedule(DEFAULTS);
     for (const path of ["aws", "auth/gcp", "auth/ldap"]) await enable(path);
     await world.write("auth/gcp/config", google.fields());
@@ -199,7 +200,7 @@ describe("a scheduled rotation", () => {
 
   it("begins a new period after a rotation on request", async () => {
     await schedule({ rotation_period: "2h" });
-    await world.pass(HOUR_S);
+    await runLink(world, HOUR_S);
     await world.write("gcp/config/rotate-root");
     expect([await rotatesAfter(HOUR_S + 1), await rotatesAfter(HOUR_S)]).toEqual([false, true]);
   });
@@ -209,7 +210,7 @@ describe("a scheduled rotation", () => {
     expect(await rotatesAfter(DAY_S)).toBe(false);
     const request = world.write("gcp/config/rotate-root");
     await (field === "paused" ? expect(request).rejects.toThrow("paused") : request);
-    await world.pass(DAY_S);
+    await runLink(world, DAY_S);
     await world.write("gcp/config", { [field]: false });
     expect([await rotatesAfter(HOUR_S - 10), await rotatesAfter(20)]).toEqual([false, true]);
   });
@@ -238,7 +239,7 @@ describe("a scheduled rotation", () => {
       await core.background.run("scheduler");
       expect(google.objects()).toEqual(before);
       await resume();
-      await world.pass(2);
+      await runLink(world, 2);
       expect(google.objects()).not.toEqual(before);
     }
   });
@@ -249,7 +250,7 @@ describe("a scheduled rotation", () => {
     const hold = encodeHold({ snapshotMs, restoredMs: snapshotMs + DAY_S * 1000 });
     const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     await runTransaction(world.node.store, (tx) => tx.put(HOLD_KEY, 0, hold), wait);
-    await world.pass(DAY_S);
+    await runLink(world, DAY_S);
     expect((await read("sys/storage/raft/hold"))?.["tasks"]).toContainEqual(
       expect.objectContaining({ kind: "password", path: "gcp/config" }),
     );

@@ -2,37 +2,39 @@
 import { authOf, bodyOf, setClusterVersion, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { BridgeWorld } from "./bridge-world.ts";
+import { BridgeEnds } from "./bridge-ends.ts";
 
 const WRONG = "invalid_request: invalid username or password";
 const UNKNOWN = "invalid_request: invalid role or secret ID";
 const ROLE = "auth/approle/role/app";
 const PLAINTEXT = "Y2FyZA==";
 
-let world: BridgeWorld;
+let world: BridgeEnds;
 
-const oldId = (id: string, limits = {}) => world.there(`${ROLE}/custom-secret-id`, { secret_id: id, ...limits });
+const oldId = (id: string, limits = {}) => world.old.write(`${ROLE}/custom-secret-id`, { secret_id: id, ...limits });
 const read = async (path: string) => bodyOf(await world.ours.call("read", path)) as Record<string, unknown>;
-const pass = (ms: number) => world.time.advance(ms);
+const pass = (ms: number) => {
+  for (const { time } of [world.old, world.ours]) time.advance(ms);
+};
 const sync = async () => {
   pass(1000);
-  return await world.here("sys/bridge/sync");
+  return await world.ours.write("sys/bridge/sync");
 };
 
 async function runJobsAfter(ms: number): Promise<void> {
-  await world.ours.core.background.run("job-keeper");
+  await world.ours.node.core.background.run("job-keeper");
   pass(ms);
-  await world.ours.core.background.run("scheduler");
+  await world.ours.node.core.background.run("scheduler");
 }
 
 async function disable(mount: string, name: string): Promise<void> {
-  const { id } = await world.here("identity/entity", { disabled: true });
+  const { id } = await world.ours.write("identity/entity", { disabled: true });
   const { accessor } = await read(`sys/auth/${mount}`);
-  await world.here("identity/entity-alias", { name, mount_accessor: accessor, canonical_id: id });
+  await world.ours.write("identity/entity-alias", { name, mount_accessor: accessor, canonical_id: id });
 }
 
 beforeEach(async () => {
-  world = await BridgeWorld.open();
+  world = await BridgeEnds.open();
   await world.openBridge();
 });
 
@@ -44,7 +46,7 @@ describe("a password", () => {
       "ok",
     ]);
     expect(world.asked).toEqual(["auth/userpass/login/ada", "auth/userpass/login/ada", "auth/token/revoke"]);
-    await world.there("auth/userpass/users/ada", { password: "second" });
+    await world.old.write("auth/userpass/users/ada", { password: "second" });
     await sync();
     expect(await world.user("pw")).toBe(WRONG);
     world.intercept = () => 503;
@@ -55,34 +57,35 @@ describe("a password", () => {
     await world.user("pw");
     await world.old.call("delete", "auth/userpass/users/ada");
     await sync();
-    await world.here("sys/bridge/close");
+    await world.ours.write("sys/bridge/close");
     expect(await world.user("pw")).toBe(WRONG);
   });
 
   it("is never asked about for a user that was made, changed or offboarded here", async () => {
     for (const name of ["made", "set", "written", "left", "foreign", "bound"]) {
-      await world.there(`auth/userpass/users/${name}`, { password: "pw" });
+      await world.old.write(`auth/userpass/users/${name}`, { password: "pw" });
     }
-    await world.here("auth/userpass/users/made", { password: "own" });
+    await world.ours.write("auth/userpass/users/made", { password: "own" });
     await world.import("auth/userpass/", "users/made");
-    await world.here("auth/userpass/users/foreign", { password: "own", imported_from: "another/auth/userpass/" });
+    await world.ours.write("auth/userpass/users/foreign", { password: "own", imported_from: "another/auth/userpass/" });
     for (const name of ["set", "written", "left"])
       await world.import("auth/userpass/", `users/${name}`, { password: "x" });
     await world.import("auth/userpass/", "users/bound", { password: "x", token_bound_cidrs: "10.0.0.0/8" });
-    await world.here("auth/userpass/users/set/password", { password: "own" });
-    await world.here("auth/userpass/users/written", { password: "own" });
+    await world.ours.write("auth/userpass/users/set/password", { password: "own" });
+    await world.ours.write("auth/userpass/users/written", { password: "own" });
     await disable("userpass", "left");
     for (const name of ["made", "set", "written", "left", "foreign", "bound", "nobody"]) {
       expect(await world.user("pw", name), name).toBe(WRONG);
     }
     expect(world.asked).toEqual([]);
-    await world.here("auth/userpass/users/ada", { token_ttl: "5m" });
+    await world.ours.write("auth/userpass/users/ada", { token_ttl: "5m" });
     expect(await world.user("pw")).toBe("ok");
   });
 
   it("is not learned if it is set here, or the bridge closes, during the question", async () => {
     const during = (path: string, body = {}): void => {
-      world.intercept = (asked) => (asked.includes("login") ? world.here(path, body).then(() => undefined) : undefined);
+      world.intercept = (asked) =>
+        asked.includes("login") ? world.ours.write(path, body).then(() => undefined) : undefined;
     };
     during("sys/bridge/close");
     expect(await world.user("pw")).toBe(WRONG);
@@ -102,11 +105,11 @@ describe("a password", () => {
 
 describe("a secret ID", () => {
   it("has as many uses at both servers together as it had at one", async () => {
-    await world.here("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
-    await world.there("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
+    await world.ours.write("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
+    await world.old.write("sys/auth/approle/tune", { user_lockout_config: { lockout_disable: true } });
     await oldId("once", { num_uses: 1 });
     expect(await world.app("once")).toBe("ok");
-    expect(await wireCode(world.there("auth/approle/login", { role_id: "app", secret_id: "once" }))).toBe(UNKNOWN);
+    expect(await wireCode(world.old.write("auth/approle/login", { role_id: "app", secret_id: "once" }))).toBe(UNKNOWN);
     let count = 0;
     const property = fc.asyncProperty(
       fc.integer({ min: 1, max: 3 }),
@@ -114,7 +117,7 @@ describe("a secret ID", () => {
       async (uses, places) => {
         const secretId = `id-${count++}`;
         await oldId(secretId, { num_uses: uses });
-        const atOld = () => wireCode(world.there("auth/approle/login", { role_id: "app", secret_id: secretId }));
+        const atOld = () => wireCode(world.old.write("auth/approle/login", { role_id: "app", secret_id: secretId }));
         const results = await Promise.all(places.map((isHere) => (isHere ? world.app(secretId) : atOld())));
         expect(results.filter((result) => result === "ok")).toHaveLength(Math.min(uses, places.length));
       },
@@ -132,7 +135,7 @@ describe("a secret ID", () => {
 
   it("is refused if the old server counts no use", async () => {
     await oldId("once", { num_uses: 1 });
-    await world.there(ROLE, { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.1/32" });
+    await world.old.write(ROLE, { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.1/32" });
     expect([await world.app("invented"), await world.app("once")]).toEqual([
       UNKNOWN,
       expect.stringContaining("does not count"),
@@ -143,12 +146,12 @@ describe("a secret ID", () => {
     const accessors = [];
     for (const id of ["learned", "by-value", "by-accessor", "chosen"])
       accessors.push((await oldId(id))["secret_id_accessor"]);
-    await world.here(`${ROLE}/custom-secret-id`, { secret_id: "chosen", num_uses: 1 });
+    await world.ours.write(`${ROLE}/custom-secret-id`, { secret_id: "chosen", num_uses: 1 });
     expect([await world.app("learned"), await world.app("chosen")]).toEqual(["ok", "ok"]);
-    await world.here(`${ROLE}/secret-id/destroy`, { secret_id: "by-value" });
+    await world.ours.write(`${ROLE}/secret-id/destroy`, { secret_id: "by-value" });
     for (const index of [0, 2])
-      await world.here(`${ROLE}/secret-id-accessor/destroy`, { secret_id_accessor: accessors[index] });
-    await world.here("auth/approle/tidy/secret-id");
+      await world.ours.write(`${ROLE}/secret-id-accessor/destroy`, { secret_id_accessor: accessors[index] });
+    await world.ours.write("auth/approle/tidy/secret-id");
     for (const id of ["learned", "by-value", "by-accessor", "chosen"]) expect(await world.app(id), id).toBe(UNKNOWN);
   });
 
@@ -161,7 +164,7 @@ describe("a secret ID", () => {
 
   it("ends when the old server destroys it, and not when that server fails", async () => {
     await oldId("leaked");
-    const own = String((await world.here(`${ROLE}/secret-id`))["secret_id"]);
+    const own = String((await world.ours.write(`${ROLE}/secret-id`))["secret_id"]);
     await world.app("leaked");
     for (const status of [403, 404, 500, 503]) {
       world.intercept = (path) => (path.startsWith(ROLE) ? status : undefined);
@@ -169,7 +172,7 @@ describe("a secret ID", () => {
       expect(await world.app("leaked")).toBe("ok");
     }
     world.intercept = () => undefined;
-    await world.there(`${ROLE}/secret-id/destroy`, { secret_id: "leaked" });
+    await world.old.write(`${ROLE}/secret-id/destroy`, { secret_id: "leaked" });
     await sync();
     expect([await world.app("leaked"), await world.app(own)]).toEqual([UNKNOWN, "ok"]);
   });
@@ -184,40 +187,40 @@ describe("a secret ID", () => {
 });
 
 describe("a transit key", () => {
-  const decrypt = (ciphertext: unknown) => world.here("transit/decrypt/cards", { ciphertext });
+  const decrypt = (ciphertext: unknown) => world.ours.write("transit/decrypt/cards", { ciphertext });
 
   it("asks nothing once its old versions no longer decrypt, and has a backup of the others", async () => {
-    const { ciphertext: old } = await world.there("transit/encrypt/cards", { plaintext: PLAINTEXT });
-    const { ciphertext } = await world.here("transit/rewrap/cards", { ciphertext: old });
-    await world.here("transit/keys/cards/config", { exportable: true, allow_plaintext_backup: true });
-    await world.here("transit/restore/copy", await read("transit/backup/cards"));
-    expect(await world.here("transit/decrypt/copy", { ciphertext })).toEqual({ plaintext: PLAINTEXT });
-    await expect(world.here("transit/verify/cards", { input: "", hmac: "vault:v1:AAAA" })).rejects.toThrow(
+    const { ciphertext: old } = await world.old.write("transit/encrypt/cards", { plaintext: PLAINTEXT });
+    const { ciphertext } = await world.ours.write("transit/rewrap/cards", { ciphertext: old });
+    await world.ours.write("transit/keys/cards/config", { exportable: true, allow_plaintext_backup: true });
+    await world.ours.write("transit/restore/copy", await read("transit/backup/cards"));
+    expect(await world.ours.write("transit/decrypt/copy", { ciphertext })).toEqual({ plaintext: PLAINTEXT });
+    await expect(world.ours.write("transit/verify/cards", { input: "", hmac: "vault:v1:AAAA" })).rejects.toThrow(
       "only the old server",
     );
-    await world.here("transit/keys/cards/config", { min_decryption_version: 2 });
+    await world.ours.write("transit/keys/cards/config", { min_decryption_version: 2 });
     await expect(decrypt(old)).rejects.toThrow("too old");
     expect([await decrypt(ciphertext), world.asked]).toEqual([{ plaintext: PLAINTEXT }, ["transit/decrypt/cards"]]);
   });
 
   it("is not made again after a deletion, by the bridge or by an encryption", async () => {
-    await world.here("transit/keys/cards/config", { deletion_allowed: true });
+    await world.ours.write("transit/keys/cards/config", { deletion_allowed: true });
     await world.ours.call("delete", "transit/keys/cards");
     await world.import("transit/", "keys/cards/reservation");
     await sync();
-    const encrypt = () => world.here("transit/encrypt/cards", { plaintext: PLAINTEXT });
+    const encrypt = () => world.ours.write("transit/encrypt/cards", { plaintext: PLAINTEXT });
     await expect(encrypt()).rejects.toThrow("is reserved");
     await world.ours.call("delete", "transit/keys/cards/reservation");
     expect(await encrypt()).toMatchObject({ key_version: 1 });
   });
 
   it("waits until the old server stops rotating it", async () => {
-    await world.there("transit/keys/hourly", { auto_rotate_period: "1h" });
+    await world.old.write("transit/keys/hourly", { auto_rotate_period: "1h" });
     await world.import("transit/", "keys/hourly/reservation");
     expect(await sync()).toMatchObject({ problems: { "transit/": [expect.stringContaining("write the policy")] } });
     await world.openBridge();
-    await expect(world.here("transit/encrypt/hourly", { plaintext: "" })).rejects.toThrow("auto_rotate_period");
-    await world.there("transit/keys/hourly/config", { auto_rotate_period: 0 });
+    await expect(world.ours.write("transit/encrypt/hourly", { plaintext: "" })).rejects.toThrow("auto_rotate_period");
+    await world.old.write("transit/keys/hourly/config", { auto_rotate_period: 0 });
     await sync();
     expect(await read("transit/keys/hourly")).toMatchObject({ latest_version: 2, remote_versions: 1 });
   });
@@ -236,15 +239,17 @@ describe("the bridge", () => {
   });
 
   it("opens only with sudo in the root namespace, and once all members know it", async () => {
-    await world.here("sys/policies/acl/writer", { policy: 'path "*" { capabilities = ["create", "update", "read"] }' });
+    await world.ours.write("sys/policies/acl/writer", {
+      policy: 'path "*" { capabilities = ["create", "update", "read"] }',
+    });
     const { token } = authOf(await world.ours.call("update", "auth/token/create", { body: { policies: ["writer"] } }));
     await expect(world.openBridge({}, { token })).rejects.toThrow("permission denied");
-    await expect(world.here("transit/keys/x/reservation", { imported_from: "a" }, { token })).rejects.toThrow(
+    await expect(world.ours.write("transit/keys/x/reservation", { imported_from: "a" }, { token })).rejects.toThrow(
       "permission denied",
     );
-    await world.here("sys/namespaces/team");
+    await world.ours.write("sys/namespaces/team");
     await expect(world.openBridge({}, { namespace: "team" })).rejects.toThrow("only available in root namespace");
-    await setClusterVersion(world.ours, 8);
+    await setClusterVersion(world.ours.node, 8);
     await expect(world.openBridge()).rejects.toThrow("cluster version 9");
   });
 

@@ -13,8 +13,7 @@ import {
   oktaFactory,
 } from "@strongroom/auth";
 import type { ProviderServer } from "@strongroom/cloud/testing";
-import { VirtualTime } from "@strongroom/runtime/testing";
-import { authOf, bodyOf, type CallOptions, oldId, setClusterVersion, TokenWorld } from "@strongroom/system/testing";
+import { authOf, type CallOptions, oldId, tokenScene } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 export type Data = Readonly<Record<string, string>>;
@@ -32,24 +31,21 @@ const FACTORIES = [
 
 /** `time` starts at the real time, which other programs put into tokens and certificates. */
 export async function openMount(type: string) {
-  const time = new VirtualTime(Date.now());
-  const world = await TokenWorld.open(FACTORIES, "leader", time);
-  for (const { cluster } of world.nodes) cluster.summary = { ...cluster.summary, clusterVersion: 6 };
-  await world.call("update", "sys/auth/it", { body: { type } });
+  const world = await tokenScene({ role: "leader", backends: FACTORIES, startMs: Date.now(), clusterVersion: 6 });
+  await world.write("sys/auth/it", { type });
   const send = (operation: "read" | "update", path: string, options: CallOptions) =>
-    world.nodes[1].call(operation, `auth/it/${path}`, { token: null, ...options });
+    world.other.call(operation, `auth/it/${path}`, { token: null, ...options });
   return {
     world,
-    time,
+    time: world.time,
     send,
-    write: async (path: string, body: object) =>
-      bodyOf(await world.call("update", `auth/it/${path}`, { body })) as Data,
-    read: async (path: string) => bodyOf(await world.call("read", `auth/it/${path}`)),
+    write: (path: string, body: object) => world.write<Data>(`auth/it/${path}`, body),
+    read: (path: string) => world.read<unknown>(`auth/it/${path}`),
     login: async (path: string, options: CallOptions) => authOf(await send("update", path, options)),
     renew: async (options: CallOptions) => authOf(await world.call("update", "auth/token/renew-self", options)),
     /** Brings the token that Vault would have given for such a login, and returns it. */
     async moved(this: void, { policies, metadata }: Pick<ReturnType<typeof authOf>, "metadata" | "policies">) {
-      for (const node of world.nodes) await setClusterVersion(node);
+      await world.setVersion();
       await world.call("update", "sys/move", { body: { source: "old/", addresses: ["http://127.0.0.1:1"] } });
       const nowMs = Math.floor(world.store.logTimeMs());
       const token = { name: "a", id: oldId("a"), accessor: "a", path: "auth/it/login", policies, meta: metadata };

@@ -1,16 +1,16 @@
 /** The secret IDs and the logins that a complete move brings. The real Vault's are in `test/services/transfer/complete-tokens.test.ts`. */
 import { createHmac, randomUUID } from "node:crypto";
 import * as methods from "@strongroom/auth";
-import { authOf, MoveWorld, oldId } from "@strongroom/system/testing";
+import { authOf, MoveClient, oldId, tokenWorks } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const AUTH_FACTORIES = Object.values(methods);
 const ROLE = "auth/approle/role/app";
 const KEY = "6f0e1c52-7a3b-4d19-8c55-0b9d2e4f6a71";
 
-let move: MoveWorld;
+let move: MoveClient;
 beforeEach(async () => {
-  move = await MoveWorld.open(AUTH_FACTORIES);
+  move = await MoveClient.open(AUTH_FACTORIES);
   await move.write("sys/auth/approle", { type: "approle" });
   await move.write(ROLE, {
     role_id: "app",
@@ -108,7 +108,7 @@ describe("the token of a moved login", () => {
     expect((await renew("a")).leaseDurationSeconds).toBe(600);
     await expect(renew("c")).rejects.toThrow("role deleted does not exist during renewal");
     await move.write(`sys/offboard/${ROLE}`);
-    expect([await move.world.works(oldId("a")), await move.world.works(oldId("d"))]).toEqual([false, true]);
+    expect([await tokenWorks(move.world, oldId("a")), await tokenWorks(move.world, oldId("d"))]).toEqual([false, true]);
     await move.world.call("delete", "sys/auth/approle");
     expect(await move.ledger("tokens")).toEqual({ a: null, b: null, c: null, d: null });
   });

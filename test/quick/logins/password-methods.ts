@@ -1,11 +1,7 @@
 /** Two nodes in memory with `userpass`, `approle`, a secret, and the policy `reader` that grants it. */
 import { createHash } from "node:crypto";
-import { approleFactory, userpassFactory } from "@strongroom/auth";
 import type { PasswordHasher } from "@strongroom/logical";
-import { VirtualTime } from "@strongroom/runtime/testing";
-import { kvFactory } from "@strongroom/secrets";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { openPair, type Role, type TestNode, wireCode } from "@strongroom/system/testing";
+import { openCluster, type Role, type TestNode, wireCode } from "@strongroom/system/testing";
 
 const digest = (password: Uint8Array): string => createHash("sha256").update(password).digest("hex");
 
@@ -25,17 +21,13 @@ export class CountingHasher implements PasswordHasher {
 
 /** Returns the node that has `role`, with its time and its hasher. */
 export async function openPasswordMethods(role: Role) {
-  const time = new VirtualTime();
   const kdf = new CountingHasher();
-  const store = new MemoryStore({ clock: time, timers: time });
-  const { node } = await openPair(role, [kvFactory, userpassFactory, approleFactory], { store, kdf });
-  await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
-  await node.call("update", "secret/data/a", { body: { data: { v: 1 } } });
-  await node.call("update", "sys/policies/acl/reader", {
-    body: { policy: 'path "secret/data/*" { capabilities = ["read"] }' },
-  });
-  for (const type of ["userpass", "approle"]) await node.call("update", `sys/auth/${type}`, { body: { type } });
-  return { node, time, kdf };
+  const cluster = await openCluster({ role, kdf, clusterVersion: 3, background: true });
+  await cluster.write("sys/mounts/secret", { type: "kv-v2" });
+  await cluster.put("a", { v: 1 });
+  await cluster.policy("reader", { "secret/data/*": "read" });
+  for (const type of ["userpass", "approle"]) await cluster.write(`sys/auth/${type}`, { type });
+  return { node: cluster.node, time: cluster.time, kdf };
 }
 
 export async function login(node: TestNode, path: string, body: object) {

@@ -107,7 +107,7 @@ describe.each([
     for (const [name, value] of Object.entries({ ...google.environment(), ...azure.environment() }))
       vi.stubEnv(name, value);
     onTestFinished(() => void vi.unstubAllEnvs());
-    for (const node of world.nodes) await setClusterVersion(node, 9);
+    await world.setVersion(9);
     await world.call("update", "sys/namespaces/team", { body: {} });
     await world.call("update", "team/sys/auth/it", { body: { type } });
     for (const [row, fields] of Object.entries(rows))

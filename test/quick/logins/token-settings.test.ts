@@ -1,11 +1,8 @@
-/** Token settings of roles and users, from the request that sets them to the token of a login. */
-import { approleFactory, userpassFactory } from "@strongroom/auth";
 import type { PasswordHasher } from "@strongroom/logical";
-import { kvFactory } from "@strongroom/secrets";
 import {
   authOf,
   bodyOf,
-  openPair,
+  openCluster,
   ROLES,
   setClusterVersion,
   type TestNode,
@@ -33,7 +30,7 @@ const newSecretId = async (body: object = {}): Promise<string> =>
 
 describe.each(ROLES)("on the %s", (asked) => {
   beforeEach(async () => {
-    ({ node } = await openPair(asked, [kvFactory, userpassFactory, approleFactory], { kdf }));
+    ({ node } = await openCluster({ role: asked, clusterVersion: 3, background: true, kdf }));
     for (const type of ["userpass", "approle"]) await node.call("update", `sys/auth/${type}`, { body: { type } });
   });
 

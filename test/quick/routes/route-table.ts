@@ -4,12 +4,11 @@
  */
 import { wireStatus } from "@strongroom/api";
 import type { CoreResult } from "@strongroom/core";
-import type { Backend, Operation, PasswordHasher, PathDefinition } from "@strongroom/logical";
-import { asError, type Cancel, fromUtf8, present } from "@strongroom/runtime";
-import { VirtualTime } from "@strongroom/runtime/testing";
+import type { Backend, Operation, PathDefinition } from "@strongroom/logical";
+import { asError, present } from "@strongroom/runtime";
+import type { VirtualTime } from "@strongroom/runtime/testing";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { bodyOf, setClusterVersion, TestNode, type TestNodeOptions } from "@strongroom/system/testing";
+import { bodyOf, MemoryCluster, type TestNode, type TestNodeOptions } from "@strongroom/system/testing";
 import { SAMPLE_BODIES, SAMPLE_CAPTURES, SAMPLE_NAME } from "./samples.ts";
 
 export interface Route {
@@ -37,28 +36,16 @@ export const MOUNTS = [
 /** The paths of all mounts, for `describe.each`. */
 export const MOUNT_PATHS: readonly string[] = ["sys/", "auth/token/", "identity/", ...MOUNTS.map(({ path }) => path)];
 
-/** Stands in for Argon2, which would take most of a walk's time. */
-const PLAIN_HASHER: PasswordHasher = {
-  hash: async (password) => `plain$${fromUtf8(password)}`,
-  verify: async (password, hash) => hash === `plain$${fromUtf8(password)}`,
-};
-
-/** Time stands still, but a handler that yields between steps goes on. */
-class StoppedTime extends VirtualTime {
-  override immediate(callback: () => void): Cancel {
-    const handle = setImmediate(callback);
-    return () => clearImmediate(handle);
-  }
-}
-
 export class RouteTable {
-  readonly time: VirtualTime = new StoppedTime();
+  readonly time: VirtualTime;
   readonly node: TestNode;
+  readonly #cluster: MemoryCluster;
 
   /** A node that is not initialized. */
   constructor(options: Pick<TestNodeOptions, "pauses"> = {}) {
-    const store = new MemoryStore({ clock: this.time, timers: this.time });
-    this.node = new TestNode(BACKENDS, { ...options, store, kdf: PLAIN_HASHER, background: false });
+    this.#cluster = new MemoryCluster({ ...options, backends: BACKENDS });
+    this.time = this.#cluster.time;
+    this.node = this.#cluster.node;
   }
 
   /** Starts a node with the mount at `mount` and the objects of `samples.ts`. Call `cutOffNetwork` first. */
@@ -68,8 +55,7 @@ export class RouteTable {
 
   /** Works like `open`, for several mounts. */
   async start(mounts: readonly string[]): Promise<this> {
-    await this.node.initialize();
-    await setClusterVersion(this.node);
+    await this.#cluster.start();
     for (const mount of mounts) await this.#fill(mount);
     return this;
   }

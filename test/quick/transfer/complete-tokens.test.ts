@@ -14,7 +14,7 @@ let entity: string;
 const imported = (...flags: string[]) =>
   to.report(["import", "-complete", ...flags], { other: from, typed: old.share });
 const printed = (...flags: string[]) => to.run(["import", "-complete", ...flags], { other: from, typed: old.share });
-const lookUp = (name: string) => to.read("auth/token/lookup-self", oldId(name));
+const lookUp = (name: string) => to.read("auth/token/lookup-self", { token: oldId(name) });
 const logIn = (secretId: string) => to.logIn("auth/approle/login", { role_id: "web-id", secret_id: secretId });
 
 async function working(...names: string[]): Promise<string[]> {
@@ -40,7 +40,7 @@ beforeAll(async () => {
     "ssh/roles/otp": { key_type: "otp", default_user: "ann", cidr_list: "10.0.0.0/8" },
   });
   entity = String((await from.write("identity/entity", { name: "ann" }))["id"]);
-  const alias = { name: "web-id", canonical_id: entity, mount_accessor: await from.accessorOf("approle") };
+  const alias = { name: "web-id", canonical_id: entity, mount_accessor: await from.accessor("approle") };
   await from.write("identity/entity-alias", alias);
   await from.logIn("auth/approle/login", {
     role_id: "web-id",
@@ -162,7 +162,7 @@ describe("a complete move of tokens, secret IDs and leases", () => {
     expect(await lookUp("login")).toMatchObject({ entity_id: entity });
     expect(Date.parse(String((await lookUp("capped"))["expire_time"]))).toBe(Date.parse(old.timeIn(0.5)));
     expect(await lookUp("capped")).toMatchObject({ explicit_max_ttl: 2.5 * 3600 });
-    expect(await to.read("cubbyhole/note", oldId("child"))).toEqual({ text: "mine" });
+    expect(await to.read("cubbyhole/note", { token: oldId("child") })).toEqual({ text: "mine" });
     const token = oldId("wrapping");
     expect(await to.write("sys/wrapping/lookup", { token })).toMatchObject({ creation_ttl: 3600 });
     expect(await to.read("identity/entity/name/ann")).toMatchObject({ aliases: [{ metadata: { role_name: "web" } }] });

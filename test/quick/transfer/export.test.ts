@@ -139,7 +139,7 @@ describe("an export to a server", () => {
 
   it("replaces nothing, and names the rules and the policy default that do not arrive", async () => {
     const to = await destination();
-    const accessor = await from.accessorOf("userpass");
+    const accessor = await from.accessor("userpass");
     await from.fill({
       "sys/policies/acl/default": { policy: rule("plain/*") },
       "sys/policies/acl/teams/home": { policy: rule(`secret/{{identity.entity.aliases.${accessor}.name}}`) },

@@ -25,7 +25,7 @@ describe("an import from Vault", () => {
       "auth/token/roles/child": {},
       "auth/token/roles/orphan": { orphan: true },
     });
-    const [approle, cert] = [await from.accessorOf("approle"), await from.accessorOf("cert")];
+    const [approle, cert] = [await from.accessor("approle"), await from.accessor("cert")];
     const policies = {
       asterisk: rule("secret/data/a", "update", 'allowed_parameters = { "data" = ["*"] }'),
       "denied-in-list": rule("plain/a", "update", 'denied_parameters = { "key" = ["x"] }'),
@@ -43,7 +43,7 @@ describe("an import from Vault", () => {
     await from.write("identity/entity-alias", { name: "Eve", canonical_id: id, mount_accessor: cert });
     from.refuse("help auth/jwt", 404);
     const { id: twice } = await from.write("identity/entity", { name: "bob" });
-    for (const mount_accessor of [approle, await from.accessorOf("jwt")])
+    for (const mount_accessor of [approle, await from.accessor("jwt")])
       await from.write("identity/entity-alias", { name: "bob", canonical_id: twice, mount_accessor });
     const { id: group } = await from.write("identity/group", { name: "barred", type: "external", policies: ["fence"] });
     from.amend(`read identity/group/id/${String(group)}`, (data) => ({ ...data, member_entity_ids: [twice] }));
@@ -82,13 +82,13 @@ describe("an import from Vault", () => {
     }
     const { token } = await to.logIn("auth/approle/login", login);
     const { id } = await from.write("identity/entity", { name: "tried" });
-    const mount_accessor = await from.accessorOf("approle");
+    const mount_accessor = await from.accessor("approle");
     await from.write("identity/entity-alias", { name: "trial", canonical_id: id, mount_accessor });
     expect(await imported("-only=identity/")).toMatchObject({ different: [] });
     const { id: here } = await to.read("identity/entity/name/tried");
     expect(await to.keys("identity/entity/name")).toEqual(["bob", "eve", "tried"]);
     expect(await to.logIn("auth/approle/login", login)).toMatchObject({ entityId: here });
-    expect(await to.read("auth/token/lookup-self", token)).toHaveProperty("accessor");
+    expect(await to.read("auth/token/lookup-self", { token })).toHaveProperty("accessor");
   });
 
   it("keeps an issuer silent until its revocations have arrived, and takes a lost certificate's from the CRL", async () => {

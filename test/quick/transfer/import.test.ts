@@ -49,7 +49,7 @@ describe("imports of a whole server, one after the other", () => {
     });
     for (const key of ["second", "third"]) await from.write("secret/data/app", { data: { key } });
     entity = (await from.write("identity/entity", { name: "ann", metadata: { floor: "2" } }))["id"];
-    const accessor = await from.accessorOf("userpass");
+    const accessor = await from.accessor("userpass");
     await from.fill({
       "secret/delete/app": { versions: [2] },
       "sys/policies/acl/home": { policy: home(accessor) },
@@ -136,7 +136,7 @@ describe("imports of a whole server, one after the other", () => {
 
   it("has translated the IDs in groups, aliases and policies, and kept the role ID", async () => {
     const [ann, staff] = [await to.read("identity/entity/name/ann"), await to.read("identity/group/name/staff")];
-    const accessor = await to.accessorOf("userpass");
+    const accessor = await to.accessor("userpass");
     expect(ann["id"]).not.toBe(entity);
     expect(ann).toMatchObject({ metadata: { floor: "2" }, disabled: false, aliases: [{ mount_accessor: accessor }] });
     expect(staff).toMatchObject({ member_entity_ids: [ann["id"]] });
@@ -207,7 +207,7 @@ describe("imports of a whole server, one after the other", () => {
     });
     expect(report["different"]).toEqual(expect.arrayContaining(["plain/a/b", "secret/other", "team/kv/app"]));
     expect(await to.read("secret/data/app")).toMatchObject({ data: { key: "fourth" }, metadata: { version: 4 } });
-    expect([await to.read("plain/a/b"), await to.read("team/kv/app")]).toEqual([{ key: "flat" }, {}]);
+    expect([await to.read("plain/a/b"), await to.read("team/kv/app")]).toEqual([{ key: "flat" }, undefined]);
   });
 
   it("brings the source's changes with -replace, but overwrites none that was made here", async () => {
@@ -283,7 +283,7 @@ describe("an import that cannot bring a restriction", () => {
       "auth/approle/role/free": { token_policies: ["reader"] },
     });
     const { id } = await from.write("identity/entity", { name: "bob", policies: ["fence"] });
-    const alias = { name: "bob", canonical_id: id, mount_accessor: await from.accessorOf("userpass") };
+    const alias = { name: "bob", canonical_id: id, mount_accessor: await from.accessor("userpass") };
     await from.write("identity/entity-alias", alias);
   });
 

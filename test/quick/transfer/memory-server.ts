@@ -1,13 +1,8 @@
-/** A node in memory behind a listener on loopback, as one end of a transfer. */
-import { startTestServer } from "@strongroom/api/testing";
+import { serveNode, type TestServer } from "@strongroom/api/testing";
 import { type Result, type RunOptions, run } from "@strongroom/cli/testing";
 import type { CoreResult } from "@strongroom/core/request";
-import type { Operation } from "@strongroom/logical";
-import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { kvFactory } from "@strongroom/secrets";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, PLAIN_KDF, setClusterVersion, type TestNode } from "@strongroom/system/testing";
+import { bodyOf, MemoryCluster } from "@strongroom/system/testing";
 import { expect } from "vitest";
 
 export type Body = Record<string, unknown>;
@@ -15,75 +10,49 @@ type Answer = (own: () => Promise<CoreResult>) => CoreResult | Promise<CoreResul
 
 let seeds = 0;
 
-export class MemoryServer {
-  readonly node: TestNode;
-  readonly host: string;
-  readonly address: string;
+export class MemoryServer extends MemoryCluster {
   /** They take the place of the node's answers. The key is the operation and the path, such as `read sys/leader`. */
   readonly answers = new Map<string, Answer>();
   /** The requests so far, in the same form. */
   readonly seen: string[] = [];
-  readonly close: () => Promise<void>;
-
-  private constructor(server: Awaited<ReturnType<typeof startTestServer>>) {
-    const { node, port } = server;
-    this.node = node;
-    this.host = `127.0.0.1:${port}`;
-    this.address = `http://${this.host}`;
-    this.close = () => server.close();
-    const handle = node.core.handle.bind(node.core);
-    node.core.handle = async (request) => {
-      const key = `${request.operation} ${request.path.replace(/\/$/, "")}`;
-      this.seen.push(key);
-      return (this.answers.get(key) ?? ((own) => own()))(() => handle(request));
-    };
-  }
+  #listener!: TestServer;
 
   /** It has KV at `secret/`. */
   static async start(): Promise<MemoryServer> {
-    const server = await startTestServer(kvFactory, {
+    const server = await new MemoryServer({
+      backends: BACKENDS,
+      background: true,
+      realTime: true,
       seed: ++seeds,
-      kdf: PLAIN_KDF,
-      backends: BACKENDS.filter(({ type }) => type !== kvFactory.type),
-      store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }),
-    });
-    await setClusterVersion(server.node);
-    return new MemoryServer(server);
+    }).start();
+    await server.write("sys/mounts/secret", { type: "kv-v2" });
+    server.#listener = await serveNode(server.node);
+    const { core } = server.node;
+    const handle = core.handle.bind(core);
+    core.handle = async (request) => {
+      const key = `${request.operation} ${request.path.replace(/\/$/, "")}`;
+      server.seen.push(key);
+      return (server.answers.get(key) ?? ((own) => own()))(() => handle(request));
+    };
+    return server;
   }
 
-  async call(operation: Operation, path: string, body?: object, token = this.node.rootToken): Promise<Body> {
-    const [name = "", query] = path.split("?");
-    const parameters = new Map([...new URLSearchParams(query)].map(([key, value]) => [key, [value]]));
-    return (bodyOf(await this.node.call(operation, name, { token, body, query: parameters })) ?? {}) as Body;
+  get host(): string {
+    return `127.0.0.1:${this.#listener.port}`;
   }
 
-  read(path: string, token?: string): Promise<Body> {
-    return this.call("read", path, undefined, token);
+  get address(): string {
+    return `http://${this.host}`;
   }
 
-  write(path: string, body: object = {}, token?: string): Promise<Body> {
-    return this.call("update", path, body, token);
-  }
-
-  /** Writes the bodies to their paths, in order. */
-  async fill(bodies: Readonly<Record<string, object>>): Promise<void> {
-    for (const [path, body] of Object.entries(bodies)) await this.write(path, body);
-  }
+  override readonly close = (): Promise<void> => this.#listener.close();
 
   async remove(...paths: readonly string[]): Promise<void> {
     for (const path of paths) await this.call("delete", path);
   }
 
   async keys(path: string): Promise<unknown> {
-    return (await this.call("list", path))["keys"] ?? [];
-  }
-
-  async logIn(path: string, body: object): Promise<ReturnType<typeof authOf>> {
-    return authOf(await this.node.call("update", path, { body }));
-  }
-
-  async accessorOf(method: string): Promise<string> {
-    return String((await this.read(`sys/auth/${method}`))["accessor"]);
+    return (await this.data<Body | undefined>("list", path))?.["keys"] ?? [];
   }
 
   refuse(key: string, status = 403): void {

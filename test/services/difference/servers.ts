@@ -2,14 +2,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startTestServer } from "@strongroom/api/testing";
+import { serveNode } from "@strongroom/api/testing";
 import { run } from "@strongroom/cli/testing";
-import { SUPPORTED_VERSION } from "@strongroom/cluster";
-import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
-import { kvFactory } from "@strongroom/secrets";
 import { BACKENDS } from "@strongroom/server/testing";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
+import { openCluster } from "@strongroom/system/testing";
 import type { Peer } from "../../support/peers.ts";
 import { DevServer } from "../dev-process.ts";
 
@@ -36,11 +32,9 @@ export async function namedByImport({ vault, ours }: Servers): Promise<readonly 
 export async function startServers(peer: Peer): Promise<Servers> {
   const home = mkdtempSync(join(tmpdir(), "strongroom-difference-"));
   const vault = await DevServer.start(home, peer, { flags: ["-log-level=error"] });
-  const ours = await startTestServer(kvFactory, {
-    backends: BACKENDS.filter(({ type }) => type !== kvFactory.type),
-    store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }),
-  });
-  await setClusterVersion(ours.node, SUPPORTED_VERSION);
+  const cluster = await openCluster({ backends: BACKENDS, background: true, realTime: true });
+  await cluster.write("sys/mounts/secret", { type: "kv-v2" });
+  const ours = await serveNode(cluster.node);
   return {
     vault: { port: vault.port, rootToken: "root" },
     ours: { port: ours.port, rootToken: ours.node.rootToken },

@@ -1,14 +1,15 @@
 import { eventually } from "@strongroom/runtime/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf, bodyOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { directoryScene } from "./directory-scene.ts";
 import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
-import { World } from "./world.ts";
 
 const slapd = new Slapd([
   ...["app", "kept", "lent1", "lent2"].map((uid) => person(uid)),
   person("fixed", `uid=fixed,ou=protected,${SUFFIX}`),
 ]);
-let world: World;
+let world: MemoryCluster;
 let seed = 0;
 
 interface Secret {
@@ -36,7 +37,7 @@ function advanceUntil(condition: () => boolean | Promise<boolean>): Promise<void
 
 beforeEach(async () => {
   // The directory rejects recent passwords, so each world needs other ones.
-  world = await World.open(++seed);
+  world = await directoryScene(++seed);
   world.node.core.background.start();
   await world.write("ldap/config", slapd.engineConfig);
 });
@@ -52,12 +53,12 @@ describe("a dynamic LDAP user", () => {
       deletion_ldif: btoa(DYNAMIC_ROLE.deletion_ldif),
       default_ttl: "1h",
     });
-    expect(await world.call("list", "ldap/role/team/")).toEqual({ keys: ["web"] });
+    expect(await world.data("list", "ldap/role/team/")).toEqual({ keys: ["web"] });
     const user = await lease("read", "creds/Team/Web");
     expect(works(user)).toBe(true);
     expect(slapd.values("(cn=Admins)", "member")).toContain(dnOf(user.username));
     await world.write("sys/leases/renew", user.id);
-    await world.call("delete", "ldap/role/team/web");
+    await world.data("delete", "ldap/role/team/web");
     await expect(world.write("sys/leases/renew", user.id)).rejects.toThrow("unknown role");
     world.time.advance(3_600_000);
     await advanceUntil(() => users().length === 0);
@@ -73,7 +74,7 @@ describe("a dynamic LDAP user", () => {
   it("is removed after the configuration was deleted", async () => {
     await world.write("ldap/role/web", DYNAMIC_ROLE);
     const user = await lease("read", "creds/web");
-    await world.call("delete", "ldap/config");
+    await world.data("delete", "ldap/config");
     await world.write("sys/leases/revoke", user.id);
     expect(users()).toEqual([]);
   });
@@ -93,7 +94,7 @@ describe("a dynamic LDAP user", () => {
 describe("a static LDAP role", () => {
   const create = (name: string, body: object) =>
     world.write(`ldap/static-role/${name}`, { rotation_period: "1h", ...body });
-  const read = () => world.call<Secret>("read", "ldap/static-cred/app");
+  const read = () => world.read<Secret>("ldap/static-cred/app");
 
   it("rotates at its creation, on request and on schedule", async () => {
     await create("app", { username: "app" });
@@ -133,8 +134,8 @@ describe("a static LDAP role", () => {
     await expect(create("b", { username: "kep*" })).rejects.toThrow("no single entry");
     await expect(create("b", { username: "strongroom" })).rejects.toThrow("use rotate-root");
     await expect(create("b", { username: "fixed" })).rejects.toThrow("insufficientAccessRights");
-    expect(await world.call("list", "ldap/static-role/")).toEqual({ keys: ["app"] });
-    await world.call("delete", "ldap/static-role/app");
+    expect(await world.data("list", "ldap/static-role/")).toEqual({ keys: ["app"] });
+    await world.data("delete", "ldap/static-role/app");
     await create("b", { username: "app" });
   });
 
@@ -149,7 +150,7 @@ describe("a static LDAP role", () => {
 
 describe("an LDAP library", () => {
   const checkOut = (token?: string) => lease("update", "library/pool/check-out", token);
-  const status = () => world.call<Record<string, { available: boolean }>>("read", "ldap/library/pool/status");
+  const status = () => world.read<Record<string, { available: boolean }>>("ldap/library/pool/status");
 
   beforeEach(() => world.write("ldap/library/pool", { service_account_names: "lent1,lent2", ttl: "1h" }));
 
@@ -159,12 +160,12 @@ describe("an LDAP library", () => {
     expect(loans.map(({ username }) => username).sort()).toEqual(["lent1", "lent2"]);
     expect(loans.map(works)).toEqual([true, true]);
     await expect(world.write("ldap/library/pool/check-in")).rejects.toThrow("several accounts");
-    await expect(world.call("delete", "ldap/library/pool")).rejects.toThrow("currently checked out");
+    await expect(world.data("delete", "ldap/library/pool")).rejects.toThrow("currently checked out");
   });
 
   it("ends a loan after the configuration was deleted", async () => {
     const loan = await checkOut();
-    await world.call("delete", "ldap/config");
+    await world.data("delete", "ldap/config");
     await world.write("sys/leases/revoke", loan.id);
     expect(works(loan)).toBe(false);
   });

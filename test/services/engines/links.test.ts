@@ -7,7 +7,7 @@ import { temporaryDirectory } from "@strongroom/network/testing";
 import { faultContract, HttpProxy, Moto } from "@strongroom/secrets/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { linkOperations } from "../../quick/engines/links/link-faults.ts";
-import { ALL_DATA, LinkWorld } from "../../quick/engines/links/link-world.ts";
+import { ALL_DATA, jobRecords, linkScene, runLink, writeLink } from "../../quick/engines/links/link-scene.ts";
 import { exampleOf, runScript } from "../docs/guide.ts";
 import { commandAt, environmentAt, threeNodes } from "../three-nodes.ts";
 
@@ -126,29 +126,29 @@ describe("a mirror of AWS", () => {
   it("reads all pages, and deletes nothing when AWS refuses its calls or its key changes", async () => {
     const names = Array.from({ length: 105 }, (_, i) => String(100 + i));
     for (const name of names) await aws("CreateSecret", { Name: `paged/${name}`, SecretString: name });
-    const world = await LinkWorld.start();
+    const world = await linkScene();
     const keysOf = async (user: string) => {
       const { accessKey, secretKey } = await moto.createUser(user);
       return { access_key: accessKey, secret_key: secretKey };
     };
-    expect(await world.link({ ...fields(), ...(await keysOf("paged")), prefix: "paged/", delete: true })).toMatchObject(
-      {
-        state: "synced",
-        secrets: { written: 105 },
-      },
-    );
-    const records = world.records().length;
-    expect(await world.pass()).toMatchObject({ secrets: { unchanged: 105 } });
-    expect(world.records().slice(records)).toMatchObject([{ request: { path: "secret/links/cloud/sync" } }]);
+    expect(
+      await writeLink(world, { ...fields(), ...(await keysOf("paged")), prefix: "paged/", delete: true }),
+    ).toMatchObject({
+      state: "synced",
+      secrets: { written: 105 },
+    });
+    const records = jobRecords(world).length;
+    expect(await runLink(world)).toMatchObject({ secrets: { unchanged: 105 } });
+    expect(jobRecords(world).slice(records)).toMatchObject([{ request: { path: "secret/links/cloud/sync" } }]);
     await aws("DeleteSecret", { SecretId: "paged/204" });
     await moto.iam((iam) => iam.deleteUserPolicy({ UserName: "paged", PolicyName: "all" }));
     await moto.strictly(async () =>
-      expect(await world.pass()).toMatchObject({ state: "failing", last_error: expect.stringContaining("403") }),
+      expect(await runLink(world)).toMatchObject({ state: "failing", last_error: expect.stringContaining("403") }),
     );
-    expect(await world.link(await keysOf("other"))).toMatchObject({ state: "synced", secrets: { deleted: 0 } });
+    expect(await writeLink(world, await keysOf("other"))).toMatchObject({ state: "synced", secrets: { deleted: 0 } });
     await aws("DeleteSecret", { SecretId: "paged/203", ForceDeleteWithoutRecovery: true });
-    expect(await world.pass()).toMatchObject({ state: "synced", secrets: { deleted: 1 } });
-    expect([await world.secret("app/203"), await world.secret("app/204")]).toEqual([undefined, { value: "204" }]);
+    expect(await runLink(world)).toMatchObject({ state: "synced", secrets: { deleted: 1 } });
+    expect([await world.get("app/203"), await world.get("app/204")]).toEqual([undefined, { value: "204" }]);
   });
 
   it("drops a slash after its prefix, takes the prefix of AWS's own secrets, and gives no key two sources", async () => {
@@ -156,17 +156,19 @@ describe("a mirror of AWS", () => {
       await aws("CreateSecret", { Name, SecretString: Name });
     const { accessKey, secretKey } = await moto.createUser("usual");
     const access = { ...fields(), access_key: accessKey, secret_key: secretKey, overwrite: true };
-    const [world, other] = [await LinkWorld.start(), await LinkWorld.start()];
-    expect(await world.link({ ...access, prefix: "usual" })).toMatchObject({ secrets: { written: 2, failed: 1 } });
-    expect([await world.secret("app/a"), await world.secret("app/b")]).toEqual([
-      { value: "usual/a" },
-      { value: "usualb" },
-    ]);
-    await expect(other.link({ ...access, prefix: "rds!", direction: "push" })).rejects.toThrow(
+    const [world, other] = [await linkScene(), await linkScene()];
+    expect(await writeLink(world, { ...access, prefix: "usual" })).toMatchObject({
+      secrets: { written: 2, failed: 1 },
+    });
+    expect([await world.get("app/a"), await world.get("app/b")]).toEqual([{ value: "usual/a" }, { value: "usualb" }]);
+    await expect(writeLink(other, { ...access, prefix: "rds!", direction: "push" })).rejects.toThrow(
       "can begin with the prefix",
     );
-    expect(await other.link({ ...access, prefix: "rds!" })).toMatchObject({ state: "synced", secrets: { written: 1 } });
-    expect(await other.secret("app/db-1")).toEqual({ value: "rds!db-1" });
+    expect(await writeLink(other, { ...access, prefix: "rds!" })).toMatchObject({
+      state: "synced",
+      secrets: { written: 1 },
+    });
+    expect(await other.get("app/db-1")).toEqual({ value: "rds!db-1" });
   });
 
   it("signs with the node's credentials only in the root namespace", async () => {
@@ -175,15 +177,15 @@ describe("a mirror of AWS", () => {
     vi.stubEnv("AWS_ACCESS_KEY_ID", accessKey);
     vi.stubEnv("AWS_SECRET_ACCESS_KEY", secretKey);
     await aws("CreateSecret", { Name: "node/a", SecretString: "text" });
-    const world = await LinkWorld.start();
+    const world = await linkScene();
     const link = { ...fields(), prefix: "node/", use_node_credentials: true };
-    await moto.strictly(async () => expect(await world.link(link)).toMatchObject({ secrets: { written: 1 } }));
+    await moto.strictly(async () => expect(await writeLink(world, link)).toMatchObject({ secrets: { written: 1 } }));
     const team = { namespace: "team" };
     await world.write("sys/namespaces/team");
     await world.write("sys/mounts/secret", { type: "kv-v2" }, team);
     await world.policy("link", ALL_DATA, team);
-    await expect(world.link(link, team)).rejects.toThrow("root namespace");
-    await expect(world.link(fields(), team)).rejects.toThrow("is required");
+    await expect(writeLink(world, link, team)).rejects.toThrow("root namespace");
+    await expect(writeLink(world, fields(), team)).rejects.toThrow("is required");
   });
 });
 

@@ -1,20 +1,21 @@
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { wireCode } from "@strongroom/system/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { DevApi } from "../dev-api.ts";
+import { addExternalGroup, directoryLogin, directoryScene, identityPolicies } from "../directory/directory-scene.ts";
 import { Kdc, SERVICE } from "../directory/kdc.ts";
 import { Slapd } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
 import { blocksOf, replaced, runScript } from "../docs/guide.ts";
 
 const MINUTE_MS = 60_000;
 const slapd = new Slapd();
 const kdc = new Kdc();
-let world: World;
+let world: MemoryCluster;
 let keytab: string;
 
 const configure = (settings: object) => world.write("auth/kerberos/config", settings);
-const login = (authorization: string) => world.login("kerberos/login", { authorization });
+const login = (authorization: string) => directoryLogin(world, "kerberos/login", { authorization });
 
 function ticketOf(principal: string): Promise<string> {
   kdc.kinit(principal);
@@ -28,7 +29,7 @@ beforeAll(() => {
 });
 
 beforeEach(async () => {
-  world = await World.open();
+  world = await directoryScene();
   keytab = kdc.newKeytab();
   await configure({ keytab, service_account: SERVICE });
   await world.write("auth/kerberos/config/ldap", slapd.loginConfig);
@@ -38,7 +39,12 @@ beforeEach(async () => {
 describe("a Kerberos login", () => {
   it.each(["aes128-sha1", "aes256-sha1", "aes128-sha2", "aes256-sha2"])("works with keys of type %s", async (type) => {
     await configure({ keytab: kdc.newKeytab(type) });
-    const auth = await world.login("kerberos/login", {}, { headers: { authorization: [await ticketOf("ada")] } });
+    const auth = await directoryLogin(
+      world,
+      "kerberos/login",
+      {},
+      { headers: { authorization: [await ticketOf("ada")] } },
+    );
     expect(auth).toMatchObject({ policies: ["admin", "default"], renewable: false });
     const { meta } = await world.write("auth/token/lookup", { token: auth.token });
     expect(meta).toEqual({ user: "ada", domain: "EXAMPLE.ORG" });
@@ -54,10 +60,10 @@ describe("a Kerberos login", () => {
   });
 
   it("joins external groups if configured", async () => {
-    await world.addExternalGroup("kerberos", "Admins");
-    expect(await world.identityPolicies((await login(await ticketOf("ada"))).token)).toEqual([]);
+    await addExternalGroup(world, "kerberos", "Admins");
+    expect(await identityPolicies(world, (await login(await ticketOf("ada"))).token)).toEqual([]);
     await configure({ add_group_aliases: true });
-    expect(await world.identityPolicies((await login(await ticketOf("ada"))).token)).toEqual(["external"]);
+    expect(await identityPolicies(world, (await login(await ticketOf("ada"))).token)).toEqual(["external"]);
   });
 
   it("accepts a token once, whichever byte of it is changed", async () => {
@@ -107,7 +113,7 @@ describe("a Kerberos login", () => {
     await expect(configure({ keytab: keytab.slice(0, 40) })).rejects.toThrow("expected a keytab");
     await expect(configure({ service_account: "HTTP/other" })).rejects.toThrow("has no key");
     await expect(configure({ keytab: kdc.newKeytab("camellia128-cts") })).rejects.toThrow("has no AES key");
-    expect(await world.call("read", "auth/kerberos/config")).not.toHaveProperty("keytab");
+    expect(await world.read("auth/kerberos/config")).not.toHaveProperty("keytab");
   });
 });
 

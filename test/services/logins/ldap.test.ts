@@ -1,8 +1,15 @@
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { setClusterVersion, wireCode } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
+import {
+  addExternalGroup,
+  directoryLogin,
+  directoryScene,
+  identityPolicies,
+  renewSelf,
+} from "../directory/directory-scene.ts";
 import { dnOf, group, membership, PASSWORD, PEOPLE, person, Slapd } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
 
 const ODD_NAME = "zoë (a*b), c+d/e";
 const ODD_DN = dnOf("zoë (a*b)\\, c\\+d/e");
@@ -17,15 +24,15 @@ const slapd = new Slapd([
   person(ODD_NAME, ODD_DN),
   group("R&D/100%", ODD_DN),
 ]);
-let world: World;
+let world: MemoryCluster;
 
 const configure = (settings: object) => world.write("auth/ldap/config", settings);
-const login = (name: string, password = PASSWORD) => world.login(`ldap/login/${name}`, { password });
+const login = (name: string, password = PASSWORD) => directoryLogin(world, `ldap/login/${name}`, { password });
 const outcomes = (names: readonly string[], password = PASSWORD) =>
   Promise.all(names.map((name) => wireCode(login(name, password))));
 
 beforeEach(async () => {
-  world = await World.open();
+  world = await directoryScene();
   await configure(slapd.loginConfig);
   await world.write("auth/ldap/groups/ADMINS", { policies: "admin" });
 });
@@ -79,7 +86,7 @@ describe.each([
     const guesses = await outcomes([...spellings, ...spellings], "wrong");
     expect(guesses.filter((outcome) => outcome === REFUSED)).toHaveLength(5);
     expect(await outcomes(["ada", "bob"])).toEqual([LOCKED, "ok"]);
-    expect(JSON.stringify(await world.call("read", "sys/locked-users"))).toContain('"alias_identifiers":["ada"]');
+    expect(JSON.stringify(await world.read("sys/locked-users"))).toContain('"alias_identifiers":["ada"]');
     await world.write(`sys/locked-users/${await world.accessor("ldap")}/unlock/Ada`);
     expect(await outcomes(["ada"])).toEqual(["ok"]);
   });
@@ -103,10 +110,10 @@ describe("an LDAP login", () => {
       canonical_id: id,
       mount_accessor: await world.accessor("ldap"),
     });
-    await world.addExternalGroup("ldap", "MY_LDAP_GROUP");
+    await addExternalGroup(world, "ldap", "MY_LDAP_GROUP");
     const { token } = await login("jmuller");
-    await world.renew(token);
-    expect(await world.identityPolicies(token)).toEqual(policies);
+    await renewSelf(world, token);
+    expect(await identityPolicies(world, token)).toEqual(policies);
   });
 
   it("needs the second factor of an entity whose alias has another case", async () => {
@@ -126,7 +133,7 @@ describe("an LDAP login", () => {
 
   it("has one directory of leases for all spellings of a name", async () => {
     for (const name of ["ADA", " Ada ", "ａｄａ", "a\u00adda"]) await login(name);
-    expect(await world.call("list", "sys/leases/lookup/auth/ldap/login/")).toEqual({ keys: ["ada/"] });
+    expect(await world.data("list", "sys/leases/lookup/auth/ldap/login/")).toEqual({ keys: ["ada/"] });
   });
 
   it("identifies a user by the entry, whichever attribute has matched", async () => {
@@ -155,19 +162,19 @@ describe("an LDAP login", () => {
   });
 
   it("asks the directory again at each renewal", async () => {
-    await world.addExternalGroup("ldap", "admins");
+    await addExternalGroup(world, "ldap", "admins");
     slapd.apply(membership("add", "leaver"));
     const mapped = await login("leaver");
-    await world.call("delete", "auth/ldap/groups/admins");
-    await expect(world.renew(mapped.token)).rejects.toThrow("policies have changed");
+    await world.data("delete", "auth/ldap/groups/admins");
+    await expect(renewSelf(world, mapped.token)).rejects.toThrow("policies have changed");
     const { token } = await login("leaver");
-    expect(await world.identityPolicies(token)).toEqual(["external"]);
+    expect(await identityPolicies(world, token)).toEqual(["external"]);
     expect(JSON.stringify(await world.write("auth/token/lookup", { token }))).not.toContain(PASSWORD);
     slapd.apply(membership("delete", "leaver"));
-    await world.renew(token);
-    expect(await world.identityPolicies(token)).toEqual([]);
+    await renewSelf(world, token);
+    expect(await identityPolicies(world, token)).toEqual([]);
     slapd.apply(`dn: ${dnOf("leaver")}\nchangetype: delete`);
-    await expect(world.renew(token)).rejects.toThrow("no longer accepted");
+    await expect(renewSelf(world, token)).rejects.toThrow("no longer accepted");
   });
 
   it("does not count failures of the directory against the user", async () => {
@@ -188,16 +195,16 @@ describe("the settings of the ldap method", () => {
   it("hide the password, and survive a refused change", async () => {
     await expect(configure({ userfilter: "(uid={{.Name}})" })).rejects.toThrow("invalid userfilter");
     await expect(configure({ userattr: "uid)(" })).rejects.toThrow("name of an attribute");
-    const shown = await world.call("read", "auth/ldap/config");
+    const shown = await world.read("auth/ldap/config");
     expect(shown).toMatchObject({ url: slapd.url, userattr: "uid" });
     expect(shown).not.toHaveProperty("bindpass");
   });
 
   it("list mappings by their names, in pages", async () => {
     for (const name of ["a/b", "z"]) await world.write(`auth/ldap/groups/${name}`);
-    expect(await world.call("list", "auth/ldap/groups/")).toEqual({ keys: ["a/b", "admins", "z"] });
+    expect(await world.data("list", "auth/ldap/groups/")).toEqual({ keys: ["a/b", "admins", "z"] });
     const query = new Map(Object.entries({ after: ["a/b"], limit: ["1"] }));
-    expect(await world.call("list", "auth/ldap/groups/", { query })).toEqual({ keys: ["admins"] });
+    expect(await world.data("list", "auth/ldap/groups/", { query })).toEqual({ keys: ["admins"] });
     await expect(world.write("auth/ldap/users/ada", { policies: " Root" })).rejects.toThrow("root policy");
   });
 });
@@ -213,7 +220,7 @@ describe("config/rotate-root", () => {
     await configure({ binddn: dnOf("searcher"), bindpass: PASSWORD, ...settings });
     const { token } = await login("bob");
     let isRotating = true;
-    const clients = [() => login("ada"), () => login("bob"), () => world.renew(token)].map(async (request) => {
+    const clients = [() => login("ada"), () => login("bob"), () => renewSelf(world, token)].map(async (request) => {
       do await request();
       while (isRotating);
     });
@@ -221,8 +228,8 @@ describe("config/rotate-root", () => {
     isRotating = false;
     await Promise.all(clients);
     expect(slapd.accepts(dnOf("searcher"), PASSWORD)).toBe(false);
-    expect(await world.call("read", "auth/ldap/config")).toMatchObject(settings);
-    await world.call("delete", "sys/policies/password/digits");
+    expect(await world.read("auth/ldap/config")).toMatchObject(settings);
+    await world.data("delete", "sys/policies/password/digits");
     await expect(rotate()).rejects.toThrow("digits");
   });
 

@@ -1,41 +1,51 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { DevApi } from "../dev-api.ts";
+import {
+  addExternalGroup,
+  directoryLogin,
+  directoryScene,
+  identityPolicies,
+  renewSelf,
+} from "../directory/directory-scene.ts";
 import { radiusConfig, radiusService } from "../directory/freeradius.ts";
 import { PASSWORD } from "../directory/slapd.ts";
-import { World } from "../directory/world.ts";
 import { commandsOf, runScript } from "../docs/guide.ts";
 
 const PASSWORDS = ["x", "x".repeat(16), "x".repeat(17), "é".repeat(64)];
 const radius = new Service(
   ...radiusService(PASSWORDS.map((password, i) => `user${i} Cleartext-Password := "${password}"`)),
 );
-let world: World;
+let world: MemoryCluster;
 
 const configure = (settings: object) => world.write("auth/radius/config", settings);
-const login = (username: string, password = PASSWORD) => world.login("radius/login", { username, password });
+const login = (username: string, password = PASSWORD) => directoryLogin(world, "radius/login", { username, password });
 
 describe("a RADIUS login", () => {
   beforeEach(async () => {
-    world = await World.open();
+    world = await directoryScene();
     await configure({ ...radiusConfig(radius.port), unregistered_user_policies: "guest" });
   });
 
   it("grants the policies of the user, or those for unregistered users", async () => {
     const { token, policies } = await login("ada");
     expect(policies).toEqual(["default", "guest"]);
-    await world.renew(token);
+    await renewSelf(world, token);
     await world.write("auth/radius/users/Ada", { policies: "own" });
-    expect((await world.login("radius/login/ada", { password: PASSWORD })).policies).toEqual(["default", "own"]);
-    await expect(world.renew(token)).rejects.toThrow("policies have changed");
+    expect((await directoryLogin(world, "radius/login/ada", { password: PASSWORD })).policies).toEqual([
+      "default",
+      "own",
+    ]);
+    await expect(renewSelf(world, token)).rejects.toThrow("policies have changed");
   });
 
   it("takes external groups from a signed reply", async () => {
     await configure({ require_message_authenticator: true });
-    await world.addExternalGroup("radius", "ADMINS");
-    expect(await world.identityPolicies((await login("ada")).token)).toEqual(["external"]);
+    await addExternalGroup(world, "radius", "ADMINS");
+    expect(await identityPolicies(world, (await login("ada")).token)).toEqual(["external"]);
   });
 
   it("carries passwords of up to 128 bytes", async () => {
@@ -78,7 +88,7 @@ describe("a RADIUS login", () => {
   it("names the server if the shared secret is wrong", async () => {
     await configure({ secret: "wrong", read_timeout: 1 });
     await expect(login("ada")).rejects.toThrow(`127.0.0.1:${radius.port}: the server did not answer in time`);
-    expect(await world.call("read", "auth/radius/config")).not.toHaveProperty("secret");
+    expect(await world.read("auth/radius/config")).not.toHaveProperty("secret");
   });
 
   it("needs valid settings", async () => {

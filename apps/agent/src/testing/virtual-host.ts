@@ -9,23 +9,19 @@ import type { IncomingMessage } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause, setImmediate as turn } from "node:timers/promises";
-import { startTestServer } from "@strongroom/api/testing";
-import { approleFactory } from "@strongroom/auth";
+import { serveNode, type TestServer } from "@strongroom/api/testing";
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { present, type Timers } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
-import { VirtualTime } from "@strongroom/runtime/testing";
-import { kvFactory, pkiFactory, sshFactory, totpFactory } from "@strongroom/secrets";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
+import type { VirtualTime } from "@strongroom/runtime/testing";
+import { pkiFactory, sshFactory, totpFactory } from "@strongroom/secrets";
+import { openCluster } from "@strongroom/system/testing";
 import { Agent } from "../agent.ts";
 import { parseAgentConfig } from "../config/agent-config.ts";
 import type { Health } from "../health.ts";
 import type { Parts } from "../parts.ts";
 import { testParts } from "./test-parts.ts";
 
-type Server = Awaited<ReturnType<typeof startTestServer>>;
 type Data = Record<string, string>;
 
 /** One process of the agent. After a kill, none of its timers runs and none of its requests returns. */
@@ -44,7 +40,7 @@ export class VirtualHost {
   readonly folder: string = mkdtempSync(join(tmpdir(), "strongroom-host-"));
   /** The paths of the agent's requests. */
   readonly requests: string[] = [];
-  readonly #server: Server;
+  readonly #server: TestServer;
   readonly #client = new HttpClient();
   readonly #streams = new Set<IncomingMessage>();
   /** The asynchronous file operations that are running. Node's list of active resources omits them. */
@@ -57,21 +53,17 @@ export class VirtualHost {
   #running = 0;
   #isCutOff = false;
 
-  private constructor(time: VirtualTime, server: Server) {
+  private constructor(time: VirtualTime, server: TestServer) {
     this.time = time;
     this.#server = server;
   }
 
   /** The agent logs in with the role `app`, whose policy `allow` sets. */
   static async create(): Promise<VirtualHost> {
-    const time = new VirtualTime();
-    const timers: Timers = { ...timersOf(time), immediate: (callback) => nodeTimers.immediate(callback) };
-    const store = new MemoryStore({ clock: time, timers });
-    const backends = [approleFactory, pkiFactory, sshFactory, totpFactory];
-    const server = await startTestServer(kvFactory, { backends, store, timers });
-    const host = new VirtualHost(time, server);
+    const cluster = await openCluster({ backends: [pkiFactory, sshFactory, totpFactory], background: true });
+    await cluster.write("sys/mounts/secret", { type: "kv-v2" });
+    const host = new VirtualHost(cluster.time, await serveNode(cluster.node, { timers: cluster.time }));
     const role = "auth/approle/role/app";
-    await setClusterVersion(server.node);
     await host.ask("sys/auth/approle", { type: "approle" });
     await host.ask(role, { token_policies: "app", token_ttl: "10m", token_max_ttl: "15m" });
     await host.allow([]);

@@ -1,20 +1,16 @@
 /** A node in memory behind a real listener, on virtual time. The time moves only while no request of `parts` is running. */
 import { once } from "node:events";
 import { setImmediate as turn } from "node:timers/promises";
-import { startTestServer } from "@strongroom/api/testing";
+import { serveNode, type TestServer } from "@strongroom/api/testing";
 import type { DeliveryParts } from "@strongroom/delivery";
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
-import type { Timers } from "@strongroom/runtime";
-import { nodeTimers } from "@strongroom/runtime/node";
-import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
-import { kvFactory, pkiFactory, transitFactory } from "@strongroom/secrets";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { setClusterVersion } from "@strongroom/system/testing";
+import { SeededRandom, type VirtualTime } from "@strongroom/runtime/testing";
+import { pkiFactory, transitFactory } from "@strongroom/secrets";
+import { openCluster } from "@strongroom/system/testing";
 import type { MemoryApi } from "./memory-api.ts";
 import { Tenant } from "./tenant.ts";
 
-type Server = Awaited<ReturnType<typeof startTestServer>>;
 type Data = Readonly<Record<string, unknown>>;
 
 /** A message of a stream needs several turns of the event loop to cross the socket. */
@@ -31,11 +27,11 @@ export class MemoryNode {
   readonly requests: string[] = [];
   /** Refuses the new requests of `parts`. */
   isDown = false;
-  readonly #server: Server;
+  readonly #server: TestServer;
   readonly #client = new HttpClient();
   #running = 0;
 
-  private constructor(time: VirtualTime, server: Server) {
+  private constructor(time: VirtualTime, server: TestServer) {
     this.time = time;
     this.#server = server;
     this.address = `http://127.0.0.1:${server.port}`;
@@ -55,16 +51,9 @@ export class MemoryNode {
 
   /** The node has KV version 2 at `secret/`. */
   static async start(): Promise<MemoryNode> {
-    const time = new VirtualTime();
-    const timers: Timers = {
-      after: (delayMs, callback) => time.after(delayMs, callback),
-      every: (intervalMs, callback) => time.every(intervalMs, callback),
-      immediate: (callback) => nodeTimers.immediate(callback),
-    };
-    const store = new MemoryStore({ clock: time, timers });
-    const server = await startTestServer(kvFactory, { backends: [pkiFactory, transitFactory], store, timers });
-    await setClusterVersion(server.node);
-    const node = new MemoryNode(time, server);
+    const cluster = await openCluster({ backends: [pkiFactory, transitFactory], background: true });
+    await cluster.write("sys/mounts/secret", { type: "kv-v2" });
+    const node = new MemoryNode(cluster.time, await serveNode(cluster.node, { timers: cluster.time }));
     await node.allow();
     node.token = String((await node.ask("POST", "auth/token/create", { policies: ["app"] }))?.["client_token"]);
     return node;

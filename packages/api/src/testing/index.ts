@@ -3,6 +3,6 @@
 export { ERROR_MEANINGS, SUBCODE_MEANINGS } from "../error-meanings.ts";
 export { GRPC_REFUSALS } from "../grpc/errors.ts";
 export { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "../http/testing/localhost-certificate.ts";
-export { startTestServer } from "../http/testing/test-server.ts";
+export { serveNode, startTestServer, type TestServer } from "../http/testing/test-server.ts";
 export { ERROR_CODES, statusOfCode } from "../status.ts";
 export { testBodies } from "./test-bodies.ts";

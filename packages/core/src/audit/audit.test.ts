@@ -1,7 +1,6 @@
-import { userpassFactory } from "@strongroom/auth";
 import { fromUtf8, utf8 } from "@strongroom/runtime";
 import { kvFactory } from "@strongroom/secrets";
-import { bodyOf, openPair, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
+import { bodyOf, openCluster, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 type AuditRecord = Record<string, unknown> & {
@@ -27,7 +26,7 @@ const enable = (path: string, options: object, type = "file") =>
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openPair(role, [kvFactory]));
+    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
     seen = node.auditRecords().length;
   });
@@ -145,7 +144,10 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("that is a login has the user in its response's record", async () => {
-      const people = await openPair(role, [userpassFactory], {
+      const people = await openCluster({
+        role,
+        clusterVersion: 3,
+        background: true,
         kdf: {
           hash: async (password) => fromUtf8(password),
           verify: async (password, hash) => fromUtf8(password) === hash,

@@ -1,14 +1,15 @@
 import { KEY_KIND } from "@strongroom/storage";
-import { type Message, StreamWorld } from "@strongroom/system/testing";
+import type { MemoryCluster, Message } from "@strongroom/system/testing";
+import { streamScene } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
 import { FeedSweeper } from "./feed-sweeper.ts";
 import { RETENTION_MS } from "./recordings.ts";
 
-let world: StreamWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await StreamWorld.create();
+  world = await streamScene();
 });
 afterEach(() => world.node.core.close());
 
@@ -19,7 +20,7 @@ const sweep = (rowsKept?: number) =>
 
 /** Starts the recording, and returns the revision of its start. */
 async function watchBriefly(mount = "secret"): Promise<string> {
-  const client = await world.open(`sys/watch/${mount}`);
+  const client = await world.stream(`sys/watch/${mount}`);
   const { revision } = await client.next();
   await client.close();
   return String(revision);
@@ -31,7 +32,7 @@ describe("the change feed", () => {
     let next = 0;
     const property = fc.asyncProperty(fc.array(step, { maxLength: 10 }), async (steps) => {
       const [written, seen]: [string[], Message[]] = [[], []];
-      let client = await world.open("sys/watch/secret/app");
+      let client = await world.stream("sys/watch/secret/app");
       const first = await client.next();
       for (const { writes, reads, reconnects } of [...steps, { writes: 1, reads: 100, reconnects: false }]) {
         const names = Array.from({ length: writes }, () => `app/${next++}`);
@@ -40,7 +41,7 @@ describe("the change feed", () => {
         seen.push(...(await client.take(Math.min(reads, written.length - seen.length))));
         if (!reconnects) continue;
         await client.close();
-        client = await world.open(`sys/watch/secret/app?after=${String((seen.at(-1) ?? first)["revision"])}`);
+        client = await world.stream(`sys/watch/secret/app?after=${String((seen.at(-1) ?? first)["revision"])}`);
       }
       await client.close();
       expect(pathsOf(seen)).toEqual(written);
@@ -48,13 +49,13 @@ describe("the change feed", () => {
       expect(revisions).toEqual([...new Set(revisions)].sort());
     });
     await fc.assert(property, { seed: 17, numRuns: 25 });
-    await world.pass(0);
+    await world.tick(0);
     expect(world.node.store.openSnapshots).toBe(0);
   });
 
   it("serves a subscriber that falls far behind from the table, and resumes within one command", async () => {
     await Promise.all(Array.from({ length: 300 }, (_, i) => world.put(`0/${i}`)));
-    const [slow, quick] = [await world.open("sys/watch/secret"), await world.open("sys/watch/secret")];
+    const [slow, quick] = [await world.stream("sys/watch/secret"), await world.stream("sys/watch/secret")];
     await slow.next();
     const reading = quick.take(4800);
     for (let i = 0; i < 8; i++)
@@ -62,30 +63,30 @@ describe("the change feed", () => {
     const all = await reading;
     expect(new Set(all.map(({ kind, path }) => `${String(kind)} ${String(path)}`)).size).toBe(4800);
     expect(await slow.take(4800)).toEqual(all);
-    const resumed = await world.open(`sys/watch/secret?after=${String(all[100]?.["revision"])}`);
+    const resumed = await world.stream(`sys/watch/secret?after=${String(all[100]?.["revision"])}`);
     expect(await resumed.take(2)).toEqual(all.slice(101, 103));
   }, 60_000);
 
   it("lets other work run while it notifies a thousand subscribers", async () => {
-    const clients = await Promise.all(Array.from({ length: 1000 }, () => world.open("sys/watch/secret")));
+    const clients = await Promise.all(Array.from({ length: 1000 }, () => world.stream("sys/watch/secret")));
     let notified = 0;
     const reading = Promise.all(clients.map((client) => client.take(1).then(() => notified++)));
-    await world.pass(0);
+    await world.tick(0);
     await world.put("a");
-    await world.pass(0);
+    await world.tick(0);
     expect(notified).toBeLessThan(1000);
     expect(await reading).toHaveLength(1000);
   }, 60_000);
 
   it("delivers a change that this node's state shows later than its invalidation", async () => {
-    const client = await world.open("sys/watch/secret");
+    const client = await world.stream("sys/watch/secret");
     await client.next();
     const reading = client.take(1);
     world.node.store.lagBehind();
     await world.put("late");
-    await world.pass(1);
+    await world.tick(1);
     world.node.store.catchUp();
-    await world.pass(1);
+    await world.tick(1);
     expect(pathsOf(await reading)).toEqual(["late"]);
   });
 
@@ -99,7 +100,7 @@ describe("the change feed", () => {
       return commit(...proposal);
     };
     await world.put("raced");
-    expect(pathsOf(await (await world.open(`sys/watch/secret?after=${start}`)).take(1))).toEqual(["raced"]);
+    expect(pathsOf(await (await world.stream(`sys/watch/secret?after=${start}`)).take(1))).toEqual(["raced"]);
   });
 
   it("stores nothing for a mount without watchers, and no name in clear text", async () => {
@@ -114,14 +115,14 @@ describe("the change feed", () => {
   it("sends a resync in place of changes that were deleted, and continues", async () => {
     const start = await watchBriefly();
     for (const name of ["a", "b", "c"]) await world.put(name);
-    const slow = await world.open(`sys/watch/secret?after=${start}`);
+    const slow = await world.stream(`sys/watch/secret?after=${start}`);
     expect(await slow.next()).toEqual({ type: "bookmark", revision: start });
-    const [, b] = await (await world.open(`sys/watch/secret?after=${start}`)).take(2);
+    const [, b] = await (await world.stream(`sys/watch/secret?after=${start}`)).take(2);
     await sweep(1);
     expect(await feedRows()).toHaveLength(1);
     expect(await slow.next()).toMatchObject({ type: "resync" });
-    expect(await (await world.open(`sys/watch/secret?after=${start}`)).next()).toMatchObject({ type: "resync" });
-    expect(pathsOf(await (await world.open(`sys/watch/secret?after=${String(b?.["revision"])}`)).take(1))).toEqual([
+    expect(await (await world.stream(`sys/watch/secret?after=${start}`)).next()).toMatchObject({ type: "resync" });
+    expect(pathsOf(await (await world.stream(`sys/watch/secret?after=${String(b?.["revision"])}`)).take(1))).toEqual([
       "c",
     ]);
     await world.put("d");
@@ -143,34 +144,34 @@ describe("the change feed", () => {
     await sweep();
     await world.put("missed");
     expect(await feedRows()).toEqual([]);
-    expect(await (await world.open(`sys/watch/secret?after=${start}`)).next()).toMatchObject({ type: "resync" });
+    expect(await (await world.stream(`sys/watch/secret?after=${start}`)).next()).toMatchObject({ type: "resync" });
   });
 
   it("keeps recording for an idle watcher, and sends a resync if the recording ends under it", async () => {
-    const reading = (await world.open("sys/watch/secret")).take(2);
+    const reading = (await world.stream("sys/watch/secret")).take(2);
     for (let hour = 0; hour < 3; hour++) {
       world.time.jumpWall(RETENTION_MS);
-      await world.pass(10);
+      await world.tick(10);
       await sweep();
     }
     await world.put("a");
-    await world.pass(1);
+    await world.tick(1);
     world.time.jumpWall(3 * RETENTION_MS);
     await sweep();
-    await world.pass(10);
+    await world.tick(10);
     expect(await reading).toMatchObject([{ path: "a" }, { type: "resync" }]);
   });
 
   it("sends a resync for a revision of another mount or of the future, and refuses other text", async () => {
     await world.write("sys/mounts/other", { type: "kv" });
     for (const after of [`f${(await watchBriefly()).slice(1)}`, await watchBriefly("other")]) {
-      expect(await (await world.open(`sys/watch/secret?after=${after}`)).next()).toMatchObject({ type: "resync" });
+      expect(await (await world.stream(`sys/watch/secret?after=${after}`)).next()).toMatchObject({ type: "resync" });
     }
-    await expect(world.open("sys/watch/secret?after=12")).rejects.toMatchObject({ code: "invalid_request" });
+    await expect(world.stream("sys/watch/secret?after=12")).rejects.toMatchObject({ code: "invalid_request" });
   });
 
   it("is refused while a member runs an older version", async () => {
     world.node.cluster.summary = { ...world.node.cluster.summary, clusterVersion: 5 };
-    await expect(world.open("sys/watch/secret")).rejects.toThrow("upgrade all members");
+    await expect(world.stream("sys/watch/secret")).rejects.toThrow("upgrade all members");
   });
 });

@@ -3,14 +3,15 @@
 import { generateKeyPairSync, sign } from "node:crypto";
 import { jwtFactory } from "@strongroom/auth";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion, runTransaction } from "@strongroom/storage";
-import { authOf, IdentityWorld } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { authOf, identityScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { SWITCH_KEY } from "../jobs/job-keys.ts";
 
 const { privateKey, publicKey } = generateKeyPairSync("ed25519");
 const KEYS = { jwt_validation_pubkeys: [publicKey.export({ type: "spki", format: "pem" })] };
 
-let world: IdentityWorld;
+let world: MemoryCluster;
 let accessor: string;
 
 async function logIn(sub: string, groups: readonly string[] = [], node: 0 | 1 = 1) {
@@ -19,15 +20,15 @@ async function logIn(sub: string, groups: readonly string[] = [], node: 0 | 1 = 
     .map((part) => Buffer.from(JSON.stringify(part)).toString("base64url"))
     .join(".");
   const jwt = `${text}.${sign(null, Buffer.from(text), privateKey).toString("base64url")}`;
-  const result = await world.nodes[node].call("update", "auth/jwt/login", { token: null, body: { role: "r", jwt } });
+  const result = await world.nodeAt(node).call("update", "auth/jwt/login", { token: null, body: { role: "r", jwt } });
   return { ...authOf(result), warnings: result.kind === "data" ? (result.warnings ?? []) : [] };
 }
 
 /** Creates an entity or an external group with a policy of its own kind and an alias. Returns the ids of both. */
 async function create(kind: "entity" | "group", name: string): Promise<{ id: string; aliasId: string }> {
   const settings = { policies: kind, ...(kind === "group" && { type: "external" }) };
-  const id = String((await world.call("update", `identity/${kind}`, settings))?.["id"]);
-  const alias = await world.call("update", `identity/${kind}-alias`, {
+  const id = String((await world.write(`identity/${kind}`, settings))?.["id"]);
+  const alias = await world.write(`identity/${kind}-alias`, {
     name,
     mount_accessor: accessor,
     canonical_id: id,
@@ -36,28 +37,28 @@ async function create(kind: "entity" | "group", name: string): Promise<{ id: str
 }
 
 function ignoreCase(): Promise<unknown> {
-  return world.call("update", "auth/jwt/config", { ...KEYS, aliases_ignore_case: true });
+  return world.write("auth/jwt/config", { ...KEYS, aliases_ignore_case: true });
 }
 
 /** Does the due jobs, and those that they plan. */
 async function runJobs(): Promise<void> {
   for (let pass = 0; pass < 2; pass++) {
     world.time.advance(1000);
-    await world.nodes[0].core.background.run("scheduler");
+    await world.node.core.background.run("scheduler");
   }
 }
 
 function setClusterVersion(version: number): void {
-  world.nodes[0].store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) }]);
+  world.node.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) }]);
 }
 
 beforeEach(async () => {
-  world = await IdentityWorld.open([jwtFactory]);
-  await world.call("update", "sys/auth/jwt", { type: "jwt" });
-  await world.call("update", "auth/jwt/config", KEYS);
+  world = await identityScene([jwtFactory]);
+  await world.write("sys/auth/jwt", { type: "jwt" });
+  await world.write("auth/jwt/config", KEYS);
   const role = { role_type: "jwt", user_claim: "sub", groups_claim: "groups", bound_audiences: "app" };
-  await world.call("update", "auth/jwt/role/r", role);
-  accessor = await world.accessor("jwt/");
+  await world.write("auth/jwt/role/r", role);
+  accessor = await world.accessor("jwt");
 });
 
 describe("a JWT login", () => {
@@ -74,7 +75,7 @@ describe("a JWT login", () => {
       expect.stringContaining(`"${sub}" only in case`),
       expect.stringContaining(`"${claimed}" only in case`),
     ]);
-    await world.call("delete", `identity/entity/id/${other.entityId}`);
+    await world.data("delete", `identity/entity/id/${other.entityId}`);
     await ignoreCase();
     expect(await logIn(sub, [claimed])).toMatchObject({
       entityId: id,
@@ -85,12 +86,12 @@ describe("a JWT login", () => {
 
   it("of a disabled entity is refused in every case, also after the configuration was replaced", async () => {
     await ignoreCase();
-    await world.call("update", "auth/jwt/config", KEYS);
-    expect(await world.call("read", "auth/jwt/config")).toMatchObject({ aliases_ignore_case: true });
+    await world.write("auth/jwt/config", KEYS);
+    expect(await world.read("auth/jwt/config")).toMatchObject({ aliases_ignore_case: true });
     const { entityId } = await logIn("bo@x.org");
-    await world.call("update", `identity/entity/id/${entityId}`, { disabled: true });
+    await world.write(`identity/entity/id/${entityId}`, { disabled: true });
     await expect(logIn("Bo@x.org")).rejects.toThrow("permission denied");
-    await world.call("update", "auth/jwt/config", { ...KEYS, aliases_ignore_case: false });
+    await world.write("auth/jwt/config", { ...KEYS, aliases_ignore_case: false });
     expect((await logIn("Bo@x.org")).entityId).not.toBe(entityId);
   });
 
@@ -110,7 +111,7 @@ describe("a JWT login", () => {
 
   it("finds the aliases of an earlier release in any case once all members are upgraded", async () => {
     setClusterVersion(6);
-    await runTransaction(world.nodes[0].store, (tx) => tx.delete(SWITCH_KEY), { mode: "write", deadlineMs: Infinity });
+    await runTransaction(world.node.store, (tx) => tx.delete(SWITCH_KEY), { mode: "write", deadlineMs: Infinity });
     const { id } = await create("entity", "Ada");
     await create("group", "OPS");
     await expect(ignoreCase()).rejects.toThrow("upgrade all members first");
@@ -125,16 +126,14 @@ describe("a JWT login", () => {
     await ignoreCase();
     const [ada, bob] = [await create("entity", "Ada"), await create("entity", "Bob")];
     const named = { name: "ADA", mount_accessor: accessor };
-    expect(await world.call("update", "identity/entity-alias", named)).toEqual({
+    expect(await world.write("identity/entity-alias", named)).toEqual({
       id: ada.aliasId,
       canonical_id: ada.id,
     });
     const lookup = { alias_name: "ada", alias_mount_accessor: accessor };
-    expect(await world.call("update", "identity/lookup/entity", lookup)).toMatchObject({ aliases: [{ name: "Ada" }] });
-    await expect(world.call("update", `identity/entity-alias/id/${bob.aliasId}`, named)).rejects.toThrow(
-      "another alias",
-    );
-    await world.call("update", `identity/entity-alias/id/${ada.aliasId}`, { name: "Eve" });
+    expect(await world.write("identity/lookup/entity", lookup)).toMatchObject({ aliases: [{ name: "Ada" }] });
+    await expect(world.write(`identity/entity-alias/id/${bob.aliasId}`, named)).rejects.toThrow("another alias");
+    await world.write(`identity/entity-alias/id/${ada.aliasId}`, { name: "Eve" });
     expect((await logIn("EVE")).entityId).toBe(ada.id);
     expect((await logIn("ada")).entityId).not.toBe(ada.id);
   });
@@ -154,13 +153,13 @@ describe("binding an alias", () => {
       ...allowed.map((path) => `path "${path}" { capabilities = ["update", "delete"] }`),
       ...denied.map((path) => `path "${path}" { capabilities = ["deny"] }`),
     ];
-    await world.call("update", "sys/policies/acl/binder", { policy: rules.join("\n") });
-    return authOf(await world.nodes[0].call("update", "auth/token/create", { body: { policies: "binder" } })).token;
+    await world.write("sys/policies/acl/binder", { policy: rules.join("\n") });
+    return authOf(await world.node.call("update", "auth/token/create", { body: { policies: "binder" } })).token;
   }
 
   it("CVE-2021-41802: needs update on the owner for each write that leads another login to it", async () => {
     const [admin, admins, own] = [await create("entity", "admin"), await create("group", "admins"), await logIn("eve")];
-    const userpass = await world.accessor("userpass/");
+    const userpass = await world.accessor("userpass");
     const mine = { name: "alice", mount_accessor: userpass, canonical_id: admin.id };
     const writes = [
       ["identity/entity-alias", mine],
@@ -174,14 +173,22 @@ describe("binding an alias", () => {
     ] as const;
     const token = await tokenFor(ALIASES);
     for (const [path, body] of writes) {
-      expect(await world.code("update", path, token, body), path).toMatch(/^permission_denied: binding an alias/);
+      expect(await world.other.code("update", path, { token, body }), path).toMatch(
+        /^permission_denied: binding an alias/,
+      );
     }
     expect(
-      await world.code("update", `identity/entity-alias/id/${admin.aliasId}`, token, { custom_metadata: "a=b" }),
+      await world.other.code("update", `identity/entity-alias/id/${admin.aliasId}`, {
+        token,
+        body: { custom_metadata: "a=b" },
+      }),
     ).toBe("ok");
     for (const kind of ["entity", "group"]) {
       expect(
-        await world.code("update", `identity/${kind}-alias`, token, { name: "new", mount_accessor: accessor }),
+        await world.other.code("update", `identity/${kind}-alias`, {
+          token,
+          body: { name: "new", mount_accessor: accessor },
+        }),
       ).toBe("ok");
     }
   });
@@ -194,9 +201,9 @@ describe("binding an alias", () => {
     [["identity/entity", "identity/entity/name/*"], ["identity/entity/id/*"], "permission_denied"],
     [["identity/entity"], ["identity/entity/name/ADMIN"], "permission_denied"],
   ])("with update on %j and a deny on %j is %s", async (allowed, denied, outcome) => {
-    const entity = await world.call("update", "identity/entity", { name: "Admin" });
+    const entity = await world.write("identity/entity", { name: "Admin" });
     const body = { name: "eve", mount_accessor: accessor, canonical_id: entity?.["id"] };
     const token = await tokenFor([...ALIASES, ...allowed], denied);
-    expect((await world.code("update", "identity/entity-alias", token, body)).split(":")[0]).toBe(outcome);
+    expect((await world.other.code("update", "identity/entity-alias", { token, body })).split(":")[0]).toBe(outcome);
   });
 });

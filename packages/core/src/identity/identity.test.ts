@@ -1,5 +1,5 @@
 import { runTransaction, type Transaction } from "@strongroom/storage";
-import { authOf, IdentityWorld } from "@strongroom/system/testing";
+import { authOf, firstAliasId, identityScene } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { Identities } from "./identities.ts";
 import { IdentityRows } from "./identity-rows.ts";
@@ -8,9 +8,9 @@ const DENIED = expect.stringContaining("permission_denied");
 
 describe("a walk over the entities", () => {
   it("reuses the entities of an earlier one until the caches are dropped, as after a seal", async () => {
-    const world = await IdentityWorld.open();
-    await world.login("alice");
-    const { store, barrier } = world.nodes[0];
+    const world = await identityScene();
+    await world.logInAs("alice");
+    const { store, barrier } = world.node;
     const identities = new Identities(new IdentityRows(barrier), () => 0);
     const walk = async (tx: Transaction) => (await identities.entities.pages(tx).next()).value[0];
     const first = async () =>
@@ -26,36 +26,36 @@ describe("a walk over the entities", () => {
 
 describe("a login", () => {
   it("creates the user's entity once, whatever the case of the name", async () => {
-    const world = await IdentityWorld.open();
-    const first = await world.login("alice");
-    const second = await world.login("ALICE");
+    const world = await identityScene();
+    const first = await world.logInAs("alice");
+    const second = await world.logInAs("ALICE");
     expect(first.entityId).toMatch(/^[0-9a-f-]{36}$/);
     expect(second.entityId).toBe(first.entityId);
-    expect((await world.login("bob")).entityId).not.toBe(first.entityId);
-    const entity = await world.call("read", `identity/entity/id/${first.entityId}`);
+    expect((await world.logInAs("bob")).entityId).not.toBe(first.entityId);
+    const entity = await world.read(`identity/entity/id/${first.entityId}`);
     expect(entity).toMatchObject({ disabled: false, aliases: [{ name: "alice", mount_type: "userpass" }] });
-    expect(await world.call("list", "identity/entity/id")).toMatchObject({ keys: { length: 2 } });
+    expect(await world.data("list", "identity/entity/id")).toMatchObject({ keys: { length: 2 } });
   });
 
   it("creates one entity if two nodes serve the user's first logins at once", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const body = { password: "pw" };
     const logins = [0, 1, 0, 1].map((at) => {
-      const node = world.nodes[at as 0 | 1];
+      const node = world.nodeAt(at);
       return node.call("update", "auth/userpass/login/alice", { token: null, body });
     });
     await Promise.all(logins);
-    expect(await world.call("list", "identity/entity/id")).toMatchObject({ keys: { length: 1 } });
+    expect(await world.data("list", "identity/entity/id")).toMatchObject({ keys: { length: 1 } });
   });
 
   it("with an AppRole has the role's name in the alias", async () => {
-    const world = await IdentityWorld.open();
-    await world.call("update", "auth/approle/role/ci", { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.0/8" });
-    const role = await world.call("read", "auth/approle/role/ci/role-id");
-    await world.call("update", "auth/approle/login", { role_id: role?.["role_id"] }, { token: null });
-    const found = await world.call("update", "identity/lookup/entity", {
+    const world = await identityScene();
+    await world.write("auth/approle/role/ci", { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.0/8" });
+    const role = await world.read("auth/approle/role/ci/role-id");
+    await world.write("auth/approle/login", { role_id: role?.["role_id"] }, { token: null });
+    const found = await world.write("identity/lookup/entity", {
       alias_name: role?.["role_id"],
-      alias_mount_accessor: await world.accessor("approle/"),
+      alias_mount_accessor: await world.accessor("approle"),
     });
     expect(found?.["aliases"]).toMatchObject([{ metadata: { role_name: "ci" } }]);
   });
@@ -63,53 +63,53 @@ describe("a login", () => {
 
 describe("the policies of an identity", () => {
   it("apply to existing tokens on all nodes with the write that changes the entity", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    expect(await world.code("read", "secret/app", token)).toEqual(DENIED);
-    await world.call("update", `identity/entity/id/${entityId}`, { policies: ["app"] });
-    expect(await world.code("read", "secret/app", token)).toBe("ok");
-    expect((await world.login("alice")).identityPolicies).toEqual(["app"]);
-    await world.call("update", `identity/entity/id/${entityId}`, { policies: [] });
-    expect(await world.code("read", "secret/app", token)).toEqual(DENIED);
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    expect(await world.other.code("read", "secret/app", { token })).toEqual(DENIED);
+    await world.write(`identity/entity/id/${entityId}`, { policies: ["app"] });
+    expect(await world.other.code("read", "secret/app", { token })).toBe("ok");
+    expect((await world.logInAs("alice")).identityPolicies).toEqual(["app"]);
+    await world.write(`identity/entity/id/${entityId}`, { policies: [] });
+    expect(await world.other.code("read", "secret/app", { token })).toEqual(DENIED);
   });
 
   it("reach members through nested groups, and end with the membership", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    const inner = await world.call("update", "identity/group", { name: "inner", member_entity_ids: [entityId] });
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    const inner = await world.write("identity/group", { name: "inner", member_entity_ids: [entityId] });
     const outer = { name: "outer", policies: ["app"], member_group_ids: [inner?.["id"]] };
-    await world.call("update", "identity/group", outer);
-    expect(await world.code("update", "secret/app", token, { value: "2" })).toBe("ok");
-    const entity = await world.call("read", `identity/entity/id/${entityId}`);
+    await world.write("identity/group", outer);
+    expect(await world.other.code("update", "secret/app", { token, body: { value: "2" } })).toBe("ok");
+    const entity = await world.read(`identity/entity/id/${entityId}`);
     expect(entity).toMatchObject({ direct_group_ids: [inner?.["id"]], group_ids: { length: 2 } });
-    await world.call("update", "identity/group", { name: "inner", member_entity_ids: [] });
-    expect(await world.code("update", "secret/app", token, { value: "3" })).toEqual(DENIED);
-    await world.call("update", "identity/group", { name: "inner", member_entity_ids: [entityId] });
-    expect(await world.code("read", "secret/app", token)).toBe("ok");
-    await world.call("delete", "identity/group/name/OUTER");
-    expect(await world.code("read", "secret/app", token)).toEqual(DENIED);
+    await world.write("identity/group", { name: "inner", member_entity_ids: [] });
+    expect(await world.other.code("update", "secret/app", { token, body: { value: "3" } })).toEqual(DENIED);
+    await world.write("identity/group", { name: "inner", member_entity_ids: [entityId] });
+    expect(await world.other.code("read", "secret/app", { token })).toBe("ok");
+    await world.data("delete", "identity/group/name/OUTER");
+    expect(await world.other.code("read", "secret/app", { token })).toEqual(DENIED);
   });
 
   it("do not commit a write that raced with their end", async () => {
-    const world = await IdentityWorld.open();
-    const { entityId } = await world.login("alice");
-    await world.call("update", "identity/group", { name: "g", policies: ["app"], member_entity_ids: [entityId] });
-    const { store, barrier } = world.nodes[0];
+    const world = await identityScene();
+    const { entityId } = await world.logInAs("alice");
+    await world.write("identity/group", { name: "g", policies: ["app"], member_entity_ids: [entityId] });
+    const { store, barrier } = world.node;
     const identities = new Identities(new IdentityRows(barrier), () => 0);
     store.onInvalidation((event) => identities.onInvalidation(event));
     const seen: (readonly string[] | undefined)[] = [];
     const write = async (tx: Transaction): Promise<void> => {
       seen.push(identities.of(tx, entityId)?.policies);
       tx.put(Uint8Array.of(0x40, 0xff), 0, new Uint8Array(0));
-      if (seen.length === 1) await world.call("update", "identity/group", { name: "g", policies: [] });
+      if (seen.length === 1) await world.write("identity/group", { name: "g", policies: [] });
     };
     await runTransaction(store, write, { mode: "write", deadlineMs: store.clock.monotonicMs() + 10_000 });
     expect(seen).toEqual([["app"], []]);
   });
 
   it("never include root, however it is spelled", async () => {
-    const world = await IdentityWorld.open();
-    const { entityId } = await world.login("alice");
+    const world = await identityScene();
+    const { entityId } = await world.logInAs("alice");
     for (const name of ["root", "ROOT", " root "]) {
       const body = { name: "x", policies: [name] };
       for (const path of [
@@ -118,26 +118,28 @@ describe("the policies of an identity", () => {
         "identity/entity/name/x",
         "identity/group",
       ])
-        expect(await world.code("update", path, world.nodes[0].rootToken, body)).toContain("cannot contain root");
+        expect(await world.other.code("update", path, { token: world.node.rootToken, body })).toContain(
+          "cannot contain root",
+        );
     }
   });
 
   it("fill templates, and end with a renamed entity", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    await world.call("update", `identity/entity/id/${entityId}`, { name: "al", policies: "home" });
-    expect(await world.code("update", "secret/al/x", token, { a: "1" })).toBe("ok");
-    expect(await world.code("update", "secret/bob/x", token, { a: "1" })).toEqual(DENIED);
-    await world.call("update", `identity/entity/id/${entityId}`, { name: "bob" });
-    expect(await world.code("read", "secret/al/x", token)).toEqual(DENIED);
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    await world.write(`identity/entity/id/${entityId}`, { name: "al", policies: "home" });
+    expect(await world.other.code("update", "secret/al/x", { token, body: { a: "1" } })).toBe("ok");
+    expect(await world.other.code("update", "secret/bob/x", { token, body: { a: "1" } })).toEqual(DENIED);
+    await world.write(`identity/entity/id/${entityId}`, { name: "bob" });
+    expect(await world.other.code("read", "secret/al/x", { token })).toEqual(DENIED);
   });
 
   it("are in the audit trail with the entity", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    await world.call("update", `identity/entity/id/${entityId}`, { policies: ["app"] });
-    await world.code("read", "secret/app", token);
-    expect(world.nodes[1].auditRecords().at(-1)).toMatchObject({
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    await world.write(`identity/entity/id/${entityId}`, { policies: ["app"] });
+    await world.other.code("read", "secret/app", { token });
+    expect(world.other.auditRecords().at(-1)).toMatchObject({
       auth: {
         entity_id: entityId,
         identity_policies: ["app"],
@@ -150,66 +152,73 @@ describe("the policies of an identity", () => {
 
 describe("the tokens of an entity", () => {
   it("are refused while it is disabled, and for good when it is deleted", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    const works = (): Promise<string> => world.code("read", "auth/token/lookup-self", token);
-    await world.call("update", `identity/entity/id/${entityId}`, { disabled: true });
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    const works = (): Promise<string> => world.other.code("read", "auth/token/lookup-self", { token });
+    await world.write(`identity/entity/id/${entityId}`, { disabled: true });
     expect(await works()).toEqual(DENIED);
-    await expect(world.login("alice")).rejects.toThrow("permission denied");
-    await world.call("update", `identity/entity/id/${entityId}`, { disabled: false });
+    await expect(world.logInAs("alice")).rejects.toThrow("permission denied");
+    await world.write(`identity/entity/id/${entityId}`, { disabled: false });
     expect(await works()).toBe("ok");
-    await world.call("delete", `identity/entity/id/${entityId}`);
+    await world.data("delete", `identity/entity/id/${entityId}`);
     expect(await works()).toEqual(DENIED);
-    expect((await world.login("alice")).entityId).not.toBe(entityId);
+    expect((await world.logInAs("alice")).entityId).not.toBe(entityId);
   });
 
   it("belong to the entity that it is merged into", async () => {
-    const world = await IdentityWorld.open();
-    const { token, entityId } = await world.login("alice");
-    const to = await world.call("update", "identity/entity", { name: "staff", policies: ["app"] });
-    await world.call("update", "identity/entity/merge", { from_entity_ids: entityId, to_entity_id: to?.["id"] });
-    expect(await world.code("read", "secret/app", token)).toBe("ok");
-    expect((await world.login("alice")).entityId).toBe(to?.["id"]);
-    await world.call("update", "identity/entity/name/staff", { disabled: true });
-    expect(await world.code("read", "auth/token/lookup-self", token)).toEqual(DENIED);
+    const world = await identityScene();
+    const { token, entityId } = await world.logInAs("alice");
+    const to = await world.write("identity/entity", { name: "staff", policies: ["app"] });
+    await world.write("identity/entity/merge", { from_entity_ids: entityId, to_entity_id: to?.["id"] });
+    expect(await world.other.code("read", "secret/app", { token })).toBe("ok");
+    expect((await world.logInAs("alice")).entityId).toBe(to?.["id"]);
+    await world.write("identity/entity/name/staff", { disabled: true });
+    expect(await world.other.code("read", "auth/token/lookup-self", { token })).toEqual(DENIED);
   });
 });
 
 describe("aliases", () => {
   it("on one mount must be chosen from when entities are merged", async () => {
-    const world = await IdentityWorld.open();
-    const [alice, bob] = [await world.login("alice"), await world.login("bob")];
+    const world = await identityScene();
+    const [alice, bob] = [await world.logInAs("alice"), await world.logInAs("bob")];
     const merge = { from_entity_ids: [alice.entityId], to_entity_id: bob.entityId };
-    const root = world.nodes[0].rootToken;
-    expect(await world.code("update", "identity/entity/merge", root, merge)).toContain("conflicting_alias_ids_to_keep");
-    const keep = await world.aliasId(alice.entityId);
-    await world.call("update", "identity/entity/merge", { ...merge, conflicting_alias_ids_to_keep: [keep] });
-    expect((await world.login("alice")).entityId).toBe(bob.entityId);
-    expect((await world.login("bob")).entityId).not.toBe(bob.entityId);
+    const root = world.node.rootToken;
+    expect(await world.other.code("update", "identity/entity/merge", { token: root, body: merge })).toContain(
+      "conflicting_alias_ids_to_keep",
+    );
+    const keep = await firstAliasId(world, alice.entityId);
+    await world.write("identity/entity/merge", { ...merge, conflicting_alias_ids_to_keep: [keep] });
+    expect((await world.logInAs("alice")).entityId).toBe(bob.entityId);
+    expect((await world.logInAs("bob")).entityId).not.toBe(bob.entityId);
   });
 
   it("cannot be moved to another entity by a token that may only write aliases", async () => {
-    const world = await IdentityWorld.open();
-    const [alice, bob] = [await world.login("alice"), await world.login("bob")];
+    const world = await identityScene();
+    const [alice, bob] = [await world.logInAs("alice"), await world.logInAs("bob")];
     const policy = 'path "identity/entity-alias/*" { capabilities = ["read", "update"] }';
-    await world.call("update", "sys/policies/acl/aliases", { policy });
-    await world.call("update", `identity/entity/id/${alice.entityId}`, { policies: "aliases" });
-    await world.call("delete", `identity/entity-alias/id/${await world.aliasId(bob.entityId)}`);
-    const id = await world.aliasId(alice.entityId);
+    await world.write("sys/policies/acl/aliases", { policy });
+    await world.write(`identity/entity/id/${alice.entityId}`, { policies: "aliases" });
+    await world.data("delete", `identity/entity-alias/id/${await firstAliasId(world, bob.entityId)}`);
+    const id = await firstAliasId(world, alice.entityId);
     const move = { canonical_id: bob.entityId };
-    expect(await world.code("update", `identity/entity-alias/id/${id}`, alice.token, move)).toEqual(DENIED);
-    expect((await world.login("alice")).entityId).toBe(alice.entityId);
+    expect(
+      await world.other.code("update", `identity/entity-alias/id/${id}`, { token: alice.token, body: move }),
+    ).toEqual(DENIED);
+    expect((await world.logInAs("alice")).entityId).toBe(alice.entityId);
   });
 
   it("are unique on a mount, whatever the case if the method ignores it", async () => {
-    const world = await IdentityWorld.open();
-    const alice = await world.login("alice");
-    const mount = { mount_accessor: await world.accessor("userpass/") };
-    const again = await world.call("update", "identity/entity-alias", { name: "Alice", ...mount });
+    const world = await identityScene();
+    const alice = await world.logInAs("alice");
+    const mount = { mount_accessor: await world.accessor("userpass") };
+    const again = await world.write("identity/entity-alias", { name: "Alice", ...mount });
     expect(again?.["canonical_id"]).toBe(alice.entityId);
-    const other = await world.call("update", "identity/entity-alias", { name: "bob", ...mount });
-    const rename = world.code("update", `identity/entity-alias/id/${String(other?.["id"])}`, world.nodes[0].rootToken, {
-      name: "ALICE",
+    const other = await world.write("identity/entity-alias", { name: "bob", ...mount });
+    const rename = world.other.code("update", `identity/entity-alias/id/${String(other?.["id"])}`, {
+      token: world.node.rootToken,
+      body: {
+        name: "ALICE",
+      },
     });
     expect(await rename).toContain("another alias with this name");
   });
@@ -217,22 +226,24 @@ describe("aliases", () => {
 
 describe("groups", () => {
   it("cannot contain themselves", async () => {
-    const world = await IdentityWorld.open();
-    const a = await world.call("update", "identity/group", { name: "a" });
-    const b = await world.call("update", "identity/group", { name: "b", member_group_ids: [a?.["id"]] });
+    const world = await identityScene();
+    const a = await world.write("identity/group", { name: "a" });
+    const b = await world.write("identity/group", { name: "b", member_group_ids: [a?.["id"]] });
     const cycle = { name: "a", member_group_ids: [b?.["id"]] };
-    expect(await world.code("update", "identity/group", world.nodes[0].rootToken, cycle)).toContain("cyclic");
+    expect(await world.other.code("update", "identity/group", { token: world.node.rootToken, body: cycle })).toContain(
+      "cyclic",
+    );
   });
 
   it("that were deleted are removed from their members", async () => {
-    const world = await IdentityWorld.open();
-    const { entityId } = await world.login("alice");
-    await world.call("update", "identity/group", { name: "g", member_entity_ids: [entityId] });
-    await world.call("delete", "identity/group/name/g");
+    const world = await identityScene();
+    const { entityId } = await world.logInAs("alice");
+    await world.write("identity/group", { name: "g", member_entity_ids: [entityId] });
+    await world.data("delete", "identity/group/name/g");
     const [node] = world.nodes;
     const rows = (await node.store.rows()).length;
     await node.core.background.run("scheduler");
-    expect(await world.call("read", `identity/entity/id/${entityId}`)).toMatchObject({ direct_group_ids: [] });
+    expect(await world.read(`identity/entity/id/${entityId}`)).toMatchObject({ direct_group_ids: [] });
     // The membership, the mark of the deletion, and the two rows of its job.
     expect((await node.store.rows()).length).toBe(rows - 4);
   });
@@ -245,25 +256,23 @@ describe("an orphan token", () => {
     ["create/job", {}],
     ["create/job", { type: "batch" }],
   ])("from %s with %j has neither the entity nor the identity policies of its creator", async (path, more) => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const policy = 'path "auth/token/create*" { capabilities = ["update", "sudo"] }';
-    await world.call("update", "sys/policies/acl/ci", { policy });
+    await world.write("sys/policies/acl/ci", { policy });
     const role = {
       orphan: true,
       allowed_policies: "default",
       disallowed_policies: "app",
       allowed_entity_aliases: "job",
     };
-    await world.call("update", "auth/token/roles/job", role);
-    const { token, entityId } = await world.login("alice");
-    await world.call("update", `identity/entity/id/${entityId}`, { policies: "app,ci" });
+    await world.write("auth/token/roles/job", role);
+    const { token, entityId } = await world.logInAs("alice");
+    await world.write(`identity/entity/id/${entityId}`, { policies: "app,ci" });
     const create = async (at: string, body: object): Promise<ReturnType<typeof authOf>> =>
-      authOf(
-        await world.nodes[0].call("update", `auth/token/${at}`, { token, body: { policies: "default", ...body } }),
-      );
+      authOf(await world.node.call("update", `auth/token/${at}`, { token, body: { policies: "default", ...body } }));
     const orphan = await create(path, more);
     expect(orphan).toMatchObject({ orphan: true, entityId: "", identityPolicies: [] });
-    expect(await world.code("read", "secret/app", orphan.token)).toMatch(/^permission_denied/);
+    expect(await world.other.code("read", "secret/app", { token: orphan.token })).toMatch(/^permission_denied/);
     expect((await create("create", {})).entityId).toBe(entityId);
     expect(["", entityId]).not.toContain((await create("create/job", { entity_alias: "job" })).entityId);
   });

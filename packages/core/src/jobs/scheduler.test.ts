@@ -1,15 +1,16 @@
 import { metricsText } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, runTransaction, type Transaction } from "@strongroom/storage";
-import { SealWorld, type TestNode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { SealedNamespace, sweepTenants, type TestNode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { LeaderStore } from "../background/leader-store.ts";
 import { FAILING_JOBS, SWITCH_KEY } from "./job-keys.ts";
 
-let seals: SealWorld;
-let world: SealWorld["world"];
+let seals: SealedNamespace;
+let world: MemoryCluster;
 
 beforeEach(async () => {
-  seals = await SealWorld.open();
+  seals = await SealedNamespace.open();
   ({ world } = seals);
   await world.write("sys/mounts/db", { type: "lease-test" });
 });
@@ -58,7 +59,7 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     await world.write("db/rotations/r", { period: 20 });
     await pass(20);
     expect([runsOf("r"), await jobRows()]).toEqual([4, version === 6 ? 0 : rows + 2]);
-    await world.call("delete", "db/rotations/r");
+    await world.data("delete", "db/rotations/r");
     expect(await jobRows()).toBe(rows);
     await pass(20);
     expect(runsOf("r")).toBe(4);
@@ -136,10 +137,10 @@ describe.each([6, 7])("at cluster version %i a job", (version) => {
     const rows = await jobRows();
     for (const prefix of ["", "a/"]) await world.write(`${prefix}db/rotations/r`, { period: "1000h" });
     await world.write("db/rotations/soon", {});
-    await world.call("delete", "sys/mounts/db");
-    await world.call("delete", "sys/namespaces/a");
+    await world.data("delete", "sys/mounts/db");
+    await world.data("delete", "sys/namespaces/a");
     await pass(6);
-    await world.sweep();
+    await sweepTenants(world.node);
     expect([world.outside.rotations, await jobRows()]).toEqual([[], rows]);
   });
 });
@@ -180,7 +181,7 @@ describe("a job whose runs end with their leaders", () => {
     await world.write("db/rotations/other", { period: 5 });
     await pass(20);
     expect([runsOf("r"), runsOf("other")]).toEqual([2, 4]);
-    for (const name of ["r", "other"]) await world.call("delete", `db/rotations/${name}`);
+    for (const name of ["r", "other"]) await world.data("delete", `db/rotations/${name}`);
     expect(await jobRows()).toBe(rows);
   });
 

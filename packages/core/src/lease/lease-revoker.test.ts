@@ -1,11 +1,11 @@
-import { LeaseWorld } from "@strongroom/system/testing";
+import { LeaseParts } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 
 const HOUR_MS = 3_600_000;
 
 describe("a revocation", () => {
   it("is finished however many leaders have ended during it", async () => {
-    const world = await LeaseWorld.open("database");
+    const world = await LeaseParts.open("database");
     await world.markEmpty();
     await world.grant();
     for (let raftTerm = 2; raftTerm < 12; raftTerm++) {

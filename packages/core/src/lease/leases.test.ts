@@ -1,4 +1,4 @@
-import { LeaseWorld } from "@strongroom/system/testing";
+import { LeaseParts } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { Mounts } from "../mounts/mounts.ts";
 import { addLeaseTask } from "./lease-tasks.ts";
@@ -7,17 +7,17 @@ const HOUR_MS = 3_600_000;
 const hash = (byte: number): Uint8Array => new Uint8Array(32).fill(byte);
 const turn = (): Promise<void> => new Promise((resolve) => void setImmediate(resolve));
 
-let world: LeaseWorld;
+let world: LeaseParts;
 
 beforeEach(async () => {
-  world = await LeaseWorld.open("database", "other", "quiet");
+  world = await LeaseParts.open("database", "other", "quiet");
   await world.markEmpty();
 });
 
-const find = (leaseId: string) => world.write((tx) => world.leases.manager.find(tx, leaseId, "read"));
+const find = (leaseId: string) => world.transact((tx) => world.leases.manager.find(tx, leaseId, "read"));
 const stateOf = async (leaseId: string): Promise<string> => (await find(leaseId))?.entry.state ?? "gone";
 const revoke = (leaseId: string, force = false): Promise<void> =>
-  world.write((tx) => {
+  world.transact((tx) => {
     const found = world.leases.manager.find(tx, leaseId, "write");
     if (found !== undefined) world.leases.manager.queue(tx, found, { force });
   });
@@ -40,7 +40,7 @@ describe("a lease", () => {
     const leaseId = await world.grant();
     world.time.advance(HOUR_MS - 1000);
     const expireTimeMs = world.store.logTimeMs() + HOUR_MS;
-    await world.write((tx) =>
+    await world.transact((tx) =>
       world.leases.manager.renew(tx, leaseId, { expireTimeMs, internal: { credential: "c0", n: 2 } }),
     );
     world.time.advance(2000);
@@ -62,9 +62,9 @@ describe("a lease", () => {
     const leaseId = await world.grant();
     world.outside.failing = true;
     await revoke(leaseId);
-    expect(await world.write((tx) => world.leases.manager.lookup(tx, leaseId))).toBeUndefined();
+    expect(await world.transact((tx) => world.leases.manager.lookup(tx, leaseId))).toBeUndefined();
     await world.expire();
-    const renew = world.write((tx) => world.leases.manager.renew(tx, leaseId, { expireTimeMs: 9e12 }));
+    const renew = world.transact((tx) => world.leases.manager.renew(tx, leaseId, { expireTimeMs: 9e12 }));
     await expect(renew).rejects.toThrow("invalid lease");
   });
 
@@ -182,7 +182,7 @@ describe("a failed revocation", () => {
   it("of connections that hang delays no other connection of their mount", async () => {
     const undo = world.outside.undo.bind(world.outside);
     const hold = Promise.withResolvers<void>();
-    await world.write((tx) => {
+    await world.transact((tx) => {
       for (let i = 0; i < 1200; i++) world.grantIn(tx, { path: `database/creds/hangs-${i < 1100 ? 0 : i}` });
     });
     const healthy = await world.grant({ expireTimeMs: world.store.logTimeMs() + HOUR_MS + 5000 });
@@ -304,7 +304,7 @@ describe("expiry", () => {
   it("processes a backlog of 50,000 leases in limited batches, from an index alone", async () => {
     const path = "quiet/creds/app";
     for (let made = 0; made < 50_000; made += 500) {
-      await world.write((tx) => {
+      await world.transact((tx) => {
         for (let i = 0; i < 500; i++) world.grantIn(tx, { path });
       });
     }
@@ -327,7 +327,7 @@ describe("expiry", () => {
 
   it("of a mount with thousands of leases does not delay those of others", async () => {
     for (let made = 0; made < 2500; made += 500) {
-      await world.write((tx) => {
+      await world.transact((tx) => {
         for (let i = 0; i < 500; i++) world.grantIn(tx);
       });
     }
@@ -355,8 +355,8 @@ describe("expiry", () => {
     await world.expire();
     expect(world.tokenCalls.sort()).toEqual(["expire 0101", "revoke 0202", "revoke 0202"]);
     expect([await stateOf(ids[2] ?? ""), await stateOf(ids[0] ?? "")]).toEqual(["gone", "live"]);
-    await world.write((tx) => world.leases.manager.release(tx, ids[0] ?? ""));
-    await world.write((tx) => world.leases.manager.release(tx, ids[1] ?? ""));
+    await world.transact((tx) => world.leases.manager.release(tx, ids[0] ?? ""));
+    await world.transact((tx) => world.leases.manager.release(tx, ids[1] ?? ""));
     expect(await world.leaseRows()).toBe(0);
   });
 });
@@ -402,7 +402,7 @@ describe("revoking a token", () => {
 
 describe("tasks", () => {
   const ask = (prefix: string, force = false): Promise<Uint8Array> =>
-    world.write((tx) =>
+    world.transact((tx) =>
       addLeaseTask(
         tx,
         world.node.barrier,
@@ -432,11 +432,11 @@ describe("tasks", () => {
   it("revoke leases that were created earlier in the log, whatever the clocks showed, renewed or not", async () => {
     const ahead = { issueTimeMs: world.store.logTimeMs() + 60_000 };
     const made = [await world.grant(ahead), await world.grant(ahead)];
-    await world.write((tx) => world.leases.manager.renew(tx, made[1] ?? "", { expireTimeMs: 9e12 }));
+    await world.transact((tx) => world.leases.manager.renew(tx, made[1] ?? "", { expireTimeMs: 9e12 }));
     await ask("creds/");
-    await world.write((tx) => world.leases.manager.renew(tx, made[0] ?? "", { expireTimeMs: 9e12 }));
+    await world.transact((tx) => world.leases.manager.renew(tx, made[0] ?? "", { expireTimeMs: 9e12 }));
     const later = await world.grant({ issueTimeMs: 1 });
-    await world.write((tx) => world.leases.manager.renew(tx, later, { expireTimeMs: 9e12 }));
+    await world.transact((tx) => world.leases.manager.renew(tx, later, { expireTimeMs: 9e12 }));
     await world.work.run("lease-tasks");
     await world.expire();
     expect(await Promise.all([...made, later].map(stateOf))).toEqual(["gone", "gone", "live"]);
@@ -463,11 +463,13 @@ describe("tasks", () => {
     const kept = await world.grant({ tokenHash: hash(1) });
     const orphan = await world.grant({ tokenHash: hash(2) });
     const broken = await world.grant();
-    await world.write((tx) => {
+    await world.transact((tx) => {
       const found = world.leases.manager.find(tx, broken, "write");
       if (found !== undefined) world.leases.rows.view(tx, found.ref.mountUuid).delete(found.ref.path);
     });
-    await world.write((tx) => addLeaseTask(tx, world.node.barrier, { type: "tidy" }, world.node.dependencies.entropy));
+    await world.transact((tx) =>
+      addLeaseTask(tx, world.node.barrier, { type: "tidy" }, world.node.dependencies.entropy),
+    );
     await world.work.run("lease-tasks");
     await world.expire();
     expect([await stateOf(kept), await stateOf(orphan)]).toEqual(["live", "gone"]);

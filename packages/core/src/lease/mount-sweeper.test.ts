@@ -18,9 +18,7 @@ beforeEach(async () => {
   nodes = [1, 2].map((seed) => new TestNode([leaseEngine(outside)], { seed, store, background: false }));
   const [first, second] = nodes as [TestNode, TestNode];
   await first.initialize();
-  second.unsealKeys = first.unsealKeys;
-  second.rootToken = first.rootToken;
-  await second.unseal();
+  await second.join(first);
 });
 
 const TASKS = ["mount-sweep", "lease-expiry", "mount-sweep"] as const;

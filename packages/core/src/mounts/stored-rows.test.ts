@@ -1,11 +1,12 @@
-import { bodyOf, SealWorld, type TenantWorld } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { bodyOf, SealedNamespace } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
-let seals: SealWorld;
-let world: TenantWorld;
+let seals: SealedNamespace;
+let world: MemoryCluster;
 
 beforeEach(async () => {
-  seals = await SealWorld.open();
+  seals = await SealedNamespace.open();
   world = seals.world;
   await world.write("a/sys/mounts/kv", { type: "kv-v2" });
   await world.write("a/kv/data/x", { data: { value: "first" } });
@@ -49,13 +50,13 @@ describe("the cached row of a secret", () => {
   it("is answered in the form of a tuned mount", async () => {
     expect(await seen("a/secret/x")).toEqual(["tenant's secret"]);
     await world.write("a/sys/mounts/secret/tune", { options: { version: "2" } });
-    expect(await world.call("read", "a/secret/data/x")).toMatchObject({ data: { value: "tenant's secret" } });
+    expect(await world.read("a/secret/data/x")).toMatchObject({ data: { value: "tenant's secret" } });
     expect(await seen("a/secret/x")).toEqual([undefined]);
   });
 
   it("is not served while its namespace is sealed", async () => {
     expect(await seen("a/kv/data/x")).toEqual(["first"]);
     await seals.seal();
-    expect(await world.code("read", "a/kv/data/x")).toBe("namespace_sealed: namespace is sealed");
+    expect(await world.other.code("read", "a/kv/data/x")).toBe("namespace_sealed: namespace is sealed");
   });
 });

@@ -1,4 +1,4 @@
-import { bodyOf, TenantWorld } from "@strongroom/system/testing";
+import { addTenant, bodyOf, sweepTenants, tenantLease, tenantScene } from "@strongroom/system/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 
@@ -34,26 +34,26 @@ const write = fc.record({
 describe("tenants", () => {
   it("change only their own namespace and those below, however they name it", async () => {
     const property = fc.asyncProperty(fc.array(write, { minLength: 40, maxLength: 80 }), async (writes) => {
-      const world = await TenantWorld.open();
+      const world = await tenantScene();
       const admins = new Map<string, string>();
-      for (const prefix of PREFIXES) admins.set(prefix, await world.tenant(prefix));
+      for (const prefix of PREFIXES) admins.set(prefix, await addTenant(world, prefix));
       const model = new Map<string, string>();
       for (const [i, { actor, target, object, inHeader, batch }] of writes.entries()) {
         const admin = admins.get(actor) ?? null;
         const token = batch
-          ? await world.token(`${actor}auth/token/create`, { type: "batch" }, { token: admin })
+          ? (await world.logIn(`${actor}auth/token/create`, { type: "batch" }, { token: admin })).token
           : admin;
         const segments = target.split("/").slice(0, -1);
         const path = [...segments.slice(inHeader), object.path].join("/");
         const options = { token, namespace: segments.slice(0, inHeader).join("/") };
         const allowed = target.startsWith(actor);
         const outcome = allowed ? /^ok/ : /^permission_denied/;
-        expect(await world.code("update", path, { ...options, body: object.body(`mark${i}`) })).toMatch(outcome);
-        expect(await world.code("read", path, options)).toMatch(outcome);
+        expect(await world.other.code("update", path, { ...options, body: object.body(`mark${i}`) })).toMatch(outcome);
+        expect(await world.other.code("read", path, options)).toMatch(outcome);
         if (allowed) model.set(target + object.path, `mark${i}`);
       }
       for (const path of PREFIXES.flatMap((prefix) => OBJECTS.map((object) => prefix + object.path))) {
-        const stored = JSON.stringify(await world.call("read", path).catch(String));
+        const stored = JSON.stringify(await world.read(path).catch(String));
         expect(/mark\d+/.exec(stored)?.[0], path).toBe(model.get(path));
       }
     });
@@ -61,21 +61,21 @@ describe("tenants", () => {
   }, 60_000);
 
   it("are refused in other namespaces also where a path needs no policy", async () => {
-    const world = await TenantWorld.open();
-    for (const prefix of ["a/", "b/"]) await world.tenant(prefix);
+    const world = await tenantScene();
+    for (const prefix of ["a/", "b/"]) await addTenant(world, prefix);
     // A token without an entity, since its entity would not be found elsewhere either.
-    const token = await world.token("a/auth/token/create", { policies: ["admin"] });
-    const codeIn = (prefix: string) => world.code("read", `${prefix}sys/internal/ui/mounts`, { token });
+    const token = (await world.logIn("a/auth/token/create", { policies: ["admin"] })).token;
+    const codeIn = (prefix: string) => world.other.code("read", `${prefix}sys/internal/ui/mounts`, { token });
     expect(await codeIn("a/")).toBe("ok");
     for (const prefix of ["", "b/"]) expect(await codeIn(prefix)).toMatch(/^permission_denied/);
   });
 
   it("neither see nor end the tokens, leases and entities of others, even by their ids", async () => {
     for (const prefix of ["", "b/"]) {
-      const world = await TenantWorld.open();
-      const [victim, token] = [await world.tenant(prefix), await world.tenant("a/")];
-      const leaseId = await world.lease(prefix, { token: victim });
-      const { accessor, entity_id: entityId } = await world.call("read", "auth/token/lookup-self", { token: victim });
+      const world = await tenantScene();
+      const [victim, token] = [await addTenant(world, prefix), await addTenant(world, "a/")];
+      const leaseId = await tenantLease(world, prefix, { token: victim });
+      const { accessor, entity_id: entityId } = await world.read("auth/token/lookup-self", { token: victim });
       const body = { token: victim, accessor, lease_id: leaseId, entity_ids: [entityId], paths: "x", sync: false };
       const paths = [
         ...["lookup", "renew", "revoke"].flatMap((verb) => [
@@ -98,9 +98,9 @@ describe("tenants", () => {
           path,
         ).toBeUndefined();
       }
-      expect((await world.call("list", "a/auth/token/accessors/", { token }))["keys"]).toHaveLength(1);
-      await world.sweep();
-      expect(await world.code("update", "sys/leases/renew", { token: victim, body })).toBe("ok");
+      expect((await world.data("list", "a/auth/token/accessors/", { token }))["keys"]).toHaveLength(1);
+      await sweepTenants(world.node);
+      expect(await world.other.code("update", "sys/leases/renew", { token: victim, body })).toBe("ok");
     }
   });
 });

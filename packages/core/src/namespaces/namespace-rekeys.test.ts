@@ -1,13 +1,13 @@
 import { OutcomeUnknownError } from "@strongroom/storage";
-import { SealWorld } from "@strongroom/system/testing";
+import { addTenant, SealedNamespace } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const NUMBERS = { secret_shares: 4, secret_threshold: 2 };
 
-let seals: SealWorld;
+let seals: SealedNamespace;
 
 beforeEach(async () => {
-  seals = await SealWorld.open();
+  seals = await SealedNamespace.open();
 });
 
 const write = (step: string, body: Readonly<Record<string, unknown>>, token = seals.alice) =>
@@ -24,13 +24,13 @@ async function expectToOpen({ valid, invalid }: { valid: unknown; invalid: unkno
   await seals.seal();
   await expect(seals.unseal(invalid as string[])).rejects.toMatchObject({ code: "wrong_share" });
   await seals.unseal(valid as string[]);
-  expect(await seals.world.call("read", "a/secret/x")).toEqual({ value: "tenant's secret" });
+  expect(await seals.world.read("a/secret/x")).toEqual({ value: "tenant's secret" });
 }
 
 describe("the rekey of a namespace", () => {
   it("replaces its shares, and leaves the cluster's alone", async () => {
     const { nonce } = await write("init", NUMBERS);
-    expect(await seals.world.call("read", "sys/rotate/root/init")).toMatchObject({ started: false });
+    expect(await seals.world.read("sys/rotate/root/init")).toMatchObject({ started: false });
     await expect(write("init", NUMBERS)).rejects.toThrow("already in progress");
     const { keys } = await submit("update", seals.shares, nonce);
     expect(keys).toHaveLength(4);
@@ -41,7 +41,7 @@ describe("the rekey of a namespace", () => {
     const { nonce } = await write("init", { ...NUMBERS, require_verification: true });
     const { keys, verification_nonce: first } = await submit("update", seals.shares, nonce);
     await expectToOpen({ valid: seals.shares, invalid: keys });
-    const { nonce: second } = await seals.world.call("delete", "a/sys/rekey/verify");
+    const { nonce: second } = await seals.world.data("delete", "a/sys/rekey/verify");
     await expect(submit("verify", keys, first)).rejects.toThrow("incorrect nonce");
     await expect(submit("verify", seals.shares, second)).rejects.toMatchObject({ code: "wrong_share" });
     expect(await submit("verify", keys, second)).toMatchObject({ complete: true });
@@ -51,7 +51,7 @@ describe("the rekey of a namespace", () => {
   it("does not count the approvals of a cancelled one", async () => {
     const { nonce } = await write("init", NUMBERS);
     await write("update", { key: seals.shares[0], nonce });
-    await seals.world.call("delete", "a/sys/rotate/root/init");
+    await seals.world.data("delete", "a/sys/rotate/root/init");
     expect(await write("init", NUMBERS)).toMatchObject({ progress: 0 });
     await expect(write("update", { key: seals.shares[1], nonce })).rejects.toThrow("incorrect nonce");
   });
@@ -74,9 +74,9 @@ describe("the rekey of a namespace", () => {
   it("needs sudo, in the namespace with the seal itself", async () => {
     const { world } = seals;
     await world.write("a/sys/policies/acl/custodian", { policy: 'path "sys/*" { capabilities = ["update"] }' });
-    const token = await world.token("a/auth/token/create", { policies: ["custodian"] });
+    const token = (await world.logIn("a/auth/token/create", { policies: ["custodian"] })).token;
     await expect(write("init", NUMBERS, token)).rejects.toMatchObject({ code: "permission_denied" });
-    await world.tenant("a/b/");
-    expect(await world.code("update", "a/b/sys/rekey/init", { body: NUMBERS })).toMatch(/only available in root/);
+    await addTenant(world, "a/b/");
+    expect(await world.other.code("update", "a/b/sys/rekey/init", { body: NUMBERS })).toMatch(/only available in root/);
   });
 });

@@ -1,7 +1,15 @@
 import { IntegrityError } from "@strongroom/barrier";
 import { present } from "@strongroom/runtime";
 import { KEY_KIND, runTransaction, type Transaction } from "@strongroom/storage";
-import { SealWorld, type TenantWorld, type TestNode, wrapOf } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import {
+  addTenant,
+  SealedNamespace,
+  sweepTenants,
+  type TestNode,
+  tenantLease,
+  wrapOf,
+} from "@strongroom/system/testing";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
 import { readLocally } from "../common/read-locally.ts";
@@ -12,15 +20,15 @@ import { VolatileSecrets } from "./volatile-secrets.ts";
 const SEALED = "namespace_sealed: namespace is sealed";
 const HOUR_MS = 3_600_000;
 
-let seals: SealWorld;
-let world: TenantWorld;
+let seals: SealedNamespace;
+let world: MemoryCluster;
 
 beforeEach(async () => {
-  seals = await SealWorld.open();
+  seals = await SealedNamespace.open();
   world = seals.world;
 });
 
-const status = () => world.call("read", "sys/namespaces/a/seal-status");
+const status = () => world.read("sys/namespaces/a/seal-status");
 const submit = (key: unknown) => world.write("sys/namespaces/a/unseal", { key });
 const keyId = () =>
   readLocally(world.store, (tx) => new NamespaceStore(world.node.barrier).tree(tx, "read").at("a/")?.seal?.keyId);
@@ -61,40 +69,40 @@ describe("the seal of a namespace", () => {
       await write(`auth/token/roles/${mark}6`);
       await write("sys/policies/acl/p", { policy: `path "${mark}7" { capabilities = ["read"] }` });
       await world.write(`${prefix}sys/wrapping/wrap`, { value: `${mark}8` }, { wrapTtlSeconds: 60 });
-      const { credential } = await world.call("read", `${prefix}db/creds/app`);
+      const { credential } = await world.read(`${prefix}db/creds/app`);
       return [String(credential), ...Array.from({ length: 8 }, (_, i) => `${mark}${i + 1}`)];
     };
     const hidden = [
       ...(await fill("a/", seals.alice, "own")),
-      ...(await fill("a/b/", await world.tenant("a/b/"), "child")),
+      ...(await fill("a/b/", await addTenant(world, "a/b/"), "child")),
     ];
-    const visible = await fill("c/", await world.tenant("c/"), "plain");
+    const visible = await fill("c/", await addTenant(world, "c/"), "plain");
     const text = await readWithKeyring();
     expect([...hidden, ...visible, ...seals.shares].filter((mark) => text.includes(mark))).toEqual(visible);
   });
 
   it("refuses every way into the namespace as soon as it is closed, and loses nothing", async () => {
-    await world.tenant("a/b/");
+    await addTenant(world, "a/b/");
     const { alice: token } = seals;
-    const leaseId = await world.lease("a/");
+    const leaseId = await tenantLease(world, "a/");
     const wrapped = wrapOf(await world.node.call("read", "a/secret/x", { wrapTtlSeconds: 60 }));
     const tryAll = async (): Promise<ReadonlySet<string>> =>
       new Set([
-        await world.code("read", "a/secret/x"),
-        await world.code("read", "sys/mounts", { namespace: "a/b" }),
-        await world.code("update", "a/auth/userpass/login/alice", { token: null, body: { password: "pw" } }),
-        await world.code("read", "auth/token/lookup-self", { token }),
-        await world.code("update", "auth/token/renew", { body: { token } }),
-        await world.code("update", "sys/leases/renew", { body: { lease_id: leaseId } }),
-        await world.code("update", "sys/wrapping/lookup", { body: { token: wrapped.token } }),
+        await world.other.code("read", "a/secret/x"),
+        await world.other.code("read", "sys/mounts", { namespace: "a/b" }),
+        await world.other.code("update", "a/auth/userpass/login/alice", { token: null, body: { password: "pw" } }),
+        await world.other.code("read", "auth/token/lookup-self", { token }),
+        await world.other.code("update", "auth/token/renew", { body: { token } }),
+        await world.other.code("update", "sys/leases/renew", { body: { lease_id: leaseId } }),
+        await world.other.code("update", "sys/wrapping/lookup", { body: { token: wrapped.token } }),
       ]);
     expect(await tryAll()).toEqual(new Set(["ok"]));
     await world.write("sys/namespaces/a/seal");
     expect(await tryAll()).toEqual(new Set([SEALED]));
-    expect(await world.code("delete", "sys/namespaces/a")).toBe(SEALED);
+    expect(await world.other.code("delete", "sys/namespaces/a")).toBe(SEALED);
     await seals.unseal();
     expect(await tryAll()).toEqual(new Set(["ok"]));
-    expect(await world.call("read", "a/secret/x")).toEqual({ value: "tenant's secret" });
+    expect(await world.read("a/secret/x")).toEqual({ value: "tenant's secret" });
   });
 
   it("makes all workers wipe the key", async () => {
@@ -125,14 +133,16 @@ describe("the seal of a namespace", () => {
       for (const step of ["seal", ...all]) {
         const wasSealed = given.size < 2;
         const body = { reset: step === "reset", key: typeof step === "number" ? seals.shares[step] : foreign };
-        const code = await world.code("update", `sys/namespaces/a/${step === "seal" ? "seal" : "unseal"}`, { body });
+        const code = await world.other.code("update", `sys/namespaces/a/${step === "seal" ? "seal" : "unseal"}`, {
+          body,
+        });
         expect(code).toMatch(step === "wrong" && wasSealed ? /^wrong_share/ : /^ok/);
         if (typeof step === "number") given.add(step);
         if (step === "seal" || (step === "reset" && wasSealed)) given.clear();
         await seals.pass(1_000);
         const sealed = given.size < 2;
         expect(await status()).toMatchObject({ sealed, progress: sealed ? given.size : 0, n: 3, t: 2 });
-        expect(await world.code("read", "a/secret/x")).toBe(sealed ? SEALED : "ok");
+        expect(await world.other.code("read", "a/secret/x")).toBe(sealed ? SEALED : "ok");
       }
     });
     await fc.assert(property, { seed: 1, numRuns: 8 });
@@ -141,7 +151,7 @@ describe("the seal of a namespace", () => {
   it("counts shares that reach two workers at once", async () => {
     await seals.seal();
     const body = { key: Buffer.from(seals.shares[2] ?? "", "hex").toString("base64") };
-    await Promise.all([submit(seals.shares[0]), world.code("update", "sys/namespaces/a/unseal", { body })]);
+    await Promise.all([submit(seals.shares[0]), world.other.code("update", "sys/namespaces/a/unseal", { body })]);
     expect(await status()).toMatchObject({ sealed: false });
   });
 
@@ -159,35 +169,35 @@ describe("the seal of a namespace", () => {
     await restart(world.node);
     await seals.pass(1_000);
     await restart(world.other);
-    expect(await world.code("read", "a/secret/x")).toBe("ok");
+    expect(await world.other.code("read", "a/secret/x")).toBe("ok");
     await restart(world.node, world.other);
-    expect(await world.code("read", "a/secret/x")).toBe(SEALED);
+    expect(await world.other.code("read", "a/secret/x")).toBe(SEALED);
     expect(await submit(seals.shares[0])).toMatchObject({ sealed: true, progress: 1 });
     await world.node.core.background.run("namespace-keys");
     expect(keyId()).toBe("");
     await submit(seals.shares[1]);
-    expect(await world.code("read", "a/secret/x")).toBe("ok");
+    expect(await world.other.code("read", "a/secret/x")).toBe("ok");
   });
 
   it("is not closed because the node with the key is unreachable for a while", async () => {
     world.workers.reachable = false;
     await restart(world.other);
     await world.other.core.background.run("namespace-keys");
-    expect(await world.code("read", "a/secret/x")).toBe(SEALED);
+    expect(await world.other.code("read", "a/secret/x")).toBe(SEALED);
     world.workers.reachable = true;
-    expect(await world.code("read", "a/secret/x")).toBe("ok");
+    expect(await world.other.code("read", "a/secret/x")).toBe("ok");
   });
 
   it("closes the seals below it, which need their own shares", async () => {
     const inner = await seals.create("a/sys/namespaces/b");
     await seals.unseal(inner, "a/sys/namespaces/b");
-    await world.tenant("a/b/");
+    await addTenant(world, "a/b/");
     await seals.seal();
     await expect(seals.unseal(inner, "a/sys/namespaces/b")).rejects.toThrow("namespace is sealed");
     await seals.unseal();
-    expect(await world.code("read", "a/b/db/creds/app")).toBe(SEALED);
+    expect(await world.other.code("read", "a/b/db/creds/app")).toBe(SEALED);
     await seals.unseal(inner, "a/sys/namespaces/b");
-    expect(await world.code("read", "a/b/db/creds/app")).toBe("ok");
+    expect(await world.other.code("read", "a/b/db/creds/app")).toBe("ok");
   });
 
   it("keeps its shares out of the audit trail", async () => {
@@ -199,7 +209,7 @@ describe("the seal of a namespace", () => {
   });
 
   it("is refused with an invalid configuration, and for a namespace that exists", async () => {
-    const create = (name: string, body: object) => world.code("update", `sys/namespaces/${name}`, { body });
+    const create = (name: string, body: object) => world.other.code("update", `sys/namespaces/${name}`, { body });
     const seal = '{"seal": [{"shamir": {"shares": "1", "threshold": 1}}]}';
     for (const invalid of [
       "x",
@@ -222,10 +232,10 @@ describe("the seal of a namespace", () => {
 
 describe("a sealed namespace", () => {
   it("revokes the leases that ended meanwhile once it is unsealed, and delays no others", async () => {
-    await world.tenant("c/");
-    await world.write("sys/leases/renew", { lease_id: await world.lease("a/") });
-    await world.lease("a/", { token: seals.alice });
-    await world.lease("c/");
+    await addTenant(world, "c/");
+    await world.write("sys/leases/renew", { lease_id: await tenantLease(world, "a/") });
+    await tenantLease(world, "a/", { token: seals.alice });
+    await tenantLease(world, "c/");
     await seals.seal();
     expect(await world.node.call("update", "auth/token/revoke", { body: { token: seals.alice } })).toMatchObject({
       warnings: ['the token\'s credentials from the namespace "a/" stay valid until it is unsealed'],
@@ -233,7 +243,7 @@ describe("a sealed namespace", () => {
     // More rounds than a revocation has attempts.
     for (let round = 0; round < 8; round++) {
       await seals.pass(HOUR_MS);
-      await world.sweep();
+      await sweepTenants(world.node);
     }
     expect([world.outside.live.size, world.outside.asked.length]).toEqual([2, 1]);
     const query = new Map([["include_child_namespaces", ["true"]]]);
@@ -241,43 +251,43 @@ describe("a sealed namespace", () => {
       warnings: [expect.stringMatching(/^2 other leases have ended/)],
     });
     await seals.unseal();
-    await world.sweep();
+    await sweepTenants(world.node);
     expect([world.outside.live.size, world.outside.asked.length]).toEqual([0, 3]);
   });
 
   it("is deleted without its key, with its descendants and with leases in any state", async () => {
     const before = await world.store.rowCount();
     await seals.unseal(await seals.create("sys/namespaces/b"), "sys/namespaces/b");
-    await world.tenant("b/");
-    await world.tenant("b/c/");
-    await world.lease("b/");
+    await addTenant(world, "b/");
+    await addTenant(world, "b/c/");
+    await tenantLease(world, "b/");
     world.outside.failing = true;
     for (let round = 0; round < 8; round++) {
       await seals.pass(HOUR_MS);
-      await world.sweep();
+      await sweepTenants(world.node);
     }
-    const leaseId = await world.lease("b/c/");
+    const leaseId = await tenantLease(world, "b/c/");
     const path = "sys/namespaces/b/delete-sealed";
-    expect(await world.code("delete", path)).toMatch(/not sealed/);
+    expect(await world.other.code("delete", path)).toMatch(/not sealed/);
     await world.write("sys/namespaces/b/seal");
     await seals.pass(HOUR_MS);
-    await world.sweep();
-    expect(await world.code("delete", path)).toMatch(/force=true/);
+    await sweepTenants(world.node);
+    expect(await world.other.code("delete", path)).toMatch(/force=true/);
     expect(await world.other.call("delete", path, { query: new Map([["force", ["true"]]]) })).toMatchObject({
       warnings: [expect.stringContaining(`b/c/${leaseId}`)],
     });
-    await world.sweep();
+    await sweepTenants(world.node);
     expect([await world.store.rowCount(), world.outside.live.size]).toEqual([before, 2]);
   });
 
   it("finishes a deletion that an outage interrupted once it is unsealed", async () => {
-    await world.lease("a/");
-    await world.call("delete", "sys/namespaces/a");
+    await tenantLease(world, "a/");
+    await world.data("delete", "sys/namespaces/a");
     await restart(world.node, world.other);
-    await world.sweep();
-    expect(await world.call("read", "sys/namespaces/a")).toMatchObject({ tainted: true });
+    await sweepTenants(world.node);
+    expect(await world.read("sys/namespaces/a")).toMatchObject({ tainted: true });
     await seals.unseal();
-    await world.sweep();
-    expect([await world.call("read", "sys/namespaces/a"), world.outside.live.size]).toEqual([{}, 0]);
+    await sweepTenants(world.node);
+    expect([await world.read("sys/namespaces/a"), world.outside.live.size]).toEqual([undefined, 0]);
   });
 });

@@ -1,14 +1,15 @@
-import { TenantWorld, wireCode, wrapOf } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { addTenant, sweepTenants, tenantLease, tenantScene, wireCode, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const DENIED = /^permission_denied/;
 
-let world: TenantWorld;
+let world: MemoryCluster;
 let alice: string;
 
 beforeEach(async () => {
-  world = await TenantWorld.open();
-  alice = await world.tenant("a/");
+  world = await tenantScene();
+  alice = await addTenant(world, "a/");
 });
 
 describe("sys/namespaces", () => {
@@ -17,11 +18,11 @@ describe("sys/namespaces", () => {
     expect(created).toMatchObject({ path: "a/b/", locked: false, tainted: false });
     const patch = { body: { custom_metadata: { x: null, z: "3" } }, contentType: "application/merge-patch+json" };
     const patched = { ...created, custom_metadata: { y: "2", z: "3" } };
-    expect(await world.call("patch", "a/sys/namespaces/b", patch)).toEqual(patched);
-    expect(await world.call("list", "a/sys/namespaces/")).toEqual({ keys: ["b/"], key_info: { "b/": patched } });
+    expect(await world.data("patch", "a/sys/namespaces/b", patch)).toEqual(patched);
+    expect(await world.data("list", "a/sys/namespaces/")).toEqual({ keys: ["b/"], key_info: { "b/": patched } });
     const query = new Map([["scan", ["true"]]]);
-    expect(await world.call("list", "sys/namespaces/", { query })).toMatchObject({ keys: ["a/", "a/b/"] });
-    expect(await world.code("list", "a/sys/namespaces/", { query, token: alice })).toMatch(DENIED);
+    expect(await world.data("list", "sys/namespaces/", { query })).toMatchObject({ keys: ["a/", "a/b/"] });
+    expect(await world.other.code("list", "a/sys/namespaces/", { query, token: alice })).toMatch(DENIED);
   });
 
   it("refuses reserved and ambiguous names, and malformed settings", async () => {
@@ -39,35 +40,37 @@ describe("sys/namespaces", () => {
       ".x",
       "x".repeat(513),
     ]) {
-      expect(await world.code("update", `a/sys/namespaces/${name}`), name).toMatch(/^invalid_request/);
+      expect(await world.other.code("update", `a/sys/namespaces/${name}`), name).toMatch(/^invalid_request/);
     }
     for (const body of [{ custom_metadata: { x: 1 } }, { custom_metadata: { x: "x".repeat(8192) } }]) {
-      expect(await world.code("update", "a/sys/namespaces/b", { body })).toMatch(/^invalid_request/);
+      expect(await world.other.code("update", "a/sys/namespaces/b", { body })).toMatch(/^invalid_request/);
     }
-    expect(await world.call("list", "a/sys/namespaces/")).toEqual({});
+    expect(await world.data("list", "a/sys/namespaces/")).toBeUndefined();
   });
 
   it("gives a path to a mount or to a namespace, even if they race", async () => {
     const mount = wireCode(world.write("sys/mounts/x/kv", { type: "kv" }));
-    const outcomes = await Promise.all([mount, world.code("update", "sys/namespaces/x")]);
+    const outcomes = await Promise.all([mount, world.other.code("update", "sys/namespaces/x")]);
     expect(outcomes.filter((outcome) => outcome === "ok")).toHaveLength(1);
-    expect(await world.code("update", "a/sys/namespaces/secret")).toMatch(/conflicts with existing mount/);
-    expect(await world.code("update", "sys/mounts/a/kv", { body: { type: "kv" } })).toMatch(/by the namespace a\//);
+    expect(await world.other.code("update", "a/sys/namespaces/secret")).toMatch(/conflicts with existing mount/);
+    expect(await world.other.code("update", "sys/mounts/a/kv", { body: { type: "kv" } })).toMatch(
+      /by the namespace a\//,
+    );
     await world.write("sys/mounts/kv", { type: "kv" });
-    expect(await world.code("update", "sys/remount", { body: { from: "kv", to: "a/kv" } })).toMatch(
+    expect(await world.other.code("update", "sys/remount", { body: { from: "kv", to: "a/kv" } })).toMatch(
       /by the namespace a\/: a mount moves only within its namespace/,
     );
   });
 
   it("waits until all members know namespaces", async () => {
     world.other.cluster.summary = { ...world.other.cluster.summary, clusterVersion: 5 };
-    expect(await world.code("update", "sys/namespaces/b")).toMatch(/upgrade all members/);
+    expect(await world.other.code("update", "sys/namespaces/b")).toMatch(/upgrade all members/);
   });
 });
 
 describe("a request to a namespace", () => {
   it("is refused if there is no such namespace", async () => {
-    expect(await world.code("read", "sys/mounts", { namespace: "a/b" })).toMatch(/^namespace_not_found/);
+    expect(await world.other.code("read", "sys/mounts", { namespace: "a/b" })).toMatch(/^namespace_not_found/);
   });
 
   it("reaches no endpoint of the whole cluster", async () => {
@@ -80,20 +83,22 @@ describe("a request to a namespace", () => {
       "quotas/config",
       "storage/raft/join-token",
     ]) {
-      expect(await world.code("update", `a/sys/${path}`, { token: alice }), path).toMatch(/only available in root/);
+      expect(await world.other.code("update", `a/sys/${path}`, { token: alice }), path).toMatch(
+        /only available in root/,
+      );
     }
     const options = { token: alice, namespace: "a" };
-    expect(await world.code("read", "sys/storage/raft/snapshot", options)).toMatch(/only available in root/);
-    expect(await world.code("read", "sys/seal-status", options)).toBe("ok");
-    const { paths } = await world.call("read", "sys/internal/specs/openapi", options);
+    expect(await world.other.code("read", "sys/storage/raft/snapshot", options)).toMatch(/only available in root/);
+    expect(await world.other.code("read", "sys/seal-status", options)).toBe("ok");
+    const { paths } = await world.read("sys/internal/specs/openapi", options);
     expect(paths).toHaveProperty(["/auth/token/create"]);
     expect(paths).not.toHaveProperty(["/sys/seal"]);
   });
 
   it("is audited with its namespace and that of its policies", async () => {
-    await world.tenant("a/b/");
-    const [a, b] = [await world.call("read", "sys/namespaces/a"), await world.call("read", "a/sys/namespaces/b")];
-    await world.code("read", "b/secret/x", { token: alice, namespace: "a" });
+    await addTenant(world, "a/b/");
+    const [a, b] = [await world.read("sys/namespaces/a"), await world.read("a/sys/namespaces/b")];
+    await world.other.code("read", "b/secret/x", { token: alice, namespace: "a" });
     expect(world.other.auditRecords().at(-1)).toMatchObject({
       auth: { policy_results: { granting_policies: [{ name: "admin", namespace_id: a["id"] }] } },
       request: { namespace: { id: b["id"], path: "a/b/" }, path: "secret/x" },
@@ -103,10 +108,10 @@ describe("a request to a namespace", () => {
   it("needs a rule with the namespace's path if its token is from above", async () => {
     const policy = 'path "secret/*" { capabilities = ["read"] }\npath "a/secret/x" { capabilities = ["read"] }';
     await world.write("sys/policies/acl/admin", { policy });
-    const token = await world.token("auth/token/create", { policies: ["admin"] });
-    expect(await world.code("read", "secret/x", { token, namespace: "a" })).toBe("ok");
-    expect(await world.code("read", "secret/y", { token, namespace: "a" })).toMatch(DENIED);
-    expect(await world.call("read", "sys/internal/ui/mounts/a/secret/x", { token })).toMatchObject({
+    const token = (await world.logIn("auth/token/create", { policies: ["admin"] })).token;
+    expect(await world.other.code("read", "secret/x", { token, namespace: "a" })).toBe("ok");
+    expect(await world.other.code("read", "secret/y", { token, namespace: "a" })).toMatch(DENIED);
+    expect(await world.read("sys/internal/ui/mounts/a/secret/x", { token })).toMatchObject({
       path: "a/secret/",
     });
     expect(await world.write("sys/policies/explain", { path: "a/secret/x" }, { token })).toMatchObject({
@@ -117,10 +122,10 @@ describe("a request to a namespace", () => {
   });
 
   it("finds a lease by its id alone", async () => {
-    const options = { token: alice, body: { lease_id: await world.lease("a/", { token: alice }), sync: false } };
-    expect(await world.code("update", "sys/leases/renew", options)).toBe("ok");
-    expect(await world.code("update", "sys/leases/revoke", options)).toBe("ok");
-    await world.sweep();
+    const options = { token: alice, body: { lease_id: await tenantLease(world, "a/", { token: alice }), sync: false } };
+    expect(await world.other.code("update", "sys/leases/renew", options)).toBe("ok");
+    expect(await world.other.code("update", "sys/leases/revoke", options)).toBe("ok");
+    await sweepTenants(world.node);
     expect(world.outside.live.size).toBe(0);
   });
 
@@ -128,33 +133,35 @@ describe("a request to a namespace", () => {
     await world.write("sys/namespaces/b");
     const { token } = wrapOf(await world.node.call("read", "a/sys/mounts", { token: alice, wrapTtlSeconds: 60 }));
     expect(await world.write("sys/wrapping/lookup", { token })).toMatchObject({ creation_path: "a/sys/mounts" });
-    expect(await world.code("update", "b/sys/wrapping/unwrap", { token })).toMatch(/not valid/);
-    expect(await world.code("update", "sys/wrapping/unwrap", { token })).toBe("ok");
-    expect(await world.call("list", "a/sys/leases/lookup/auth/token/")).toEqual({});
+    expect(await world.other.code("update", "b/sys/wrapping/unwrap", { token })).toMatch(/not valid/);
+    expect(await world.other.code("update", "sys/wrapping/unwrap", { token })).toBe("ok");
+    expect(await world.data("list", "a/sys/leases/lookup/auth/token/")).toBeUndefined();
   });
 
   it("gets identity tokens with the namespace's issuer, whose keys rotate", async () => {
     await world.write("a/identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*", rotation_period: "24h" });
     await world.write("a/identity/oidc/role/r", { key: "k" });
-    const { token } = await world.call("read", "a/identity/oidc/token/r", { token: alice });
+    const { token } = await world.read("a/identity/oidc/token/r", { token: alice });
     expect(Buffer.from(String(token).split(".")[1] ?? "", "base64url").toString()).toContain('/v1/a/identity/oidc"');
-    expect(await world.code("read", "a/identity/oidc/token/r", { token: await world.tenant("") })).toMatch(/no entity/);
-    const before = await world.call("read", "a/identity/oidc/.well-known/keys");
+    expect(await world.other.code("read", "a/identity/oidc/token/r", { token: await addTenant(world, "") })).toMatch(
+      /no entity/,
+    );
+    const before = await world.read("a/identity/oidc/.well-known/keys");
     world.time.advance(86_401_000);
     await world.node.core.background.run("scheduler");
-    expect(await world.call("read", "a/identity/oidc/.well-known/keys")).not.toEqual(before);
+    expect(await world.read("a/identity/oidc/.well-known/keys")).not.toEqual(before);
   });
 });
 
 describe("a token of a namespace", () => {
   it("manages itself without naming the namespace", async () => {
-    expect(await world.call("read", "auth/token/lookup-self", { token: alice })).toMatchObject({
+    expect(await world.read("auth/token/lookup-self", { token: alice })).toMatchObject({
       namespace_path: "a/",
     });
-    expect(await world.code("update", "auth/token/renew-self", { token: alice })).toBe("ok");
-    expect(await world.code("update", "auth/token/renew", { body: { token: alice } })).toBe("ok");
-    expect(await world.code("update", "auth/token/revoke-self", { token: alice })).toBe("ok");
-    expect(await world.code("read", "a/secret/x", { token: alice })).toMatch(DENIED);
+    expect(await world.other.code("update", "auth/token/renew-self", { token: alice })).toBe("ok");
+    expect(await world.other.code("update", "auth/token/renew", { body: { token: alice } })).toBe("ok");
+    expect(await world.other.code("update", "auth/token/revoke-self", { token: alice })).toBe("ok");
+    expect(await world.other.code("read", "a/secret/x", { token: alice })).toMatch(DENIED);
   });
 
   it("passes the check that precedes a large gRPC message", async () => {
@@ -163,29 +170,31 @@ describe("a token of a namespace", () => {
   });
 
   it("inherits nothing from a parent in another namespace, but ends with it", async () => {
-    await world.tenant("a/b/");
-    const token = await world.token("a/b/auth/token/create", {}, { token: alice });
-    expect(await world.call("read", "auth/token/lookup-self", { token })).toMatchObject({
+    await addTenant(world, "a/b/");
+    const token = (await world.logIn("a/b/auth/token/create", {}, { token: alice })).token;
+    expect(await world.read("auth/token/lookup-self", { token })).toMatchObject({
       policies: ["default"],
       entity_id: "",
     });
     await world.write("auth/token/revoke", { token: alice });
-    expect(await world.code("read", "auth/token/lookup-self", { token })).toMatch(DENIED);
+    expect(await world.other.code("read", "auth/token/lookup-self", { token })).toMatch(DENIED);
   });
 
   it("is never a root token, and has no chosen id", async () => {
     await world.write("a/auth/token/roles/r", { allowed_policies: "root" });
-    expect(await world.code("update", "a/auth/token/create/r")).toMatch(/root tokens may not/);
-    expect(await world.code("update", "a/auth/token/create", { body: { policies: ["Root"] } })).toMatch(
+    expect(await world.other.code("update", "a/auth/token/create/r")).toMatch(/root tokens may not/);
+    expect(await world.other.code("update", "a/auth/token/create", { body: { policies: ["Root"] } })).toMatch(
       /root tokens may not/,
     );
-    expect(await world.code("update", "a/auth/token/create", { body: { id: "x" } })).toMatch(/in the root namespace/);
+    expect(await world.other.code("update", "a/auth/token/create", { body: { id: "x" } })).toMatch(
+      /in the root namespace/,
+    );
   });
 });
 
 describe("a locked namespace", () => {
   it("refuses requests and logins, also below it, until it is unlocked with the key", async () => {
-    const below = await world.tenant("a/b/");
+    const below = await addTenant(world, "a/b/");
     const body = await world.write("sys/namespaces/api-lock/lock/a");
     for (const path of [
       "a/secret/x",
@@ -193,18 +202,18 @@ describe("a locked namespace", () => {
       "auth/token/renew-self",
       "a/b/sys/namespaces/api-lock/unlock",
     ]) {
-      expect(await world.code("update", path, { token: below }), path).toMatch(/^namespace_locked/);
+      expect(await world.other.code("update", path, { token: below }), path).toMatch(/^namespace_locked/);
     }
-    expect(await world.code("update", "sys/namespaces/api-lock/lock/a/b")).toMatch(/ancestor namespace "a\/"/);
+    expect(await world.other.code("update", "sys/namespaces/api-lock/lock/a/b")).toMatch(/ancestor namespace "a\/"/);
     const unlock = "a/sys/namespaces/api-lock/unlock";
-    expect(await world.code("update", unlock, { token: alice, body: { unlock_key: "x" } })).toMatch(/incorrect/);
-    expect(await world.code("update", unlock, { token: alice, body })).toBe("ok");
-    expect(await world.code("read", "a/b/secret/x", { token: below })).toBe("ok");
+    expect(await world.other.code("update", unlock, { token: alice, body: { unlock_key: "x" } })).toMatch(/incorrect/);
+    expect(await world.other.code("update", unlock, { token: alice, body })).toBe("ok");
+    expect(await world.other.code("read", "a/b/secret/x", { token: below })).toBe("ok");
   });
 
   it("is unlocked without the key only from above", async () => {
     await world.write("a/sys/namespaces/api-lock/lock");
-    expect(await world.code("update", "a/sys/namespaces/api-lock/unlock", { token: alice })).toMatch(/empty key/);
-    expect(await world.code("update", "sys/namespaces/api-lock/unlock/a")).toBe("ok");
+    expect(await world.other.code("update", "a/sys/namespaces/api-lock/unlock", { token: alice })).toMatch(/empty key/);
+    expect(await world.other.code("update", "sys/namespaces/api-lock/unlock/a")).toBe("ok");
   });
 });

@@ -1,4 +1,4 @@
-import { bodyOf, openPair, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
+import { bodyOf, openCluster, ROLES, TestNode, wireCode } from "@strongroom/system/testing";
 import { afterEach, describe, expect, it } from "vitest";
 import type { Core } from "../core.ts";
 
@@ -25,7 +25,7 @@ const historyOf = async (node: TestNode): Promise<History> =>
 
 describe.each(ROLES)("the version history, on a %s", (role) => {
   it("begins with the version that created the cluster, for LIST and GET alike", async () => {
-    const { node } = await openPair(role, []);
+    const { node } = await openCluster({ role, clusterVersion: 3, background: true });
     const history = await historyOf(node);
     expect(history).toEqual({
       keys: ["0.1.0"],

@@ -10,23 +10,24 @@ import {
   runTransaction,
 } from "@strongroom/storage";
 import { DistantStore } from "@strongroom/storage/testing";
-import { TenantWorld, wireCode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { addTenant, tenantScene, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 
 const DELAY_MS = 30;
 const ALLOW = { policy: 'path "*" { capabilities = ["create", "read", "update"] }' };
 const DENY = { policy: 'path "secret/*" { capabilities = ["deny"] }' };
 
-type Change = (world: TenantWorld, n: number) => Promise<unknown>;
+type Change = (world: MemoryCluster, n: number) => Promise<unknown>;
 
 /** The tenants `a/`, `a/team/` and `b/`. The follower's client is alice of `a/team/`. */
 async function cluster(version = 7) {
-  const world = await TenantWorld.open();
+  const world = await tenantScene();
   const { time, store, node } = world;
   store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(version) }]);
-  await world.tenant("a/");
-  await world.tenant("b/");
-  const alice = await world.tenant("a/team/");
+  await addTenant(world, "a/");
+  await addTenant(world, "b/");
+  const alice = await addTenant(world, "a/team/");
   const link = new DistantStore(store, DELAY_MS);
   const core = node.openCore({ store: link });
   const far = (operation: Operation, path: string, body: object = {}, token = alice): Promise<string> =>
@@ -73,7 +74,7 @@ describe("a write through a distant follower", () => {
   it("loses one attempt to other policies of its namespace if its token has many", async () => {
     const { world, link, secret, beside } = await cluster();
     const policies = ["admin", ...Array.from({ length: 50 }, (_, i) => `absent-${i}`)];
-    const token = await world.token("a/team/auth/token/create", { policies });
+    const token = (await world.logIn("a/team/auth/token/create", { policies })).token;
     const change: Change = (_, n) => world.write(`a/team/sys/policies/acl/p${n}`, ALLOW);
     expect(await beside(change, () => secret(token))).toBe("ok");
     expect(link.lost.map(({ guards }) => guards.length < 10)).toEqual([true]);
@@ -96,7 +97,7 @@ describe("a write through a distant follower", () => {
     const token = world.node.rootToken;
     expect(await beside(change, () => far("update", "sys/mounts/mine", { type: "kv" }, token))).toBe("ok");
     expect(link.lost).toHaveLength(3);
-    const paths = Object.keys(await world.call("read", "a/team/sys/mounts"));
+    const paths = Object.keys(await world.read("a/team/sys/mounts"));
     expect(paths.filter((path) => /^m(\d+|ine)\/$/.test(path))).toHaveLength(added + 1);
   });
 
@@ -108,13 +109,13 @@ describe("a write through a distant follower", () => {
       for (let n = 0; n < 30; n++) await far("update", `sys/mounts/m${n}`, { type: "kv" }, world.node.rootToken);
     });
     const count = async (prefix: string) =>
-      Object.keys(await world.call("read", `${prefix}sys/mounts`)).filter((path) => /^m\d/.test(path)).length;
+      Object.keys(await world.read(`${prefix}sys/mounts`)).filter((path) => /^m\d/.test(path)).length;
     expect([await count("a/team/"), await count("b/")]).toEqual([30, added]);
   });
 });
 
 const WITHDRAWALS: readonly (readonly [string, string, Change])[] = [
-  ["its policy is deleted", "permission_denied", (world) => world.call("delete", "a/team/sys/policies/acl/admin")],
+  ["its policy is deleted", "permission_denied", (world) => world.data("delete", "a/team/sys/policies/acl/admin")],
   ["its policy is rewritten", "permission_denied", (world) => world.write("a/team/sys/policies/acl/admin", DENY)],
   [
     "an absent policy of its token is written",
@@ -131,24 +132,24 @@ const WITHDRAWALS: readonly (readonly [string, string, Change])[] = [
     "permission_denied",
     (world) => world.write("a/team/identity/group/name/g", { policies: ["deny"] }),
   ],
-  ["its mount is disabled", "unsupported_path", (world) => world.call("delete", "a/team/sys/mounts/secret")],
+  ["its mount is disabled", "unsupported_path", (world) => world.data("delete", "a/team/sys/mounts/secret")],
   [
     "its mount is moved",
     "unsupported_path",
     (world) => world.write("a/team/sys/remount", { from: "secret", to: "moved" }),
   ],
-  ["its auth method is disabled", "permission_denied", (world) => world.call("delete", "a/team/sys/auth/userpass")],
+  ["its auth method is disabled", "permission_denied", (world) => world.data("delete", "a/team/sys/auth/userpass")],
   ["its namespace is locked", "namespace_locked", (world) => world.write("a/team/sys/namespaces/api-lock/lock")],
   ["the namespace above is locked", "namespace_locked", (world) => world.write("a/sys/namespaces/api-lock/lock")],
-  ["its namespace is deleted", "namespace_not_found", (world) => world.call("delete", "a/sys/namespaces/team")],
+  ["its namespace is deleted", "namespace_not_found", (world) => world.data("delete", "a/sys/namespaces/team")],
 ];
 
 describe.each([6, 7])("at cluster version %i, a follower that has not seen it yet commits no write", (version) => {
   it.each(WITHDRAWALS)("after %s", async (_, code, withdraw) => {
     const { world, link, secret, settle } = await cluster(version);
     await world.write("a/team/auth/userpass/users/bob", { password: "pw", token_policies: "admin,later" });
-    const token = await world.token("a/team/auth/userpass/login/bob", { password: "pw" });
-    const { entity_id: entity } = await world.call("read", "a/team/auth/token/lookup-self", { token });
+    const token = (await world.logIn("a/team/auth/userpass/login/bob", { password: "pw" })).token;
+    const { entity_id: entity } = await world.read("a/team/auth/token/lookup-self", { token });
     await world.write("a/team/sys/policies/acl/deny", DENY);
     await world.write("a/team/identity/group", { name: "g", member_entity_ids: [entity] });
     await settle();
@@ -163,7 +164,7 @@ describe("a token with many policies", () => {
   it("commits no write after one of them is withdrawn", async () => {
     const { world, secret, settle } = await cluster();
     const policies = ["admin", ...Array.from({ length: 50 }, (_, i) => `absent-${i}`)];
-    const token = await world.token("a/team/auth/token/create", { policies });
+    const token = (await world.logIn("a/team/auth/token/create", { policies })).token;
     await settle();
     await world.write("a/team/sys/policies/acl/absent-49", DENY);
     expect(await world.time.advanceUntil(secret(token))).toMatch(/^permission_denied/);
@@ -171,7 +172,7 @@ describe("a token with many policies", () => {
 });
 
 describe("during a rolling upgrade", () => {
-  const narrowEpochs = async ({ store }: TenantWorld) =>
+  const narrowEpochs = async ({ store }: MemoryCluster) =>
     (await store.rows()).filter(({ key }) => key[0] === KEY_KIND.epoch && key.length > 1);
 
   /** The last command of the follower, with the one epoch that earlier releases guard. */

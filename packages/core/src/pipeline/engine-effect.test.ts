@@ -9,7 +9,8 @@ import {
   NoEffectError,
 } from "@strongroom/logical";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
-import { ROLES, TokenWorld, wrapOf } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { ROLES, sweepTokens, tokenScene, wrapOf } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { CoreResult } from "../request/request.ts";
 
@@ -68,11 +69,11 @@ class Directory {
 
 describe.each(ROLES)("an effect, on the %s", (role) => {
   let directory: Directory;
-  let world: TokenWorld;
+  let world: MemoryCluster;
 
   beforeEach(async () => {
     directory = new Directory();
-    world = await TokenWorld.open([directory.factory()], role);
+    world = await tokenScene({ role, backends: [directory.factory()] });
     await world.call("update", "sys/mounts/people", { body: { type: "directory" } });
   });
 
@@ -83,14 +84,14 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
     const result = await world.call("read", "people/users/app");
     expect(result).toMatchObject({ data: { name: "user-1", last: "user-1" }, lease: { ttlSeconds: 3600 } });
     world.time.advance(120_000);
-    await world.background();
+    await sweepTokens(world);
     expect(directory.users).toEqual(new Set(["user-1"]));
     const lease_id = leaseOf(result)?.leaseId;
     await world.call("update", "sys/leases/renew", { body: { lease_id, increment: 7000 } });
     expect(directory.extended).toMatchObject([{ leaseId: lease_id, internal: { name: "user-1" } }]);
     expect(directory.extended[0]?.expireTimeMs).toBe(Math.floor(world.store.logTimeMs()) + 7_000_000);
     await world.call("update", "sys/leases/revoke", { body: { lease_id, sync: false } });
-    await world.background();
+    await sweepTokens(world);
     expect([directory.users.size, await leases()]).toEqual([0, "ok"]);
   });
 
@@ -100,12 +101,12 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
       throw DOWN;
     };
     expect(await world.code("read", "people/users/app")).toBe("external_error: the directory is down");
-    await world.background();
+    await sweepTokens(world);
     expect([directory.users.size, directory.revoked.length]).toEqual([0, 1]);
     directory.create = () => Promise.reject(new NoEffectError(DOWN));
     expect(await world.code("read", "people/users/app")).toBe("external_error: the directory is down");
     world.time.advance(7_200_000);
-    await world.background();
+    await sweepTokens(world);
     expect(directory.revoked).toHaveLength(1);
   });
 
@@ -116,7 +117,7 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
     };
     await world.code("read", "people/users/app");
     world.time.advance(7_200_000);
-    await world.background();
+    await sweepTokens(world);
     expect(directory.revoked).toMatchObject([{ internal: { id: "chosen" } }]);
   });
 
@@ -132,21 +133,21 @@ describe.each(ROLES)("an effect, on the %s", (role) => {
     world.time.advance(10_000);
     expect(await answer).toContain("did not answer in time");
     expect(signal.aborted).toBe(true);
-    await world.background();
+    await sweepTokens(world);
     expect(directory.revoked).toHaveLength(0);
     world.time.advance(31_000);
-    await world.background();
+    await sweepTokens(world);
     expect([directory.users.size, directory.revoked.length]).toEqual([0, 1]);
   });
 
   it("is undone and not returned if its token is revoked meanwhile", async () => {
-    const { token, accessor } = await world.create({ policies: ["root"] });
+    const { token, accessor } = await world.createToken({ policies: ["root"] });
     directory.create = async (name) => {
       directory.users.add(name);
       await world.call("update", "auth/token/revoke-accessor", { body: { accessor } });
     };
     expect(await world.code("read", "people/users/app", { token })).toContain("was revoked while");
-    await world.background();
+    await sweepTokens(world);
     expect(directory.users.size).toBe(0);
   });
 

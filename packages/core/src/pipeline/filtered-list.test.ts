@@ -1,4 +1,5 @@
-import { setClusterVersion, TenantWorld } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { addTenant, setClusterVersion, tenantScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { LIST_FILTERS } from "../node/cluster-view.ts";
 
@@ -7,22 +8,22 @@ const listing = (pattern: string, filter = "{{ .path }}{{ .key }}") =>
 const granting = (capability: string, ...patterns: string[]) =>
   patterns.map((pattern) => `path "${pattern}" { capabilities = ["${capability}"] }\n`).join("");
 
-let world: TenantWorld;
+let world: MemoryCluster;
 
 beforeEach(async () => {
-  world = await TenantWorld.open();
-  await world.tenant("");
+  world = await tenantScene();
+  await addTenant(world, "");
   await setClusterVersion(world.node, LIST_FILTERS);
 });
 
 async function tokenWith(policy: string): Promise<string> {
   await world.write("sys/policies/acl/p", { policy });
-  return world.token("auth/token/create", { policies: ["p"] });
+  return world.logIn("auth/token/create", { policies: ["p"] }).then(({ token }) => token);
 }
 
 async function list(token: string, path: string, parameters: Record<string, string> = {}): Promise<unknown> {
   const query = new Map(Object.entries(parameters).map(([name, value]) => [name, [value]]));
-  return (await world.call("list", path, { token, query }))["keys"];
+  return (await world.data("list", path, { token, query }))?.["keys"];
 }
 
 describe("a list under a rule with a filter", () => {
@@ -65,12 +66,12 @@ describe("a list under a rule with a filter", () => {
     const token = await tokenWith(
       listing("sys/policies/detailed/acl", "sys/policies/acl/{{ .key }}") + granting("read", "sys/policies/acl/SHOWN"),
     );
-    const data = await world.call("list", "sys/policies/detailed/acl/", { token });
+    const data = await world.data("list", "sys/policies/detailed/acl/", { token });
     expect(data).toEqual({ keys: ["shown"], key_info: { shown: expect.anything() } });
   });
 
   it("names paths within the namespace of the request", async () => {
-    await world.tenant("a/");
+    await addTenant(world, "a/");
     for (const name of ["x", "y"]) await world.write(`a/secret/${name}`, { v: "1" });
     const token = await tokenWith(listing("a/secret/*") + granting("read", "a/secret/x", "secret/y"));
     expect(await list(token, "a/secret/")).toEqual(["x"]);
@@ -107,6 +108,6 @@ describe("a policy with a filter", () => {
   it("is refused while a member runs an older version", async () => {
     await setClusterVersion(world.node, LIST_FILTERS - 1);
     await expect(tokenWith(listing("secret/*"))).rejects.toThrow("upgrade all members first");
-    expect(await world.call("read", "sys/policies/acl/p")).toEqual({});
+    expect(await world.read("sys/policies/acl/p")).toBeUndefined();
   });
 });

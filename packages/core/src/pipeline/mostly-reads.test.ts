@@ -1,6 +1,6 @@
 import { type BackendFactory, defineBackend, definePath } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
-import { TokenWorld } from "@strongroom/system/testing";
+import { tokenScene } from "@strongroom/system/testing";
 import { expect, it } from "vitest";
 
 /** An engine whose one path calls `during` while it runs, and writes only on request. */
@@ -43,7 +43,7 @@ it("an engine that mostly reads computes once despite concurrent writes, and can
     await world.call("update", `secret/data/other`, { body: { data: { runs } } });
   };
   const factories = [engine("reading", { mostlyReads: true }, during), engine("writing", {}, during)];
-  const world = await TokenWorld.open(factories, "leader");
+  const world = await tokenScene({ role: "leader", backends: factories });
   const compute = async (type: string, store = false): Promise<number> => {
     runs = 0;
     const answer = await world.call("update", `${type}/compute`, { body: { store } });

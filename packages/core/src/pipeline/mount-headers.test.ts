@@ -1,4 +1,4 @@
-import { bodyOf, echoEngine, openPair, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
+import { bodyOf, echoEngine, openCluster, ROLES, type TestNode, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import { TOKEN_MOUNT } from "../mounts/mount-entry.ts";
 import { answeredHeaders } from "./mount-headers.ts";
@@ -17,7 +17,7 @@ const given = async (operation: "read" | "update" = "read"): Promise<unknown> =>
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openPair(role, [echoEngine()]));
+    ({ node } = await openCluster({ role, backends: [echoEngine()], clusterVersion: 3, background: true }));
     await node.call("update", "sys/mounts/e", { body: { type: "echo" } });
   });
 

@@ -9,7 +9,18 @@ import {
 } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
-import { authOf, bodyOf, ROLES, TokenWorld, wireCode, wrapOf } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import {
+  authOf,
+  bodyOf,
+  ROLES,
+  rowCensus,
+  sweepTokens,
+  tokenScene,
+  tokenWorks,
+  wireCode,
+  wrapOf,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const GRANT: TokenGrant = {
@@ -146,15 +157,15 @@ class Method {
 }
 
 let method: Method;
-let world: TokenWorld;
+let world: MemoryCluster;
 
-const login = (options: object = {}): ReturnType<TokenWorld["call"]> =>
+const login = (options: object = {}): ReturnType<MemoryCluster["call"]> =>
   world.call("update", "auth/method/login", { token: null, body: {}, ...options });
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
     method = new Method();
-    world = await TokenWorld.open([method.factory()], role);
+    world = await tokenScene({ role, backends: [method.factory()] });
     await world.call("update", "sys/auth/method", { body: { type: "method" } });
   });
 
@@ -171,21 +182,21 @@ describe.each(ROLES)("on the %s", (role) => {
         orphan: true,
         tokenType: "service",
       });
-      expect(await wireCode(world.nodes[1].call("read", "secret/data/a", { token: auth.token }))).toBe("ok");
+      expect(await wireCode(world.other.call("read", "secret/data/a", { token: auth.token }))).toBe("ok");
       world.time.advance(60_000);
-      expect(await world.works(auth.token)).toBe(false);
+      expect(await tokenWorks(world, auth.token)).toBe(false);
     });
 
     it("ignores a token in the request, valid or not", async () => {
-      const { token } = await world.create({ policies: ["app"], num_uses: 1 });
+      const { token } = await world.createToken({ policies: ["app"], num_uses: 1 });
       for (const presented of ["hvs.bad", token])
         expect(authOf(await login({ token: presented })).accessor).not.toBe("");
       expect(method.callers).toEqual([undefined, undefined]);
-      expect(await world.works(token)).toBe(true);
+      expect(await tokenWorks(world, token)).toBe(true);
     });
 
     it("leaves neither a token nor anything else behind if it is refused (T-11)", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       method.refusal = new LogicalError("invalid_request", "invalid credentials", { fromState: true });
       for (let i = 0; i < 20; i++) expect(await wireCode(login())).toBe("invalid_request: invalid credentials");
       method.refusal = undefined;
@@ -204,13 +215,13 @@ describe.each(ROLES)("on the %s", (role) => {
         method.grant = { ...GRANT, ...grant };
         expect(await wireCode(login()), JSON.stringify(grant)).toBe(code);
       }
-      expect(await world.census()).toEqual(before);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("returns a wrapped response if requested", async () => {
       const wrap = wrapOf(await login({ wrapTtlSeconds: 60 }));
       expect(wrap.wrappedAccessor).toMatch(/^[0-9A-Za-z]{24}$/);
-      expect((await world.census()).get(KEY_KIND.token)).toBe(3);
+      expect((await rowCensus(world)).get(KEY_KIND.token)).toBe(3);
     });
 
     it("uses the mount's settings where the method leaves them open", async () => {
@@ -250,8 +261,8 @@ describe.each(ROLES)("on the %s", (role) => {
       const { token } = authOf(await login());
       await world.call("delete", "sys/auth/method");
       await world.leader.core.background.run("mount-sweep");
-      await world.background();
-      expect(await world.works(token)).toBe(false);
+      await sweepTokens(world);
+      expect(await tokenWorks(world, token)).toBe(false);
     });
   });
 
@@ -280,11 +291,11 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("for a state that keeps changing stops at the deadline, with no effect", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       method.stale = Number.POSITIVE_INFINITY;
       method.onPrepare = () => world.time.advance(1000);
       expect(await wireCode(login())).toMatch(/^prepared_stale/);
-      expect(await world.census()).toEqual(before);
+      expect(await rowCensus(world)).toEqual(before);
     });
   });
 
@@ -294,7 +305,7 @@ describe.each(ROLES)("on the %s", (role) => {
         world.call("update", "sys/policies/acl/protected", {
           body: { policy: `path "auth/method/config" { capabilities = [${capabilities}] }` },
         });
-      const { token } = await world.create({ policies: ["protected"] });
+      const { token } = await world.createToken({ policies: ["protected"] });
       await policy('"read"');
       expect(await world.code("read", "auth/method/config", { token })).toMatch(/^permission_denied/);
       await policy('"read", "sudo"');
@@ -309,10 +320,10 @@ describe.each(ROLES)("on the %s", (role) => {
     it("commits the use, and nothing that the handler had written", async () => {
       const policy = 'path "auth/method/note" { capabilities = ["read", "update"] }';
       await world.call("update", "sys/policies/acl/noter", { body: { policy } });
-      const { token } = await world.create({ policies: ["noter"], num_uses: 2 });
+      const { token } = await world.createToken({ policies: ["noter"], num_uses: 2 });
       expect(await world.code("update", "auth/method/note", { token })).toBe("invalid_request: thought better of it");
       expect(bodyOf(await world.call("read", "auth/method/note", { token }))).toEqual({ written: false });
-      expect(await world.works(token)).toBe(false);
+      expect(await tokenWorks(world, token)).toBe(false);
     });
   });
 
@@ -321,7 +332,7 @@ describe.each(ROLES)("on the %s", (role) => {
 
     it("is refused by any other before anything is written, and as usual for clients without permission", async () => {
       await world.call("update", "sys/mounts/plain", { body: { type: "kv", options: { version: "1" } } });
-      const { token } = await world.create({ policies: ["default"] });
+      const { token } = await world.createToken({ policies: ["default"] });
       for (const [mount, path] of [
         ["plain/", "plain/data/x"],
         ["cubbyhole/", "cubbyhole/data/x"],
@@ -342,7 +353,7 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("policies on the request path", () => {
     it("apply before the response reveals what exists or what was sent", async () => {
-      const { token } = await world.create({ policies: ["reader"] });
+      const { token } = await world.createToken({ policies: ["reader"] });
       const denied = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";
       for (const [operation, path, body] of [
         ["read", "nowhere/x", undefined],
@@ -358,13 +369,13 @@ describe.each(ROLES)("on the %s", (role) => {
     it("distinguish create from update by whether the target exists", async () => {
       const policy = 'path "secret/data/*" { capabilities = ["create"] }';
       await world.call("update", "sys/policies/acl/creator", { body: { policy } });
-      const { token } = await world.create({ policies: ["creator"] });
+      const { token } = await world.createToken({ policies: ["creator"] });
       const write = (): Promise<string> => world.code("update", "secret/data/new", { token, body: { data: {} } });
       expect([await write(), await write()]).toEqual(["ok", expect.stringMatching(/^permission_denied/)]);
     });
 
     it("are guarded by the write: one whose policy was removed a moment ago does not commit", async () => {
-      const { token } = await world.create({ policies: ["app"] });
+      const { token } = await world.createToken({ policies: ["app"] });
       expect(await world.code("update", "secret/data/b", { token, body: { data: {} } })).toBe("ok");
       world.store.lagBehind();
       await world.call("delete", "sys/policies/acl/app");

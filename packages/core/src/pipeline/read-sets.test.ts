@@ -76,8 +76,7 @@ async function open() {
   const store = new LaggingStore(leader.store);
   store.hasLease = true;
   const follower = new TestNode(BACKENDS, { seed: 2, store: store as unknown as MemoryStore, background: false });
-  follower.unsealKeys = leader.unsealKeys;
-  await follower.unseal();
+  await follower.join(leader);
   /** The response or the error, as text. */
   const ask = async (node: TestNode, client: Client, path: string, more: CallOptions = {}): Promise<string> => {
     const operation: Operation = path.endsWith("/") ? "list" : "read";

@@ -2,13 +2,17 @@
 import { userpassFactory } from "@strongroom/auth";
 import { type BackendFactory, codeOf, defineBackend, definePath, fromBase32, LogicalError } from "@strongroom/logical";
 import { present, utf8 } from "@strongroom/runtime";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import {
+  addTenant,
   authOf,
   bodyOf,
   type CallOptions,
   PLAIN_KDF,
-  TenantWorld,
+  sweepTenants,
   TestNode,
+  tenantLease,
+  tenantScene,
   wireCode,
 } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
@@ -16,11 +20,11 @@ import { beforeEach, describe, expect, it } from "vitest";
 const LOGIN = { token: null, body: { password: "pw" } } as const;
 const DENIED = /^permission_denied/;
 
-let world: TenantWorld;
+let world: MemoryCluster;
 
 async function tokenWith(policy: string): Promise<string> {
   await world.write("sys/policies/acl/test", { policy });
-  return world.token("auth/token/create", { policies: ["test"] });
+  return world.logIn("auth/token/create", { policies: ["test"] }).then(({ token }) => token);
 }
 
 function allBut(denied: string): Promise<string> {
@@ -31,9 +35,7 @@ function allBut(denied: string): Promise<string> {
 /** Another member of the cluster, with other backends. */
 async function memberWith(factory: BackendFactory): Promise<TestNode> {
   const node = new TestNode([factory], { store: world.store, seed: 3, kdf: PLAIN_KDF, background: false });
-  node.rootToken = world.node.rootToken;
-  node.unsealKeys = world.node.unsealKeys;
-  await node.unseal();
+  await node.join(world.node);
   return node;
 }
 
@@ -47,7 +49,7 @@ const earlierUserpass: BackendFactory = {
 };
 
 beforeEach(async () => {
-  world = await TenantWorld.open();
+  world = await tenantScene();
   await world.write("sys/auth/userpass", { type: "userpass" });
   for (const name of ["ada", "bob"]) await world.write(`auth/userpass/users/${name}`, LOGIN.body);
 });
@@ -63,22 +65,22 @@ describe("a deny", () => {
     ["sys/auth/userpass", "sys/auth/userpass/"],
   ])("on %s stops %s, and sys/capabilities says so", async (rule, path) => {
     const token = await allBut(rule);
-    expect(await world.code("delete", path, { token })).toMatch(DENIED);
+    expect(await world.other.code("delete", path, { token })).toMatch(DENIED);
     expect(await world.write("sys/capabilities-self", { path }, { token })).toMatchObject({ capabilities: ["deny"] });
   });
 
   it("on a prefix of leases covers the other spellings, which revoke the same leases", async () => {
     const revoke = "sys/leases/revoke-prefix/auth/userpass/login/";
     const options = { token: await allBut(`${revoke}Ada`), body: { sync: false } };
-    expect(await world.code("update", `${revoke}ADA`, options)).toMatch(DENIED);
-    expect(await world.code("update", `${revoke}BOB`, options)).toBe("ok");
+    expect(await world.other.code("update", `${revoke}ADA`, options)).toMatch(DENIED);
+    expect(await world.other.code("update", `${revoke}BOB`, options)).toBe("ok");
   });
 
   it.each(["revoke", "renew"])(
     "on sys/leases/%s covers the ids of a name, with blanks around them too",
     async (verb) => {
       const token = await allBut(`sys/leases/${verb}/auth/userpass/login/Ada/*`);
-      const ask = (id: string): Promise<string> => world.code("update", `sys/leases/${verb}/${id}`, { token });
+      const ask = (id: string): Promise<string> => world.other.code("update", `sys/leases/${verb}/${id}`, { token });
       for (const id of ["auth/userpass/login/ada/h1", " auth/userpass/login/ADA/h1 "])
         expect(await ask(id)).toMatch(DENIED);
       expect(await ask("auth/userpass/login/bob/h1")).not.toMatch(DENIED);
@@ -91,8 +93,8 @@ describe("a deny", () => {
     for (const name of ["ada", "bob"]) {
       const { token, entityId } = authOf(await world.node.call("update", `auth/userpass/login/${name}`, LOGIN));
       await world.write(`identity/entity/id/${entityId}`, { name: `${name}+x`, policies: "test" });
-      expect(await world.code("read", `secret/${name}+x`, { token })).toMatch(DENIED);
-      expect(await world.code("read", "secret/other+x", { token })).not.toMatch(DENIED);
+      expect(await world.other.code("read", `secret/${name}+x`, { token })).toMatch(DENIED);
+      expect(await world.other.code("read", "secret/other+x", { token })).not.toMatch(DENIED);
     }
   });
 });
@@ -100,7 +102,7 @@ describe("a deny", () => {
 describe("a name that keeps its spelling", () => {
   it("is stored as the client wrote it", async () => {
     await world.write("identity/group/name/Admins");
-    expect(await world.call("read", "identity/group/name/ADMINS")).toMatchObject({ name: "Admins" });
+    expect(await world.read("identity/group/name/ADMINS")).toMatchObject({ name: "Admins" });
   });
 });
 
@@ -111,24 +113,25 @@ describe("the leases of a name", () => {
       authOf(await node.call("update", `auth/userpass/login/${user}`, LOGIN)).token;
     const tokens = [await logIn(earlier, "ADA"), await logIn(earlier, "Ada"), await logIn(world.node, "adA")];
     const bob = await logIn(earlier, "BOB");
-    expect(await world.call("list", "sys/leases/lookup/auth/userpass/login/")).toEqual({
+    expect(await world.data("list", "sys/leases/lookup/auth/userpass/login/")).toEqual({
       keys: ["ADA/", "Ada/", "BOB/", "ada/"],
     });
-    const listed = await world.call("list", "sys/leases/lookup/auth/userpass/login/ADA/");
+    const listed = await world.data("list", "sys/leases/lookup/auth/userpass/login/ADA/");
     expect(listed["keys"]).toHaveLength(3);
     await world.write(`sys/leases/revoke-prefix/auth/userpass/login/${name}`, { sync: false });
-    await world.sweep();
-    for (const token of tokens) expect(await world.code("read", "auth/token/lookup-self", { token })).toMatch(DENIED);
-    expect(await world.code("read", "auth/token/lookup-self", { token: bob })).toBe("ok");
+    await sweepTenants(world.node);
+    for (const token of tokens)
+      expect(await world.other.code("read", "auth/token/lookup-self", { token })).toMatch(DENIED);
+    expect(await world.other.code("read", "auth/token/lookup-self", { token: bob })).toBe("ok");
   });
 
   it("count against its quota in every spelling, also those of an earlier release", async () => {
     await (await memberWith(earlierUserpass)).call("update", "auth/userpass/login/ADA", LOGIN);
     await world.write("sys/quotas/lease-count/q", { path: "auth/userpass/login/Ada", max_leases: 2 });
-    await world.sweep();
-    expect(await world.code("update", "auth/userpass/login/aDa", LOGIN)).toBe("ok");
-    expect(await world.code("update", "auth/userpass/login/adA", LOGIN)).toContain("lease count quota exceeded");
-    expect(await world.code("update", "auth/userpass/login/bob", LOGIN)).toBe("ok");
+    await sweepTenants(world.node);
+    expect(await world.other.code("update", "auth/userpass/login/aDa", LOGIN)).toBe("ok");
+    expect(await world.other.code("update", "auth/userpass/login/adA", LOGIN)).toContain("lease count quota exceeded");
+    expect(await world.other.code("update", "auth/userpass/login/bob", LOGIN)).toBe("ok");
   });
 });
 
@@ -137,21 +140,23 @@ describe("a rate limit", () => {
 
   it.each(["ada", "Ada", "AD*"])("on the login %s covers every spelling", async (name) => {
     await world.write("sys/quotas/rate-limit/q", { path: `auth/userpass/login/${name}`, rate: 1, interval: "1h" });
-    expect(await world.code("update", "auth/userpass/login/ADA", LOGIN)).toBe("ok");
-    expect(await world.code("update", "auth/userpass/login/aDa", LOGIN)).toContain(LIMITED);
-    expect(await world.code("update", "auth/userpass/login/bob", LOGIN)).toBe("ok");
+    expect(await world.other.code("update", "auth/userpass/login/ADA", LOGIN)).toBe("ok");
+    expect(await world.other.code("update", "auth/userpass/login/aDa", LOGIN)).toContain(LIMITED);
+    expect(await world.other.code("update", "auth/userpass/login/bob", LOGIN)).toBe("ok");
   });
 
   it("of a tenant covers the requests that follow a token, a lease or a path into its namespace", async () => {
-    const token = await world.tenant("shop/");
-    const leaseId = await world.lease("shop/", { token });
+    const token = await addTenant(world, "shop/");
+    const leaseId = await tenantLease(world, "shop/", { token });
     await world.write("sys/quotas/rate-limit/q", { path: "shop/", rate: 1, interval: "1h" });
-    expect(await world.code("update", "auth/token/renew-self", { token })).toBe("ok");
-    expect(await world.code("update", "shop/auth/token/renew-self", { token })).toContain(LIMITED);
-    expect(await world.code("update", "auth/token/renew-self", { token })).toContain(LIMITED);
-    expect(await world.code("update", "sys/leases/renew", { token, body: { lease_id: leaseId } })).toContain(LIMITED);
-    expect(await world.code("read", "sys/internal/ui/mounts/shop/secret", { token })).toContain(LIMITED);
-    expect(await world.code("read", "auth/token/lookup-self")).toBe("ok");
+    expect(await world.other.code("update", "auth/token/renew-self", { token })).toBe("ok");
+    expect(await world.other.code("update", "shop/auth/token/renew-self", { token })).toContain(LIMITED);
+    expect(await world.other.code("update", "auth/token/renew-self", { token })).toContain(LIMITED);
+    expect(await world.other.code("update", "sys/leases/renew", { token, body: { lease_id: leaseId } })).toContain(
+      LIMITED,
+    );
+    expect(await world.other.code("read", "sys/internal/ui/mounts/shop/secret", { token })).toContain(LIMITED);
+    expect(await world.other.code("read", "auth/token/lookup-self")).toBe("ok");
   });
 });
 
@@ -203,7 +208,7 @@ describe("an idempotency key", () => {
     const code = codeOf({ secret, algorithm: "SHA1", digits: 6, periodSeconds: 30 }, period);
     const withCode = keyed({ ...LOGIN, headers: { "x-vault-mfa": [`app:${code}`] } });
     const { token } = authOf(await world.node.call("update", "auth/userpass/login/ada", withCode));
-    expect(await world.code("update", "auth/userpass/login/ada", keyed(LOGIN))).toMatch(REUSED);
+    expect(await world.other.code("update", "auth/userpass/login/ada", keyed(LOGIN))).toMatch(REUSED);
     expect(authOf(await world.other.call("update", "auth/userpass/login/ADA", withCode)).token).toBe(token);
   });
 

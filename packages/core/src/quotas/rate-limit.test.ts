@@ -1,4 +1,5 @@
-import { IdentityWorld, wireCode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { identityScene, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { RateLimiter } from "./rate-limiter.ts";
 
@@ -10,18 +11,18 @@ interface Burst {
 }
 
 /** The number of requests that were not refused. */
-async function served(world: IdentityWorld, { path = "secret/app", count, address, node = 0 }: Burst): Promise<number> {
+async function served(world: MemoryCluster, { path = "secret/app", count, address, node = 0 }: Burst): Promise<number> {
   const options = address === undefined ? {} : { remoteAddress: address };
-  const codes = Array.from({ length: count }, () => wireCode(world.nodes[node].call("read", path, options)));
+  const codes = Array.from({ length: count }, () => wireCode(world.nodeAt(node).call("read", path, options)));
   return (await Promise.all(codes)).filter((code) => !code.includes("rate limit quota exceeded")).length;
 }
 
-const limit = (world: IdentityWorld, name: string, body: Readonly<Record<string, unknown>>): Promise<unknown> =>
-  world.call("update", `sys/quotas/rate-limit/${name}`, body);
+const limit = (world: MemoryCluster, name: string, body: Readonly<Record<string, unknown>>): Promise<unknown> =>
+  world.write(`sys/quotas/rate-limit/${name}`, body);
 
 describe("a rate limit", () => {
   it("allows each client address its requests in each interval", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await limit(world, "secret", { path: "secret/", rate: 3, interval: "10s" });
     expect(await served(world, { count: 8 })).toBe(3);
     expect(await served(world, { count: 8, address: "10.0.0.2" })).toBe(3);
@@ -31,7 +32,7 @@ describe("a rate limit", () => {
   });
 
   it("is the most specific one: a role's, a path's, a mount's, then the one for all", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await limit(world, "mount", { path: "secret", rate: 4 });
     await limit(world, "prefix", { path: "secret/a*", rate: 3 });
     await limit(world, "path", { path: "secret/app", rate: 2 });
@@ -43,15 +44,15 @@ describe("a rate limit", () => {
   });
 
   it("for a role counts only its logins", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     for (const name of ["one", "two"]) {
       const bound = { role_id: name, bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.0/8" };
-      await world.call("update", `auth/approle/role/${name}`, bound);
+      await world.write(`auth/approle/role/${name}`, bound);
     }
     await limit(world, "one", { path: "auth/approle", role: "one", rate: 2 });
     const logins = async (role: string): Promise<number> => {
       const login = (): Promise<string> =>
-        wireCode(world.nodes[0].call("update", "auth/approle/login", { token: null, body: { role_id: role } }));
+        wireCode(world.node.call("update", "auth/approle/login", { token: null, body: { role_id: role } }));
       return (await Promise.all([login(), login(), login(), login()])).filter((code) => code === "ok").length;
     };
     expect(await logins("one")).toBe(2);
@@ -59,7 +60,7 @@ describe("a rate limit", () => {
   });
 
   it("blocks a client for longer if it has a block interval", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await limit(world, "secret", { path: "secret/", rate: 1, block_interval: "60s" });
     expect(await served(world, { count: 3 })).toBe(1);
     world.time.advance(30_000);
@@ -69,7 +70,7 @@ describe("a rate limit", () => {
   });
 
   it("is near the configured rate for a client of all workers together", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await limit(world, "secret", { path: "secret/", rate: 20 });
     const perSecond: number[] = [];
     for (let second = 0; second < 12; second++) {
@@ -101,7 +102,7 @@ describe("a rate limit", () => {
   });
 
   it("with a long interval counts the requests that other workers have allowed", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await limit(world, "secret", { path: "secret/", rate: 10, interval: "1h" });
     await served(world, { count: 6 });
     await served(world, { count: 1, node: 1 });
@@ -113,11 +114,11 @@ describe("a rate limit", () => {
   });
 
   it("of a namespace covers its descendants only if it is inheritable", async () => {
-    const world = await IdentityWorld.open();
-    for (const path of ["sys/namespaces/a", "a/sys/namespaces/b"]) await world.call("update", path);
+    const world = await identityScene();
+    for (const path of ["sys/namespaces/a", "a/sys/namespaces/b"]) await world.write(path);
     await limit(world, "a", { path: "a", rate: 2 });
     expect(await served(world, { count: 5, path: "a/sys/mounts" })).toBe(2);
-    expect(await wireCode(world.call("read", "sys/mounts", undefined, { namespace: "a" }))).toMatch(/^overloaded/);
+    expect(await wireCode(world.read("sys/mounts", { namespace: "a" }))).toMatch(/^overloaded/);
     expect(await served(world, { count: 5, path: "a/b/sys/mounts" })).toBe(5);
     await limit(world, "a", { inheritable: true });
     expect(await served(world, { count: 5, path: "a/b/sys/mounts" })).toBe(0);
@@ -126,9 +127,9 @@ describe("a rate limit", () => {
   });
 
   it("can be configured only for mounts that exist, and once for each path", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const write = (name: string, body: Readonly<Record<string, unknown>>): Promise<string> =>
-      world.code("update", `sys/quotas/rate-limit/${name}`, world.nodes[0].rootToken, body);
+      world.other.code("update", `sys/quotas/rate-limit/${name}`, { token: world.node.rootToken, body });
     expect(await write("a", { path: "none/", rate: 1 })).toContain('invalid mount path "none/"');
     expect(await write("a", { path: "secret/" })).toContain("'rate' is invalid");
     expect(await write("a", { path: "secret/", rate: -1 })).toContain("'rate' is invalid");

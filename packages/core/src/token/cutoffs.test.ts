@@ -1,12 +1,15 @@
 import { runTransaction, type Transaction } from "@strongroom/storage";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import {
   authOf,
   type CallOptions,
-  IdentityWorld,
+  clientToken,
+  firstAliasId,
+  identityScene,
   leaseEngine,
   OutsideWorld,
-  StreamWorld,
   setClusterVersion,
+  streamScene,
   wireCode,
 } from "@strongroom/system/testing";
 import fc from "fast-check";
@@ -18,36 +21,36 @@ import { BatchTokens } from "./batch-tokens.ts";
 const DAY_MS = 86_400_000;
 const DENIED = "permission_denied: permission denied";
 
-let world: IdentityWorld;
+let world: MemoryCluster;
 let outside: OutsideWorld;
 
 async function open(clusterVersion = 9): Promise<void> {
   outside = new OutsideWorld();
-  world = await IdentityWorld.open([leaseEngine(outside)]);
-  await setClusterVersion(world.nodes[0], clusterVersion);
-  await world.call("update", "sys/policies/acl/db", { policy: 'path "db/*" { capabilities = ["read"] }' });
+  world = await identityScene([leaseEngine(outside)]);
+  await setClusterVersion(world.node, clusterVersion);
+  await world.write("sys/policies/acl/db", { policy: 'path "db/*" { capabilities = ["read"] }' });
   for (const name of ["alice", "alice2", "bob"]) {
     const user = { password: "pw", token_type: "batch", token_policies: "app,db" };
-    await world.call("update", `auth/userpass/users/${name}`, user);
+    await world.write(`auth/userpass/users/${name}`, user);
   }
 }
 
 const works = async (token: string, options?: CallOptions): Promise<boolean> => {
-  const code = await wireCode(world.nodes[1].call("read", "auth/token/lookup-self", { token, ...options }));
+  const code = await wireCode(world.other.call("read", "auth/token/lookup-self", { token, ...options }));
   expect(["ok", DENIED]).toContain(code);
   return code === "ok";
 };
 const revokePath = (path: string, options?: CallOptions) =>
-  world.nodes[0].call("update", `sys/leases/revoke-prefix/${path}`, { body: { sync: false }, ...options });
-const revokeEntity = (id: string) => world.call("update", "auth/token/revoke-batch", { entity_id: id });
+  world.node.call("update", `sys/leases/revoke-prefix/${path}`, { body: { sync: false }, ...options });
+const revokeEntity = (id: string) => world.write("auth/token/revoke-batch", { entity_id: id });
 const issue = async (path: string, options: CallOptions): Promise<string> =>
-  authOf(await world.nodes[0].call("update", path, options)).token;
+  authOf(await world.node.call("update", path, options)).token;
 const read = async <T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> =>
-  (await runTransaction(world.nodes[0].store, body, { mode: "read", deadlineMs: Number.POSITIVE_INFINITY })).result;
+  (await runTransaction(world.node.store, body, { mode: "read", deadlineMs: Number.POSITIVE_INFINITY })).result;
 
 async function background(): Promise<void> {
   for (const task of ["lease-tasks", "lease-expiry", "scheduler", "scheduler"]) {
-    await world.nodes[0].core.background.run(task);
+    await world.node.core.background.run(task);
   }
 }
 
@@ -61,7 +64,7 @@ describe("a cutoff", () => {
       fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 10 }), async (steps) => {
         const issued: { name: string; token: string; isValid: boolean }[] = [];
         for (const [action, name] of steps) {
-          const { token, entityId } = await world.login(name);
+          const { token, entityId } = await world.logInAs(name);
           issued.push({ name, token, isValid: true });
           if (action === "login") continue;
           if (action === "entity") await revokeEntity(entityId);
@@ -77,46 +80,46 @@ describe("a cutoff", () => {
   it.each(["revoke-prefix/auth", "revoke-force/auth/userpass/login", "revoke-prefix/auth/userpass/login/ALICE"])(
     "is set by %s, for reads and writes",
     async (path) => {
-      const { token } = await world.login("Alice");
-      await world.call("update", `sys/leases/${path}`, { sync: false });
-      expect(await world.code("read", "secret/app", token)).toBe(DENIED);
-      expect(await world.code("update", "secret/app", token, { value: "2" })).toBe(DENIED);
-      expect(await works((await world.login("alice")).token)).toBe(true);
+      const { token } = await world.logInAs("Alice");
+      await world.write(`sys/leases/${path}`, { sync: false });
+      expect(await world.other.code("read", "secret/app", { token })).toBe(DENIED);
+      expect(await world.other.code("update", "secret/app", { token, body: { value: "2" } })).toBe(DENIED);
+      expect(await works((await world.logInAs("alice")).token)).toBe(true);
     },
   );
 
   it("fails a write that was authenticated before it and commits after it", async () => {
-    const { token } = await world.login("alice");
-    const { store } = world.nodes[0];
+    const { token } = await world.logInAs("alice");
+    const { store } = world.node;
     const commit = store.commit.bind(store);
     store.commit = async (draft, options) => {
       store.commit = commit;
       await revokePath("auth/userpass/login/alice");
       return commit(draft, options);
     };
-    expect(await world.code("update", "secret/app", token, { value: "2" })).toBe(DENIED);
-    expect(await world.call("read", "secret/app")).toEqual({ value: "1" });
+    expect(await world.other.code("update", "secret/app", { token, body: { value: "2" } })).toBe(DENIED);
+    expect(await world.read("secret/app")).toEqual({ value: "1" });
   });
 
   it("closes an open watch", async () => {
-    const streams = await StreamWorld.create();
+    const streams = await streamScene();
     await setClusterVersion(streams.node, 9);
-    await streams.allow({ "secret/*": ["read", "list", "subscribe"], "sys/watch/*": ["read"] });
-    const watch = await streams.open("sys/watch/secret/a", await streams.token({ type: "batch" }));
+    await streams.policy("client", { "secret/*": ["read", "list", "subscribe"], "sys/watch/*": ["read"] });
+    const watch = await streams.stream("sys/watch/secret/a", { token: await clientToken(streams, { type: "batch" }) });
     await watch.next();
     await streams.write("sys/leases/revoke-prefix/auth/token/create", { sync: false });
     await streams.put("a");
-    await streams.pass(1);
+    await streams.tick(1);
     await expect(watch.take(1)).rejects.toThrow("permission denied");
   });
 
   it("ends the tokens of one token role, and of one namespace", async () => {
-    await world.call("update", "sys/namespaces/team", {});
+    await world.write("sys/namespaces/team", {});
     const tokens: string[] = [];
     for (const namespace of ["", "team"]) {
       for (const role of ["ci", "cd"]) {
         const settings = { token_type: "batch", orphan: true, renewable: false, path_suffix: "v-1" };
-        await world.call("update", `auth/token/roles/${role}`, settings, { namespace });
+        await world.write(`auth/token/roles/${role}`, settings, { namespace });
         tokens.push(await issue(`auth/token/create/${role}`, { namespace, body: { policies: ["default"] } }));
       }
     }
@@ -126,10 +129,10 @@ describe("a cutoff", () => {
   });
 
   it("finds tokens from before their mount moved, however often", async () => {
-    const [alice, bob] = [await world.login("alice"), await world.login("bob")];
+    const [alice, bob] = [await world.logInAs("alice"), await world.logInAs("bob")];
     let from = "auth/userpass";
     for (let i = 0; i < 20; i++) {
-      await world.call("update", "sys/remount", { from, to: `auth/moved/${i}` });
+      await world.write("sys/remount", { from, to: `auth/moved/${i}` });
       from = `auth/moved/${i}`;
       if (i === 0) await revokePath(`${from}/login/alice`);
     }
@@ -139,12 +142,16 @@ describe("a cutoff", () => {
   });
 
   it("of an entity covers those merged into it, and outlives a later merge", async () => {
-    const [alice, alice2, bob] = [await world.login("alice"), await world.login("alice2"), await world.login("bob")];
+    const [alice, alice2, bob] = [
+      await world.logInAs("alice"),
+      await world.logInAs("alice2"),
+      await world.logInAs("bob"),
+    ];
     const merge = async (from: string, to: string) =>
-      world.call("update", "identity/entity/merge", {
+      world.write("identity/entity/merge", {
         from_entity_ids: [from],
         to_entity_id: to,
-        conflicting_alias_ids_to_keep: [await world.aliasId(to)],
+        conflicting_alias_ids_to_keep: [await firstAliasId(world, to)],
       });
     await merge(alice2.entityId, alice.entityId);
     await revokeEntity(alice.entityId);
@@ -153,10 +160,10 @@ describe("a cutoff", () => {
   });
 
   it("revokes the leases of the tokens that it ends, and no others", async () => {
-    await world.call("update", "sys/mounts/db", { type: "lease-test" });
-    await world.call("update", "db/roles/app", {});
+    await world.write("sys/mounts/db", { type: "lease-test" });
+    await world.write("db/roles/app", {});
     const credential = async (name: string): Promise<unknown> =>
-      (await world.call("read", "db/creds/app", undefined, { token: (await world.login(name)).token }))?.["credential"];
+      (await world.read("db/creds/app", { token: (await world.logInAs(name)).token }))?.["credential"];
     const [ended, other] = [await credential("alice"), await credential("bob")];
     await revokePath("auth/userpass/login/alice");
     const later = await credential("alice");
@@ -166,19 +173,19 @@ describe("a cutoff", () => {
   });
 
   it("revokes the leases of a disabled auth method's tokens", async () => {
-    await world.call("update", "sys/mounts/db", { type: "lease-test" });
-    await world.call("update", "db/roles/app", {});
-    const ended = await world.call("read", "db/creds/app", undefined, { token: (await world.login("alice")).token });
-    await world.call("read", "db/creds/app");
-    await world.call("delete", "sys/auth/userpass");
+    await world.write("sys/mounts/db", { type: "lease-test" });
+    await world.write("db/roles/app", {});
+    const ended = await world.read("db/creds/app", { token: (await world.logInAs("alice")).token });
+    await world.read("db/creds/app");
+    await world.data("delete", "sys/auth/userpass");
     await background();
     expect(outside.asked).toEqual([ended?.["credential"]]);
   });
 
   it("waits for cluster version 9, and then ends the tokens of earlier releases", async () => {
     await open(8);
-    const { token, entityId } = await world.login("alice");
-    const batch = new BatchTokens(world.nodes[0].barrier);
+    const { token, entityId } = await world.logInAs("alice");
+    const batch = new BatchTokens(world.node.barrier);
     const entry = batch.open(Buffer.from(token));
     if (entry === undefined) throw new Error("the token does not open");
     expect(entry.record).toBeUndefined();
@@ -186,49 +193,51 @@ describe("a cutoff", () => {
     const warnings = [expect.any(String), expect.stringMatching(/^Batch tokens .* stay valid/)];
     expect(await revokePath("auth/userpass/login/alice")).toMatchObject({ warnings });
     await expect(revokeEntity(entityId)).rejects.toThrow("earlier release");
-    await setClusterVersion(world.nodes[0], 9);
+    await setClusterVersion(world.node, 9);
     expect([await works(token), await works(asSpelled)]).toEqual([true, true]);
     await revokePath("auth/userpass/login/alice");
     expect([await works(token), await works(asSpelled)]).toEqual([false, false]);
   });
 
   it("is deleted with the records of logins, and its tokens stay ended even if they outlive it", async () => {
-    await world.call("update", "sys/auth/userpass/tune", { default_lease_ttl: "2400h", max_lease_ttl: "2400h" });
-    const rows = async (): Promise<number> => (await world.nodes[0].store.rows()).length;
-    await world.login("bob");
+    await world.write("sys/auth/userpass/tune", { default_lease_ttl: "2400h", max_lease_ttl: "2400h" });
+    const rows = async (): Promise<number> => (await world.node.store.rows()).length;
+    await world.logInAs("bob");
     await revokePath("auth/userpass/login/nobody");
-    const { token } = await world.login("alice");
-    await world.call("update", "sys/auth/userpass/tune", { default_lease_ttl: "1h", max_lease_ttl: "1h" });
+    const { token } = await world.logInAs("alice");
+    await world.write("sys/auth/userpass/tune", { default_lease_ttl: "1h", max_lease_ttl: "1h" });
     await background();
     const before = await rows();
     for (const name of ["alice", "a", "b"]) await revokePath(`auth/userpass/login/${name}`);
-    await world.login("bob");
+    await world.logInAs("bob");
     world.time.jumpWall(33 * DAY_MS);
     await background();
     expect(await rows()).toBe(before);
     expect(await works(token)).toBe(false);
-    expect(await works((await world.login("alice")).token)).toBe(true);
+    expect(await works((await world.logInAs("alice")).token)).toBe(true);
   });
 
   it("of an entity needs sudo and an entity of the namespace", async () => {
     const policy = 'path "auth/token/*" { capabilities = ["update"] }';
-    await world.call("update", "sys/policies/acl/app", { policy });
-    const { token, entityId } = await world.login("alice");
-    expect(await world.code("update", "auth/token/revoke-batch", token, { entity_id: entityId })).toMatch(/denied/);
-    await world.call("update", "sys/namespaces/team", {});
-    const foreign = world.call("update", "auth/token/revoke-batch", { entity_id: entityId }, { namespace: "team" });
+    await world.write("sys/policies/acl/app", { policy });
+    const { token, entityId } = await world.logInAs("alice");
+    expect(
+      await world.other.code("update", "auth/token/revoke-batch", { token, body: { entity_id: entityId } }),
+    ).toMatch(/denied/);
+    await world.write("sys/namespaces/team", {});
+    const foreign = world.write("auth/token/revoke-batch", { entity_id: entityId }, { namespace: "team" });
     await expect(foreign).rejects.toThrow("no entity with this ID");
   });
 });
 
 describe("the records of batch logins", () => {
   let records: BatchLogins;
-  const nowMs = (): number => world.nodes[0].store.logTimeMs();
+  const nowMs = (): number => world.node.store.logTimeMs();
 
   beforeEach(() => {
-    Core.open(world.nodes[0].dependencies, {
+    Core.open(world.node.dependencies, {
       identityJobs: () => [],
-      gatekeeper: world.nodes[0].services.gatekeeper,
+      gatekeeper: world.node.services.gatekeeper,
       expiring: () => [],
       consumerVerdict: async () => ({ answer: "yes" }),
       standing: { list: async () => [], rebind: () => false, remove: () => false },
@@ -248,11 +257,11 @@ describe("the records of batch logins", () => {
     });
 
   it("list the policies of tokens whose user has changed or is gone, until the tokens end", async () => {
-    await world.login("alice");
-    await world.call("update", "auth/userpass/users/alice", { token_policies: "home", token_ttl: "1h" });
-    await world.login("alice");
-    await world.login("bob");
-    await world.call("delete", "auth/userpass/users/alice");
+    await world.logInAs("alice");
+    await world.write("auth/userpass/users/alice", { token_policies: "home", token_ttl: "1h" });
+    await world.logInAs("alice");
+    await world.logInAs("bob");
+    await world.data("delete", "auth/userpass/users/alice");
     const [old, changed, bob] = ["alice app,db,default", "alice default,home", "bob app,db,default"].map(
       (each) => `userpass-${each}`,
     );
@@ -263,17 +272,17 @@ describe("the records of batch logins", () => {
   });
 
   it("are not written again by the next logins", async () => {
-    await world.login("alice");
+    await world.logInAs("alice");
     const index = await read((tx) => tx.appliedIndex);
     world.time.jumpWall(DAY_MS);
-    await world.login("alice");
+    await world.logInAs("alice");
     expect(await read((tx) => tx.appliedIndex)).toBe(index);
   });
 
   it("are known to be incomplete for the longest lifetime after an upgrade", async () => {
     const untilMs = (): Promise<number> => read((tx) => records.unrecordedUntilMs(tx, nowMs()));
     const upgradedMs = Math.floor(nowMs());
-    await world.nodes[0].core.background.run("batch-logins");
+    await world.node.core.background.run("batch-logins");
     world.time.jumpWall(DAY_MS);
     expect(await untilMs()).toBe(upgradedMs + 32 * DAY_MS);
     world.time.jumpWall(32 * DAY_MS);

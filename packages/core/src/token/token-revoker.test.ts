@@ -1,12 +1,22 @@
 import { KEY_KIND } from "@strongroom/storage";
-import { authOf, bodyOf, ROLES, TokenWorld, wireCode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import {
+  authOf,
+  bodyOf,
+  ROLES,
+  rowCensus,
+  sweepTokens,
+  tokenScene,
+  tokenWorks,
+  wireCode,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { TokenStore } from "./token-store.ts";
 
 const DENIED = "permission_denied: permission denied";
 const POLICY_DENIED = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";
 
-let world: TokenWorld;
+let world: MemoryCluster;
 
 const lookup = async (token: string): Promise<Record<string, unknown>> =>
   bodyOf(await world.call("read", "auth/token/lookup-self", { token })) as Record<string, unknown>;
@@ -26,38 +36,38 @@ async function interrupted(path: string, token: string): Promise<string> {
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    world = await TokenWorld.open([], role);
+    world = await tokenScene({ role });
   });
 
   describe("revocation", () => {
     it("revokes a whole tree at once and on every worker, but no orphans or unrelated tokens (T-01)", async () => {
-      const before = await world.census();
-      const stranger = await world.create({ policies: ["app"] });
-      const parent = await world.create({ policies: ["maker"] });
+      const before = await rowCensus(world);
+      const stranger = await world.createToken({ policies: ["app"] });
+      const parent = await world.createToken({ policies: ["maker"] });
       const by = { token: parent.token };
-      const child = await world.create({}, by);
+      const child = await world.createToken({}, by);
       const grandchildren = await Promise.all(
-        Array.from({ length: 5 }, () => world.create({}, { token: child.token })),
+        Array.from({ length: 5 }, () => world.createToken({}, { token: child.token })),
       );
       const orphan = authOf(await world.call("update", "auth/token/create-orphan", { body: {}, token: child.token }));
       await world.call("update", "cubbyhole/x", { token: child.token, body: { a: 1 } });
       expect(await world.code("update", "auth/token/revoke", { body: { token: parent.token } })).toBe("ok");
-      for (const { token } of [parent, child, ...grandchildren]) expect(await world.works(token)).toBe(false);
-      for (const { token } of [orphan, stranger]) expect(await world.works(token)).toBe(true);
-      await world.background();
+      for (const { token } of [parent, child, ...grandchildren]) expect(await tokenWorks(world, token)).toBe(false);
+      for (const { token } of [orphan, stranger]) expect(await tokenWorks(world, token)).toBe(true);
+      await sweepTokens(world);
       for (const { token } of [orphan, stranger]) await world.call("update", "auth/token/revoke", { body: { token } });
-      await world.background();
-      expect(await world.census()).toEqual(before);
+      await sweepTokens(world);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("works for the client's own token, by accessor, and for unknown tokens", async () => {
-      const own = await world.create({ policies: ["app"] });
+      const own = await world.createToken({ policies: ["app"] });
       expect(await world.code("update", "auth/token/revoke-self", { token: own.token })).toBe("ok");
-      expect(await world.works(own.token)).toBe(false);
-      const named = await world.create({ policies: ["app"] });
+      expect(await tokenWorks(world, own.token)).toBe(false);
+      const named = await world.createToken({ policies: ["app"] });
       const body = { accessor: named.accessor };
       expect(await world.call("update", "auth/token/revoke-accessor", { body })).toEqual({ kind: "empty" });
-      expect(await world.works(named.token)).toBe(false);
+      expect(await tokenWorks(world, named.token)).toBe(false);
       expect(await world.call("update", "auth/token/revoke-accessor", { body: { accessor: "none" } })).toMatchObject({
         warnings: ["No token found with this accessor"],
       });
@@ -66,25 +76,25 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("that keeps the children requires sudo and makes them orphans", async () => {
-      const parent = await world.create({ policies: ["maker"] });
-      const child = await world.create({ policies: ["maker"] }, { token: parent.token });
-      const grandchild = await world.create({}, { token: child.token });
+      const parent = await world.createToken({ policies: ["maker"] });
+      const child = await world.createToken({ policies: ["maker"] }, { token: parent.token });
+      const grandchild = await world.createToken({}, { token: child.token });
       const body = { token: parent.token };
       expect(await world.code("update", "auth/token/revoke-orphan", { body, token: child.token })).toBe(POLICY_DENIED);
       expect(await world.code("update", "auth/token/revoke-orphan", { body })).toBe("ok");
-      expect(await world.works(parent.token)).toBe(false);
+      expect(await tokenWorks(world, parent.token)).toBe(false);
       expect(await lookup(child.token)).toMatchObject({ orphan: true });
-      await world.background();
-      expect([await world.works(child.token), await world.works(grandchild.token)]).toEqual([true, true]);
+      await sweepTokens(world);
+      expect([await tokenWorks(world, child.token), await tokenWorks(world, grandchild.token)]).toEqual([true, true]);
       await world.call("update", "auth/token/revoke", { body: { token: child.token } });
-      expect(await world.works(grandchild.token)).toBe(false);
+      expect(await tokenWorks(world, grandchild.token)).toBe(false);
     });
 
     it("leaves no child that was created meanwhile", async () => {
-      const parent = await world.create({ policies: ["maker"] });
+      const parent = await world.createToken({ policies: ["maker"] });
       const born: string[] = [];
       const births = Array.from({ length: 40 }, async (_, i) => {
-        const node = world.nodes[i % 2 === 0 ? 0 : 1];
+        const node = world.nodeAt(i);
         for (let turn = 0; turn < i; turn++) await Promise.resolve();
         try {
           born.push(authOf(await node.call("update", "auth/token/create", { body: {}, token: parent.token })).token);
@@ -94,53 +104,53 @@ describe.each(ROLES)("on the %s", (role) => {
       });
       const revoked = (async () => {
         for (let turn = 0; turn < 12; turn++) await Promise.resolve();
-        await world.nodes[1].call("update", "auth/token/revoke", { body: { token: parent.token } });
+        await world.other.call("update", "auth/token/revoke", { body: { token: parent.token } });
       })();
       await Promise.all([revoked, ...births]);
       expect(born.length).toBeGreaterThan(0);
       expect(born.length).toBeLessThan(40);
-      for (const token of born) expect(await world.works(token)).toBe(false);
-      await world.background();
-      const census = await world.census();
+      for (const token of born) expect(await tokenWorks(world, token)).toBe(false);
+      await sweepTokens(world);
+      const census = await rowCensus(world);
       expect(census.get(KEY_KIND.token)).toBe(1);
       expect(census.get(KEY_KIND.accessor)).toBe(1);
     });
 
     it("that was interrupted after its mark is finished by the next leader", async () => {
-      const before = await world.census();
-      const parent = await world.create({ policies: ["maker"] });
-      const child = await world.create({}, { token: parent.token });
-      const grandchild = await world.create({}, { token: child.token });
+      const before = await rowCensus(world);
+      const parent = await world.createToken({ policies: ["maker"] });
+      const child = await world.createToken({}, { token: parent.token });
+      const grandchild = await world.createToken({}, { token: child.token });
       expect(await interrupted("revoke", parent.token)).toMatch(/^unavailable/);
-      for (const { token } of [parent, child, grandchild]) expect(await world.works(token)).toBe(false);
+      for (const { token } of [parent, child, grandchild]) expect(await tokenWorks(world, token)).toBe(false);
       world.store.setLeadership({ leader: true, raftTerm: 9 });
-      for (let pass = 0; pass < 2; pass++) await world.nodes[1].core.background.run("token-sweep");
-      expect(await world.census()).toEqual(before);
+      for (let pass = 0; pass < 2; pass++) await world.other.core.background.run("token-sweep");
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("marks on a second request what the first could not", async () => {
-      const first = await world.create({ policies: ["maker"] });
+      const first = await world.createToken({ policies: ["maker"] });
       // A request checks 100 ancestors, so only its own mark ends the last of these.
       let last = first;
-      for (let depth = 0; depth < 101; depth++) last = await world.create({}, { token: last.token });
+      for (let depth = 0; depth < 101; depth++) last = await world.createToken({}, { token: last.token });
       await interrupted("revoke", first.token);
-      expect(await world.works(last.token)).toBe(true);
+      expect(await tokenWorks(world, last.token)).toBe(true);
       expect(await world.code("update", "auth/token/revoke", { body: { token: first.token } })).toBe("ok");
-      expect(await world.works(last.token)).toBe(false);
+      expect(await tokenWorks(world, last.token)).toBe(false);
     });
 
     it("that keeps the children leaves them valid while it is interrupted, even past the parent's expiry", async () => {
-      const parent = await world.create({ policies: ["maker"], ttl: "10s" });
-      const child = await world.create({ ttl: "1h" }, { token: parent.token });
+      const parent = await world.createToken({ policies: ["maker"], ttl: "10s" });
+      const child = await world.createToken({ ttl: "1h" }, { token: parent.token });
       expect(await interrupted("revoke-orphan", parent.token)).toMatch(/^unavailable/);
       world.time.advance(10_000);
-      expect([await world.works(parent.token), await world.works(child.token)]).toEqual([false, true]);
-      await world.background();
+      expect([await tokenWorks(world, parent.token), await tokenWorks(world, child.token)]).toEqual([false, true]);
+      await sweepTokens(world);
       expect(await lookup(child.token)).toMatchObject({ orphan: true });
     });
 
     it("is known to a worker that is behind: the token cannot read a secret that was written afterwards", async () => {
-      const { token } = await world.create({ policies: ["app"] });
+      const { token } = await world.createToken({ policies: ["app"] });
       expect(await world.code("read", "secret/data/a", { token })).toBe("ok");
       world.store.lagBehind();
       await world.call("update", "auth/token/revoke", { body: { token } });
@@ -155,16 +165,16 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("the expiry of a parent", () => {
     async function family() {
-      const parent = await world.create({ policies: ["maker", "app"], ttl: "100s" });
-      const child = await world.create({ ttl: "1h" }, { token: parent.token });
-      const grandchild = await world.create({ ttl: "1h" }, { token: child.token });
-      const batch = await world.create({ ttl: "1h", type: "batch" }, { token: child.token });
-      const working = () => Promise.all([child, grandchild, batch].map(({ token }) => world.works(token)));
+      const parent = await world.createToken({ policies: ["maker", "app"], ttl: "100s" });
+      const child = await world.createToken({ ttl: "1h" }, { token: parent.token });
+      const grandchild = await world.createToken({ ttl: "1h" }, { token: child.token });
+      const batch = await world.createToken({ ttl: "1h", type: "batch" }, { token: child.token });
+      const working = () => Promise.all([child, grandchild, batch].map(({ token }) => tokenWorks(world, token)));
       return { parent, child, grandchild, working };
     }
 
     it("ends its descendants at that moment, before any background work", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       const { grandchild, working } = await family();
       const { token, accessor } = grandchild;
       world.time.advance(99_000);
@@ -180,13 +190,13 @@ describe.each(ROLES)("on the %s", (role) => {
         expect(await world.code("update", `auth/token/${path}-accessor`, { body: { accessor } })).not.toBe("ok");
       }
       expect(bodyOf(await world.call("list", "auth/token/accessors"))).toMatchObject({ keys: [expect.any(String)] });
-      await world.background();
-      expect((await world.census()).get(KEY_KIND.token)).toBe(before.get(KEY_KIND.token));
+      await sweepTokens(world);
+      expect((await rowCensus(world)).get(KEY_KIND.token)).toBe(before.get(KEY_KIND.token));
     });
 
     it("is checked once for all tokens of a list, however long their chain is", async () => {
-      let last = await world.create({ policies: ["maker"], ttl: "100s" });
-      for (let count = 1; count < 100; count++) last = await world.create({ ttl: "1h" }, { token: last.token });
+      let last = await world.createToken({ policies: ["maker"], ttl: "100s" });
+      for (let count = 1; count < 100; count++) last = await world.createToken({ ttl: "1h" }, { token: last.token });
       const listed = async () => (bodyOf(await world.call("list", "auth/token/accessors")) as { keys: string[] }).keys;
       using lookups = vi.spyOn(TokenStore.prototype, "lookup");
       expect(await listed()).toHaveLength(101);
@@ -201,7 +211,7 @@ describe.each(ROLES)("on the %s", (role) => {
       for (const { token } of [child, parent])
         await world.call("update", "auth/token/revoke-orphan", { body: { token } });
       expect(await working()).toEqual([false, false, false]);
-      await world.background();
+      await sweepTokens(world);
       expect(await working()).toEqual([false, false, false]);
     });
 

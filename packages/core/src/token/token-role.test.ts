@@ -1,11 +1,12 @@
-import { authOf, bodyOf, ROLES, TokenWorld } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { authOf, bodyOf, ROLES, tokenScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
-let world: TokenWorld;
+let world: MemoryCluster;
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    world = await TokenWorld.open([], role);
+    world = await tokenScene({ role });
   });
 
   describe("token roles", () => {
@@ -38,8 +39,8 @@ describe.each(ROLES)("on the %s", (role) => {
         token_type: "default-service",
         orphan: true,
       });
-      const by = { token: (await world.create({ policies: ["maker"] })).token };
-      const make = (body: object): ReturnType<TokenWorld["code"]> =>
+      const by = { token: (await world.createToken({ policies: ["maker"] })).token };
+      const make = (body: object): ReturnType<MemoryCluster["code"]> =>
         world.code("update", "auth/token/create/ci", { body, ...by });
       const auth = authOf(await world.call("update", "auth/token/create/ci", { body: { ttl: "9h" }, ...by }));
       expect(auth).toMatchObject({
@@ -73,7 +74,7 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await world.code("update", "auth/token/create/no", { body: { policies: ["reader"] } })).toBe("ok");
       // A client that names no policies gets the parent's, unless they are disallowed.
       const parent = async (policies: readonly string[]): Promise<{ token: string }> => ({
-        token: (await world.create({ policies })).token,
+        token: (await world.createToken({ policies })).token,
       });
       const inherited = await world.call("update", "auth/token/create/no", await parent(["maker", "reader"]));
       expect(authOf(inherited).policies).toEqual(["default", "maker", "reader"]);
@@ -81,7 +82,7 @@ describe.each(ROLES)("on the %s", (role) => {
         /"app" is disallowed by this role/,
       );
       await world.call("update", "auth/token/roles/all", { body: { disallowed_policies_glob: "x" } });
-      const by = { token: (await world.create({ policies: ["maker"] })).token };
+      const by = { token: (await world.createToken({ policies: ["maker"] })).token };
       expect(await world.code("update", "auth/token/create/all", { body: { policies: ["root"] }, ...by })).toBe(
         "invalid_request: root tokens may not be created without parent token being root",
       );

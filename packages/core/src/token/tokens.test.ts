@@ -1,25 +1,35 @@
 import { tokenRowKey } from "@strongroom/barrier";
 import { utf8 } from "@strongroom/runtime";
 import { KEY_KIND, runTransaction } from "@strongroom/storage";
-import { authOf, bodyOf, ROLES, TokenWorld, wireCode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import {
+  authOf,
+  bodyOf,
+  ROLES,
+  rowCensus,
+  sweepTokens,
+  tokenScene,
+  tokenWorks,
+  wireCode,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const DENIED = "permission_denied: permission denied";
 const POLICY_DENIED = "permission_denied: 1 error occurred:\n\t* permission denied\n\n";
 
-let world: TokenWorld;
+let world: MemoryCluster;
 
 const lookup = async (token: string): Promise<Record<string, unknown>> =>
   bodyOf(await world.call("read", "auth/token/lookup-self", { token })) as Record<string, unknown>;
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    world = await TokenWorld.open([], role);
+    world = await tokenScene({ role });
   });
 
   describe("a token", () => {
     it("is created with the requested properties, and returns them", async () => {
-      const auth = await world.create({
+      const auth = await world.createToken({
         policies: ["app", "default"],
         ttl: "1h",
         meta: { owner: "me" },
@@ -57,11 +67,11 @@ describe.each(ROLES)("on the %s", (role) => {
         ttl: 3600,
         type: "service",
       });
-      expect(await wireCode(world.nodes[1].call("read", "secret/data/a", { token: auth.token }))).toBe("ok");
+      expect(await wireCode(world.other.call("read", "secret/data/a", { token: auth.token }))).toBe("ok");
     });
 
     it("is looked up by its id, or without one as the request's own, also by the old paths", async () => {
-      const { token, accessor } = await world.create({ policies: ["maker"], ttl: "1h" });
+      const { token, accessor } = await world.createToken({ policies: ["maker"], ttl: "1h" });
       const ids = async (operation: "read" | "update", options: object): Promise<unknown> =>
         (bodyOf(await world.call(operation, "auth/token/lookup", options)) as { accessor: string }).accessor;
       expect([
@@ -71,7 +81,7 @@ describe.each(ROLES)("on the %s", (role) => {
         await ids("read", { token }),
         await ids("read", { query: new Map([["token", [token]]]) }),
       ]).toEqual(Array.from({ length: 5 }, () => accessor));
-      expect(await lookup(world.nodes[0].rootToken)).toMatchObject({
+      expect(await lookup(world.node.rootToken)).toMatchObject({
         issue_time: "2030-01-01T00:00:00Z",
         renewable: false,
         expire_time: null,
@@ -79,7 +89,7 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("is in no row in clear text, nor are its requests; its lease and indexes contain a keyed hash", async () => {
-      const { token } = await world.create({ policies: ["app"], ttl: "1h" });
+      const { token } = await world.createToken({ policies: ["app"], ttl: "1h" });
       await world.call("update", "cubbyhole/x", { token, body: { word: "canary-in-a-cubbyhole" } });
       const canaries = [token, token.slice(4), "canary-in-a-cubbyhole"].map((text) => Buffer.from(text));
       for (const { key, row } of await world.store.rows()) {
@@ -90,12 +100,14 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("has no more policies than its parent, whatever it requests (T-08)", async () => {
-      const by = { token: (await world.create({ policies: ["maker", "reader"] })).token };
-      expect((await world.create({ policies: ["reader"] }, by)).policies).toEqual(["default", "reader"]);
-      expect((await world.create({ policies: ["reader"], no_default_policy: true }, by)).policies).toEqual(["reader"]);
-      expect((await world.create({}, by)).policies).toEqual(["default", "maker", "reader"]);
+      const by = { token: (await world.createToken({ policies: ["maker", "reader"] })).token };
+      expect((await world.createToken({ policies: ["reader"] }, by)).policies).toEqual(["default", "reader"]);
+      expect((await world.createToken({ policies: ["reader"], no_default_policy: true }, by)).policies).toEqual([
+        "reader",
+      ]);
+      expect((await world.createToken({}, by)).policies).toEqual(["default", "maker", "reader"]);
       for (const policies of [[], ["default", "maker", "reader"]]) {
-        const made = await world.create({ policies, no_default_policy: true }, by);
+        const made = await world.createToken({ policies, no_default_policy: true }, by);
         expect(made.policies).toEqual(["maker", "reader"]);
       }
       const refusals: readonly (readonly [object, string])[] = [
@@ -113,22 +125,22 @@ describe.each(ROLES)("on the %s", (role) => {
       for (const [body, code] of refusals) {
         expect(await world.code("update", "auth/token/create", { body, ...by }), JSON.stringify(body)).toBe(code);
       }
-      const long = await world.create({ policies: ["reader"], ttl: "999999999" }, by);
+      const long = await world.createToken({ policies: ["reader"], ttl: "999999999" }, by);
       expect(long.leaseDurationSeconds).toBe(2_764_800);
     });
 
     it("has the policy root only from a root token, however the name is written (CVE-2025-5999)", async () => {
-      const by = { token: (await world.create({ policies: ["operator"] })).token };
+      const by = { token: (await world.createToken({ policies: ["operator"] })).token };
       for (const name of ["root", "ROOT", " root", "Root "]) {
         expect(await world.code("update", "auth/token/create", { body: { policies: [name] }, ...by }), name).toBe(
           "invalid_request: root tokens may not be created without parent token being root",
         );
       }
-      expect((await world.create({ policies: [" ROOT ", "app"] })).policies).toEqual(["root"]);
+      expect((await world.createToken({ policies: [" ROOT ", "app"] })).policies).toEqual(["root"]);
       expect(await world.code("update", "auth/token/create", { body: { policies: ["Response-Wrapping"] } })).toBe(
         'invalid_request: cannot assign policy "response-wrapping"',
       );
-      const expiring = await world.create({ policies: ["root"], ttl: "1h" });
+      const expiring = await world.createToken({ policies: ["root"], ttl: "1h" });
       expect(await world.code("update", "auth/token/create", { body: {}, token: expiring.token })).toBe(
         "invalid_request: expiring root tokens cannot create non-expiring root tokens",
       );
@@ -140,8 +152,8 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("can have a custom id with sudo, once, and never one that looks like a generated one", async () => {
-      expect((await world.create({ id: "my-own-token" })).token).toBe("my-own-token");
-      expect(await world.works("my-own-token")).toBe(true);
+      expect((await world.createToken({ id: "my-own-token" })).token).toBe("my-own-token");
+      expect(await tokenWorks(world, "my-own-token")).toBe(true);
       const again = { body: { id: "my-own-token" } };
       expect(await world.code("update", "auth/token/create", again)).toMatch(/duplicate ID/);
       for (const id of ["hvs.x", "a b", 'a"b', "é", "x".repeat(513)]) {
@@ -152,20 +164,20 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("is refused as soon as it has expired, and leaves nothing behind after the cleanup", async () => {
-      const before = await world.census();
-      const { token } = await world.create({ policies: ["app"], ttl: "10s" });
+      const before = await rowCensus(world);
+      const { token } = await world.createToken({ policies: ["app"], ttl: "10s" });
       await world.call("update", "cubbyhole/x", { token, body: { a: 1 } });
       world.time.advance(9_999);
-      expect(await world.works(token)).toBe(true);
+      expect(await tokenWorks(world, token)).toBe(true);
       world.time.advance(1);
-      expect(await world.works(token)).toBe(false);
+      expect(await tokenWorks(world, token)).toBe(false);
       expect(await world.code("update", "auth/token/lookup", { body: { token } })).toBe("permission_denied: bad token");
-      await world.background();
-      expect(await world.census()).toEqual(before);
+      await sweepTokens(world);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("cannot be used as an accessor, nor an accessor as a token (T-06)", async () => {
-      const { token, accessor } = await world.create({ policies: ["maker"] });
+      const { token, accessor } = await world.createToken({ policies: ["maker"] });
       expect(await world.code("read", "auth/token/lookup-self", { token: accessor })).toBe(DENIED);
       expect(await world.code("list", "auth/token/accessors/", { token })).toBe(POLICY_DENIED);
       const found = bodyOf(await world.call("update", "auth/token/lookup-accessor", { body: { accessor } }));
@@ -190,7 +202,7 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await from("::ffff:10.1.2.3")).toBe("ok");
       expect(await from("::1")).toBe("ok");
       expect(await world.code("help", "secret/data/a", { token })).toBe(DENIED);
-      const child = await world.create({ policies: ["reader"] }, { token, remoteAddress: "10.1.2.3" });
+      const child = await world.createToken({ policies: ["reader"] }, { token, remoteAddress: "10.1.2.3" });
       expect(await world.code("read", "secret/data/a", { token: child.token })).toBe(DENIED);
       expect(await world.code("read", "secret/data/a", { token: child.token, remoteAddress: "10.9.9.9" })).toBe("ok");
       // Orphans and tokens of a role are granted by separate policies, and may be meant for other machines.
@@ -206,15 +218,15 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("a batch token", () => {
     it("contains all its properties, has no row and cannot be renewed, revoked or create other tokens", async () => {
-      const before = await world.census();
-      const { token, accessor, renewable, tokenType } = await world.create({
+      const before = await rowCensus(world);
+      const { token, accessor, renewable, tokenType } = await world.createToken({
         policies: ["maker", "app"],
         type: "batch",
         ttl: "1h",
       });
       expect(token).toMatch(/^hvb\.[A-Za-z0-9_-]+$/);
       expect([accessor, renewable, tokenType]).toEqual(["", false, "batch"]);
-      expect(await world.census()).toEqual(before);
+      expect(await rowCensus(world)).toEqual(before);
       expect(await lookup(token)).toMatchObject({ type: "batch", policies: ["app", "default", "maker"], ttl: 3600 });
       expect(await world.code("update", "secret/data/b", { token, body: { data: {} } })).toBe("ok");
       const refusals: readonly (readonly [string, object, string])[] = [
@@ -228,7 +240,7 @@ describe.each(ROLES)("on the %s", (role) => {
       for (const [path, body, code] of refusals)
         expect(await world.code("update", path, { token, body }), path).toBe(code);
       world.time.advance(3_600_000);
-      expect(await world.works(token)).toBe(false);
+      expect(await tokenWorks(world, token)).toBe(false);
     });
 
     it("has neither a period, limited uses, a custom id nor root", async () => {
@@ -249,14 +261,14 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("ends with its parent, unless it is an orphan, and is valid only in its exact spelling", async () => {
-      const parent = await world.create({ policies: ["maker"] });
-      const child = await world.create({ type: "batch" }, { token: parent.token });
+      const parent = await world.createToken({ policies: ["maker"] });
+      const child = await world.createToken({ type: "batch" }, { token: parent.token });
       const orphan = authOf(
         await world.call("update", "auth/token/create-orphan", { body: { type: "batch" }, token: parent.token }),
       );
-      expect([await world.works(child.token), await world.works(orphan.token)]).toEqual([true, true]);
+      expect([await tokenWorks(world, child.token), await tokenWorks(world, orphan.token)]).toEqual([true, true]);
       await world.call("update", "auth/token/revoke", { body: { token: parent.token } });
-      expect([await world.works(child.token), await world.works(orphan.token)]).toEqual([false, true]);
+      expect([await tokenWorks(world, child.token), await tokenWorks(world, orphan.token)]).toEqual([false, true]);
       for (const forged of [
         `${orphan.token}=`,
         `${orphan.token.slice(0, -1)}`,
@@ -264,25 +276,25 @@ describe.each(ROLES)("on the %s", (role) => {
         "hvb.AAAAAQ",
         `${orphan.token}A`,
       ]) {
-        expect(await world.works(forged), forged).toBe(false);
+        expect(await tokenWorks(world, forged), forged).toBe(false);
       }
       const bytes = Buffer.from(orphan.token.slice(4), "base64url");
       for (let at = 0; at < bytes.length; at += 7) {
         const bent = Buffer.from(bytes);
         bent[at] = (bent[at] as number) ^ 1;
-        expect(await world.works(`hvb.${bent.toString("base64url")}`)).toBe(false);
+        expect(await tokenWorks(world, `hvb.${bent.toString("base64url")}`)).toBe(false);
       }
     });
   });
 
   describe("renewal", () => {
     it("extends the expiry, never past the explicit maximum, and never removes it (T-02, CVE-2021-32923)", async () => {
-      const { token } = await world.create({ policies: ["app"], ttl: "3s", explicit_max_ttl: "4s" });
+      const { token } = await world.createToken({ policies: ["app"], ttl: "3s", explicit_max_ttl: "4s" });
       let last = "";
       for (let passedMs = 0; passedMs < 6000; passedMs += 50) {
         world.time.advance(50);
         last = await world.code("update", "auth/token/renew-self", { token, body: { increment: "1h" } });
-        if (!(await world.works(token))) {
+        if (!(await tokenWorks(world, token))) {
           expect(passedMs + 50).toBeGreaterThanOrEqual(3000);
           expect(passedMs + 50).toBeLessThanOrEqual(4000);
           break;
@@ -295,7 +307,7 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("uses the requested value, or else the original one, and refuses invalid values (T-08)", async () => {
-      const { token, accessor } = await world.create({ policies: ["app", "maker"], ttl: "1h" });
+      const { token, accessor } = await world.createToken({ policies: ["app", "maker"], ttl: "1h" });
       const renew = async (body: object, path = "renew-self"): Promise<unknown> => {
         const { token: id, leaseDurationSeconds } = authOf(
           await world.call("update", `auth/token/${path}`, { token, body }),
@@ -313,23 +325,23 @@ describe.each(ROLES)("on the %s", (role) => {
         expect(code, JSON.stringify(increment)).toMatch(/^invalid_field: /);
       }
       world.time.skip(2_700_000_000);
-      expect(await world.works(token)).toBe(true);
+      expect(await tokenWorks(world, token)).toBe(true);
       world.time.skip(100_000_000);
-      expect(await world.works(token)).toBe(false);
+      expect(await tokenWorks(world, token)).toBe(false);
     });
 
     it("of a periodic token has no limit", async () => {
-      const { token } = await world.create({ policies: ["app"], period: "1h" });
+      const { token } = await world.createToken({ policies: ["app"], period: "1h" });
       for (let hour = 0; hour < 2000; hour += 100) {
         world.time.advance(3_500_000);
         expect(authOf(await world.call("update", "auth/token/renew-self", { token })).leaseDurationSeconds).toBe(3600);
       }
       world.time.advance(3_600_000);
-      expect(await world.works(token)).toBe(false);
+      expect(await tokenWorks(world, token)).toBe(false);
     });
 
     it("is refused for tokens that cannot be renewed", async () => {
-      const fixed = await world.create({ policies: ["app"], ttl: "1h", renewable: false });
+      const fixed = await world.createToken({ policies: ["app"], ttl: "1h", renewable: false });
       expect(await lookup(fixed.token)).toMatchObject({ renewable: false, ttl: 3600 });
       expect(await world.code("update", "auth/token/renew-self", { token: fixed.token })).toBe(
         "invalid_request: lease is not renewable",
@@ -343,16 +355,16 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("tidying", () => {
     it("returns at once, and deletes accessors and children without a token", async () => {
-      const { token } = await world.create({ policies: ["app"] });
-      const before = await world.census();
-      const gone = await world.create({ policies: ["app"] });
-      const rowKey = tokenRowKey(world.nodes[0].barrier.hashTokenId(utf8(gone.token)));
+      const { token } = await world.createToken({ policies: ["app"] });
+      const before = await rowCensus(world);
+      const gone = await world.createToken({ policies: ["app"] });
+      const rowKey = tokenRowKey(world.node.barrier.hashTokenId(utf8(gone.token)));
       await runTransaction(world.store, (tx) => tx.delete(rowKey), { mode: "write", deadlineMs: 1e9 });
       expect(await world.call("update", "auth/token/tidy")).toMatchObject({ status: 202 });
-      await world.background();
-      const after = await world.census();
+      await sweepTokens(world);
+      const after = await rowCensus(world);
       expect(after.get(KEY_KIND.accessor)).toBe(before.get(KEY_KIND.accessor));
-      expect(await world.works(token)).toBe(true);
+      expect(await tokenWorks(world, token)).toBe(true);
     });
   });
 });

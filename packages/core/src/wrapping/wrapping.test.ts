@@ -1,11 +1,22 @@
 import { KEY_KIND } from "@strongroom/storage";
-import { authOf, bodyOf, ROLES, TokenWorld, wireCode, wrapOf } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import {
+  authOf,
+  bodyOf,
+  ROLES,
+  rowCensus,
+  sweepTokens,
+  tokenScene,
+  tokenWorks,
+  wireCode,
+  wrapOf,
+} from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 import type { CoreResult } from "../request/request.ts";
 
 const USED = "invalid_request: wrapping token is not valid or does not exist";
 
-let world: TokenWorld;
+let world: MemoryCluster;
 
 const wrapped = async (): Promise<ReturnType<typeof wrapOf>> =>
   wrapOf(await world.call("read", "secret/data/a", { wrapTtlSeconds: 60 }));
@@ -26,20 +37,20 @@ function envelopeOf(result: CoreResult): Envelope {
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    world = await TokenWorld.open([], role);
+    world = await tokenScene({ role });
   });
 
   describe("a wrapped response", () => {
     it("is a token with its origin, which returns the response once", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       const wrap = await wrapped();
       expect(wrap).toMatchObject({ ttlSeconds: 60, creationPath: "secret/data/a", creationTimeMs: 1_893_456_000_000 });
       expect(wrap.token).toMatch(/^hvs\.[0-9A-Za-z]{24}$/);
-      const answer = envelopeOf(await world.nodes[1].call("update", "sys/wrapping/unwrap", unwrapBody(wrap.token)));
+      const answer = envelopeOf(await world.other.call("update", "sys/wrapping/unwrap", unwrapBody(wrap.token)));
       expect(answer).toMatchObject({ data: { data: { n: 1 } }, auth: null, wrap_info: null });
       expect(answer.request_id).toMatch(/^[0-9a-f-]{36}$/);
       expect(await world.code("update", "sys/wrapping/unwrap", unwrapBody(wrap.token))).toBe(USED);
-      expect(await world.census()).toEqual(before);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("is unwrapped with the token in the body or the token of the request", async () => {
@@ -48,12 +59,12 @@ describe.each(ROLES)("on the %s", (role) => {
         data: { n: 1 },
       });
       const third = await wrapped();
-      const { token } = await world.create({ policies: ["reader"] });
+      const { token } = await world.createToken({ policies: ["reader"] });
       const options = { token, body: { token: third.token } };
       expect(envelopeOf(await world.call("update", "sys/wrapping/unwrap", options)).data).toMatchObject({
         data: { n: 1 },
       });
-      expect(await world.works(token)).toBe(true);
+      expect(await tokenWorks(world, token)).toBe(true);
     });
 
     it("can be looked up without unwrapping it, with the token", async () => {
@@ -74,7 +85,7 @@ describe.each(ROLES)("on the %s", (role) => {
       const { token } = await wrapped();
       const results = await Promise.all(
         Array.from({ length: 200 }, (_, i) => {
-          const node = world.nodes[i % 2 === 0 ? 0 : 1];
+          const node = world.nodeAt(i);
           const options = i % 3 === 0 ? { token } : unwrapBody(token);
           return wireCode(node.call("update", "sys/wrapping/unwrap", options));
         }),
@@ -93,12 +104,12 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("expires at its time, used or not, and leaves nothing behind", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       const { token } = await wrapped();
       world.time.advance(60_000);
       expect(await world.code("update", "sys/wrapping/unwrap", unwrapBody(token))).toBe(USED);
-      await world.background();
-      expect(await world.census()).toEqual(before);
+      await sweepTokens(world);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("of a login or a new token contains the token, and shows only its accessor", async () => {
@@ -106,19 +117,19 @@ describe.each(ROLES)("on the %s", (role) => {
       const wrap = wrapOf(await world.call("update", "auth/token/create", { body, wrapTtlSeconds: 60 }));
       const { auth } = envelopeOf(await world.call("update", "sys/wrapping/unwrap", unwrapBody(wrap.token)));
       expect(auth).toMatchObject({ accessor: wrap.wrappedAccessor, policies: ["app", "default"] });
-      expect(await world.works(auth?.client_token ?? "")).toBe(true);
+      expect(await tokenWorks(world, auth?.client_token ?? "")).toBe(true);
     });
 
     it("can be a list; refusals, empty and bare responses are not wrapped", async () => {
       const listed = wrapOf(await world.call("list", "secret/metadata/", { wrapTtlSeconds: 60 }));
       const inside = envelopeOf(await world.call("update", "sys/wrapping/unwrap", unwrapBody(listed.token)));
       expect(inside.data).toEqual({ keys: ["a"] });
-      const before = await world.census();
+      const before = await rowCensus(world);
       const none = await world.call("read", "secret/data/none", { wrapTtlSeconds: 60 });
       expect(none).toEqual({ kind: "not-found" });
       expect(await world.call("delete", "secret/data/none", { wrapTtlSeconds: 60 })).toEqual({ kind: "empty" });
       expect(await world.code("read", "nowhere/x", { wrapTtlSeconds: 60 })).toMatch(/^unsupported_path/);
-      expect(await world.census()).toEqual(before);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("contains the newest state, even from a worker that is behind", async () => {
@@ -160,8 +171,8 @@ describe.each(ROLES)("on the %s", (role) => {
     it("cannot be used as another token, nor another token as one", async () => {
       const { token, accessor } = await wrapped();
       for (const stranger of [
-        world.nodes[0].rootToken,
-        (await world.create({ policies: ["app"] })).token,
+        world.node.rootToken,
+        (await world.createToken({ policies: ["app"] })).token,
         accessor,
         "x",
       ]) {
@@ -176,7 +187,7 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("cannot be forged in the cubbyhole of an ordinary token", async () => {
-      const { token } = await world.create({ policies: ["app"] });
+      const { token } = await world.createToken({ policies: ["app"] });
       const origin = { creation_path: "secret/data/a", creation_time: "2030-01-01T00:00:00Z", creation_ttl: 60 };
       await world.call("update", "cubbyhole/wrapinfo", { token, body: { ...origin, wrapped_accessor: "" } });
       await world.call("update", "cubbyhole/response", { token, body: { response: '{"data":{"forged":true}}' } });
@@ -186,12 +197,12 @@ describe.each(ROLES)("on the %s", (role) => {
     });
 
     it("can be revoked by its accessor, with its contents", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       const { token, accessor } = await wrapped();
       await world.call("update", "auth/token/revoke-accessor", { body: { accessor } });
       expect(await world.code("update", "sys/wrapping/unwrap", unwrapBody(token))).toBe(USED);
-      await world.background();
-      expect(await world.census()).toEqual(before);
+      await sweepTokens(world);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("creates no children and keeps nothing else in its cubbyhole", async () => {
@@ -208,7 +219,7 @@ describe.each(ROLES)("on the %s", (role) => {
       const policy =
         'path "secret/data/a" { capabilities = ["read"] min_wrapping_ttl = "10s" max_wrapping_ttl = "90s" }';
       await world.call("update", "sys/policies/acl/wrapped", { body: { policy } });
-      const { token } = await world.create({ policies: ["wrapped"] });
+      const { token } = await world.createToken({ policies: ["wrapped"] });
       const read = (wrapTtlSeconds?: number): Promise<string> =>
         world.code("read", "secret/data/a", {
           token,
@@ -224,13 +235,13 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("a cubbyhole", () => {
     it("belongs to one token alone, and is deleted with it", async () => {
-      const before = await world.census();
+      const before = await rowCensus(world);
       const [mine, other] = await Promise.all([
-        world.create({ policies: ["app"] }),
-        world.create({ policies: ["app"] }),
+        world.createToken({ policies: ["app"] }),
+        world.createToken({ policies: ["app"] }),
       ]);
       await world.call("update", "cubbyhole/a/b", { token: mine.token, body: { k: "v" } });
-      expect(bodyOf(await world.nodes[1].call("read", "cubbyhole/a/b", { token: mine.token }))).toEqual({ k: "v" });
+      expect(bodyOf(await world.other.call("read", "cubbyhole/a/b", { token: mine.token }))).toEqual({ k: "v" });
       for (const body of [undefined, {}]) {
         expect(await world.code("update", "cubbyhole/a/b", { token: mine.token, ...(body && { body }) })).toBe(
           "invalid_request: missing data fields",
@@ -240,8 +251,8 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await world.call("read", "cubbyhole/a/b", { token: other.token })).toEqual({ kind: "not-found" });
       expect(await world.call("read", "cubbyhole/a/b")).toEqual({ kind: "not-found" });
       for (const { token } of [mine, other]) await world.call("update", "auth/token/revoke", { body: { token } });
-      await world.background();
-      expect(await world.census()).toEqual(before);
+      await sweepTokens(world);
+      expect(await rowCensus(world)).toEqual(before);
     });
 
     it("cannot be mounted elsewhere, disabled, or listed by another path", async () => {
@@ -256,13 +267,13 @@ describe.each(ROLES)("on the %s", (role) => {
 
   describe("a token from a wrapped creation", () => {
     it("leaves no accessor behind when the creation is refused (T-11)", async () => {
-      const before = await world.census();
-      const by = { token: (await world.create({ policies: ["maker"] })).token };
+      const before = await rowCensus(world);
+      const by = { token: (await world.createToken({ policies: ["maker"] })).token };
       for (let i = 0; i < 10; i++) {
         const body = { policies: ["app"] };
         await world.code("update", "auth/token/create", { body, ...by, wrapTtlSeconds: 60 });
       }
-      expect((await world.census()).get(KEY_KIND.accessor)).toBe((before.get(KEY_KIND.accessor) ?? 0) + 1);
+      expect((await rowCensus(world)).get(KEY_KIND.accessor)).toBe((before.get(KEY_KIND.accessor) ?? 0) + 1);
       expect(authOf(await world.call("update", "auth/token/create", { body: {}, ...by })).policies).toContain("maker");
     });
   });

@@ -1,14 +1,15 @@
 import { present } from "@strongroom/runtime";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 
 const GROUP = "identity/group/name/prod";
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 let membership: string;
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.policy(
     "prod",
     ["secret/*", "db/creds/app"].map((path) => `path "${path}" { capabilities = ["read"] }`).join("\n"),
@@ -23,18 +24,18 @@ beforeEach(async () => {
 });
 afterEach(() => world.close());
 
-const read = () => world.call("ann", "read", "secret/data/db");
+const read = () => world.callAs("ann", "read", "secret/data/db");
 const ask = async (body: object = {}) =>
   bodyOf(
-    await world.call("ann", "update", "sys/approvals/access", {
+    await world.callAs("ann", "update", "sys/approvals/access", {
       body: { group: "prod", ttl: "1h", reason: "incident", ...body },
     }),
   ) as { id: string };
-const approve = ({ id }: { id: string }) => world.send("bob", "control-group/authorize", id);
+const approve = ({ id }: { id: string }) => sendAccessor(world, "bob", "control-group/authorize", id);
 const eventually = (look: () => unknown) => expect.poll(() => world.pass(1).then(look));
 
 async function lease(role = "app") {
-  const result = await world.call("ann", "read", `db/creds/${role}`);
+  const result = await world.callAs("ann", "read", `db/creds/${role}`);
   return present(result.kind === "data" ? result.lease : undefined, "the role has a lease");
 }
 
@@ -51,13 +52,13 @@ describe("a request for access", () => {
     expect(await approve(request)).toMatchObject({ state: "done" });
     world.time.advance(3_599_000);
     await Promise.all([read(), read()]);
-    expect(bodyOf(await world.call("ann", "read", "sys/approvals/access"))).toMatchObject({
+    expect(bodyOf(await world.callAs("ann", "read", "sys/approvals/access"))).toMatchObject({
       groups: [{ name: "prod", membership_ttl: 1 }],
     });
     world.time.advance(1000);
     for (const _node of world.nodes) await expect(read()).rejects.toThrow("permission denied");
     await expect(approve(request)).rejects.toThrow("already taken effect: to end the membership");
-    await eventually(() => world.rows("member-end/")).toEqual([]);
+    await eventually(() => identityRows(world, "member-end/")).toEqual([]);
     expect(await world.read(`identity/entity/id/${world.id("ann")}`)).toMatchObject({ group_ids: [] });
   });
 
@@ -78,7 +79,7 @@ describe("a request for access", () => {
   });
 
   it("waits for the cluster version", async () => {
-    const old = await ApprovalWorld.open(8);
+    const old = await approvalScene(8);
     const { id } = await old.read("identity/group/name/security");
     await expect(old.write(GROUP, { approver_group_ids: [id], max_access_ttl: "1h" })).rejects.toThrow("upgrade all");
     await expect(old.write(`identity/membership/${String(id)}/${old.id("ann")}`, { ttl: 60 })).rejects.toThrow(
@@ -93,7 +94,7 @@ describe("a membership with an end", () => {
 
   it("ends the watches that depended on it", async () => {
     await world.write(membership, { ttl: "3s" });
-    const client = await world.stream("ann", "sys/watch/secret/db");
+    const client = await world.stream("sys/watch/secret/db", { token: world.tokenOf("ann") });
     await expect(world.time.advanceUntil(client.take(1))).rejects.toThrow("permission denied");
   });
 
@@ -104,18 +105,18 @@ describe("a membership with an end", () => {
     const kept = [...world.outside.live];
     const { leaseId, ttlSeconds } = await lease();
     expect(ttlSeconds).toBe(3600);
-    await world.call("ann", "update", "sys/leases/renew", { body: { lease_id: leaseId } });
+    await world.callAs("ann", "update", "sys/leases/renew", { body: { lease_id: leaseId } });
     await world.pass(3590);
     expect(world.outside.live.size).toBe(2);
     await world.pass(10);
-    await eventually(() => world.rows("member-")).toEqual([]);
+    await eventually(() => identityRows(world, "member-")).toEqual([]);
     await expect(world.write("sys/leases/renew", { lease_id: leaseId })).rejects.toThrow();
     await eventually(() => [...world.outside.live]).toEqual(kept);
   });
 
   it.each([() => membership, () => GROUP])("ends its leases when an operator ends it early", async (path) => {
     await lease();
-    await world.nodes[0].call("delete", path());
+    await world.node.call("delete", path());
     await expect(read()).rejects.toThrow("permission denied");
     await eventually(() => world.outside.live.size).toBe(0);
   });
@@ -124,7 +125,7 @@ describe("a membership with an end", () => {
     await world.write("auth/token/roles/job", { allowed_policies: ["prod"], orphan: true });
     await world.policy("own", 'path "auth/token/create" { capabilities = ["update"] }');
     const create = async (path: string, body: object = {}) =>
-      authOf(await world.call("ann", "update", `auth/token/${path}`, { body: { ttl: "8h", ...body } })).token;
+      authOf(await world.callAs("ann", "update", `auth/token/${path}`, { body: { ttl: "8h", ...body } })).token;
     const lookUp = (token: string) => world.write("auth/token/lookup", { token }).catch(() => "ended");
     const kept = await create("create");
     await world.policy(
@@ -135,7 +136,7 @@ describe("a membership with an end", () => {
     for (const token of bound) await world.write("auth/token/renew", { token, increment: "8h" });
     for (const token of [...bound, await create("create/job", { type: "batch" })])
       expect(await lookUp(token)).toMatchObject({ ttl: 3600 });
-    await world.nodes[0].call("delete", membership);
+    await world.node.call("delete", membership);
     await eventually(() => Promise.all(bound.map(lookUp))).toEqual(["ended", "ended"]);
     expect(await lookUp(kept)).toMatchObject({ creation_ttl: 28_800 });
   });
@@ -146,7 +147,7 @@ describe("a membership with an end", () => {
     const ends = { [world.id("ann")]: expect.any(String) };
     expect(await world.read(GROUP)).toMatchObject({ member_entity_ids: [world.id("eve")], temporary_members: ends });
     await world.write(GROUP, { member_entity_ids: [world.id("ann")] });
-    await eventually(() => world.rows("member-")).toEqual([]);
+    await eventually(() => identityRows(world, "member-")).toEqual([]);
     expect(world.outside.live.size).toBe(1);
     await world.pass(7200);
     await read();
@@ -155,10 +156,10 @@ describe("a membership with an end", () => {
 
   it("is changed only by a token that may change the group", async () => {
     await world.policy("own", 'path "identity/*" { capabilities = ["update", "delete"] }');
-    await world.call("eve", "update", membership, { body: { ttl: "2h" } });
+    await world.callAs("eve", "update", membership, { body: { ttl: "2h" } });
     await world.policy("more", 'path "identity/group/*" { capabilities = ["deny"] }');
-    await expect(world.call("eve", "update", membership, { body: { ttl: "2h" } })).rejects.toThrow("needs update on");
-    await expect(world.call("eve", "delete", membership)).rejects.toThrow("needs update on");
+    await expect(world.callAs("eve", "update", membership, { body: { ttl: "2h" } })).rejects.toThrow("needs update on");
+    await expect(world.callAs("eve", "delete", membership)).rejects.toThrow("needs update on");
   });
 
   it("keeps its end in a merge", async () => {

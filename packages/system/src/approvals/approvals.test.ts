@@ -5,7 +5,8 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import type { Operation } from "@strongroom/logical";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor, setApprovers } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, type CallOptions, wrapOf } from "../testing/test-node.ts";
 
 const AUTHORIZE = "control-group/authorize";
@@ -17,27 +18,27 @@ const gated = (path: string, approvals = 1, more = ""): string =>
 const open = (path: string): string =>
   `path "${path}" { capabilities = ["read", "list", "create", "update", "delete", "sudo"] }\n`;
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.policy("own", gated("secret/data/*"));
 });
 afterEach(() => world.close());
 
 const hold = async (operation: Operation = "read", path = "secret/data/db", options: CallOptions = {}) =>
-  wrapOf(await world.call("ann", operation, path, options));
+  wrapOf(await world.callAs("ann", operation, path, options));
 const unwrap = ({ token }: { token: string }) =>
-  world.call("ann", "update", "sys/wrapping/unwrap", { body: { token } });
+  world.callAs("ann", "update", "sys/wrapping/unwrap", { body: { token } });
 
 async function approved(...request: Parameters<typeof hold>) {
   const held = await hold(...request);
-  await world.send("bob", AUTHORIZE, held.accessor);
+  await sendAccessor(world, "bob", AUTHORIZE, held.accessor);
   return held;
 }
 
 async function listed(user: "ann" | "bob" | "cat" | "eve", query: Record<string, string> = {}) {
   const parameters = new Map(Object.entries(query).map(([name, value]) => [name, [value]]));
-  return bodyOf(await world.call(user, "read", "sys/approvals", { query: parameters })) as {
+  return bodyOf(await world.callAs(user, "read", "sys/approvals", { query: parameters })) as {
     requests: { id: string }[];
     next: string;
   };
@@ -49,11 +50,11 @@ describe("a gate", () => {
     await world.policy("more", open("secret/data/*"));
     const held = await hold("read", "secret/data/db", { headers: { "strongroom-reason": ["St%C3%B6rung 7"] } });
     expect(held).toMatchObject({ ttlSeconds: 3600, creationPath: "secret/data/db" });
-    await world.send("bob", AUTHORIZE, held.accessor);
-    expect(await world.send("bob", AUTHORIZE, held.accessor)).toMatchObject({ approved: false });
+    await sendAccessor(world, "bob", AUTHORIZE, held.accessor);
+    expect(await sendAccessor(world, "bob", AUTHORIZE, held.accessor)).toMatchObject({ approved: false });
     await expect(unwrap(held)).rejects.toThrow('still needs 1 approval from the group "security"');
-    await world.send("cat", AUTHORIZE, held.accessor);
-    expect(await world.send("ann", REQUEST, held.accessor)).toMatchObject({
+    await sendAccessor(world, "cat", AUTHORIZE, held.accessor);
+    expect(await sendAccessor(world, "ann", REQUEST, held.accessor)).toMatchObject({
       approved: true,
       reason: "Störung 7",
       request_path: "secret/data/db",
@@ -64,7 +65,7 @@ describe("a gate", () => {
     await world.write("secret/data/db", { data: { password: "new" } });
     expect(bodyOf(await unwrap(held))).toMatchObject({ data: { password: "new" } });
     await expect(unwrap(held)).rejects.toThrow("not valid");
-    await expect(world.send("ann", "approvals/run", held.accessor)).rejects.toThrow("already taken effect");
+    await expect(sendAccessor(world, "ann", "approvals/run", held.accessor)).rejects.toThrow("already taken effect");
   });
 
   it("names an AppRole by its role, and never shows its role ID", async () => {
@@ -73,10 +74,10 @@ describe("a gate", () => {
     await world.write("auth/approle/role/deploy", { role_id: "id-of-deploy", token_policies: "own" });
     const { secret_id } = await world.write("auth/approle/role/deploy/secret-id", {});
     const body = { role_id: "id-of-deploy", secret_id };
-    const { token } = authOf(await world.nodes[0].call("update", "auth/approle/login", { token: null, body }));
+    const { token } = authOf(await world.node.call("update", "auth/approle/login", { token: null, body }));
     await world.write("identity/entity-alias", { name: "id-of-bob", mount_accessor, canonical_id: world.id("bob") });
     const held = await approved("read", "secret/data/db", { token });
-    const shown = await world.send("bob", REQUEST, held.accessor);
+    const shown = await sendAccessor(world, "bob", REQUEST, held.accessor);
     expect(JSON.stringify(shown)).not.toContain("id-of-");
     expect(shown).toMatchObject({
       request_entity: { alias_names: ["deploy"] },
@@ -87,7 +88,7 @@ describe("a gate", () => {
   it("runs a write once when two nodes race for it", async () => {
     const held = await approved("update", "secret/data/db", { body: { data: { password: "next" } } });
     expect(await world.read("secret/data/db")).toMatchObject(SECRET);
-    const runs = [unwrap(held), unwrap(held), world.send("ann", "approvals/run", held.accessor)];
+    const runs = [unwrap(held), unwrap(held), sendAccessor(world, "ann", "approvals/run", held.accessor)];
     const results = await world.time.advanceUntil(Promise.allSettled(runs));
     expect(results.filter(({ status }) => status === "fulfilled")).toHaveLength(1);
     expect(await world.read("secret/data/db")).toMatchObject({ data: { password: "next" }, metadata: { version: 2 } });
@@ -110,23 +111,23 @@ describe("a gate", () => {
   });
 
   it("takes a decision only from another entity in a named group", async () => {
-    await world.approvers("ann", "bob");
+    await setApprovers(world, "ann", "bob");
     const { accessor } = await hold();
     for (const path of [AUTHORIZE, "approvals/refuse"]) {
-      await expect(world.send("ann", path, accessor)).rejects.toThrow("its own request");
-      await expect(world.send("eve", path, accessor)).rejects.toThrow("none of the groups");
+      await expect(sendAccessor(world, "ann", path, accessor)).rejects.toThrow("its own request");
+      await expect(sendAccessor(world, "eve", path, accessor)).rejects.toThrow("none of the groups");
       await expect(world.write(`sys/${path}`, { accessor })).rejects.toThrow("without an entity");
     }
-    await expect(world.send("eve", REQUEST, accessor)).rejects.toThrow("only its requester and its approvers");
-    await world.send("bob", AUTHORIZE, accessor);
+    await expect(sendAccessor(world, "eve", REQUEST, accessor)).rejects.toThrow("only its requester and its approvers");
+    await sendAccessor(world, "bob", AUTHORIZE, accessor);
     for (const path of ["approvals/run", "approvals/withdraw"])
-      await expect(world.send("bob", path, accessor)).rejects.toThrow("only its requester");
-    const { token } = authOf(await world.nodes[0].call("update", "auth/token/create", { body: { policies: ["own"] } }));
+      await expect(sendAccessor(world, "bob", path, accessor)).rejects.toThrow("only its requester");
+    const { token } = authOf(await world.node.call("update", "auth/token/create", { body: { policies: ["own"] } }));
     await expect(hold("read", "secret/data/db", { token })).rejects.toThrow("without an entity");
   });
 
   it.each<[string, () => Promise<unknown>, string]>([
-    ["the approver has left the group", () => world.approvers("cat"), "still needs 1 approval"],
+    ["the approver has left the group", () => setApprovers(world, "cat"), "still needs 1 approval"],
     [
       "the approver is disabled",
       () => world.write(`identity/entity/id/${world.id("bob")}`, { disabled: true }),
@@ -134,7 +135,7 @@ describe("a gate", () => {
     ],
     [
       "the requester's token is revoked",
-      () => world.write("auth/token/revoke", { token: world.token("ann") }),
+      () => world.write("auth/token/revoke", { token: world.tokenOf("ann") }),
       "permission denied",
     ],
     ["the requester has lost the right", () => world.policy("own", open("other")), "permission denied"],
@@ -165,15 +166,18 @@ describe("a gate", () => {
 
   it("ends a request that is refused or withdrawn, and deletes its payload", async () => {
     const [first, second] = [await approved(), await hold()];
-    await world.send("cat", "approvals/refuse", first.accessor, { reason: "use the replica" });
-    await world.send("ann", "approvals/withdraw", second.accessor);
+    await sendAccessor(world, "cat", "approvals/refuse", first.accessor, { reason: "use the replica" });
+    await sendAccessor(world, "ann", "approvals/withdraw", second.accessor);
     await expect(unwrap(first)).rejects.toThrow("was refused");
-    await expect(world.send("bob", AUTHORIZE, second.accessor)).rejects.toThrow("was withdrawn");
+    await expect(sendAccessor(world, "bob", AUTHORIZE, second.accessor)).rejects.toThrow("was withdrawn");
     expect((await listed("ann", { mine: "true" })).requests).toMatchObject([
       { state: "refused", ended: { entity_name: "cat", reason: "use the replica" } },
       { state: "withdrawn" },
     ]);
-    expect([...(await world.rows("approval-payload/")), ...(await world.rows("approval-queue/"))]).toEqual([]);
+    expect([
+      ...(await identityRows(world, "approval-payload/")),
+      ...(await identityRows(world, "approval-queue/")),
+    ]).toEqual([]);
   });
 
   it("refuses every other way to the value", async () => {
@@ -181,24 +185,26 @@ describe("a gate", () => {
       "more",
       ["secret/copy/*", "secret/data/open/*", "secret/metadata/*", "sys/wrapping/rewrap"].map(open).join(""),
     );
-    const batch = await world.call("ann", "update", "sys/batch-read", { body: { paths: ["secret/data/db"] } });
+    const batch = await world.callAs("ann", "update", "sys/batch-read", { body: { paths: ["secret/data/db"] } });
     expect(bodyOf(batch)).toMatchObject({
       results: [{ error: { message: expect.stringContaining("needs 1 approval") } }],
     });
     const writes = { "secret/data/db": SECRET };
-    const writing = world.call("ann", "update", "sys/batch-write", { body: { writes } });
+    const writing = world.callAs("ann", "update", "sys/batch-write", { body: { writes } });
     await expect(writing).rejects.toMatchObject({ subcode: "approval_required" });
-    await expect(world.stream("ann", "sys/watch/secret/db")).rejects.toThrow("permission denied");
+    await expect(world.stream("sys/watch/secret/db", { token: world.tokenOf("ann") })).rejects.toThrow(
+      "permission denied",
+    );
     const refusing = hold("read", "secret/data/db", { headers: { "strongroom-gate": ["refuse"] } });
     await expect(refusing).rejects.toMatchObject({ code: "permission_denied", subcode: "approval_required" });
-    expect(await world.rows("approval")).toEqual([]);
+    expect(await identityRows(world, "approval")).toEqual([]);
     await hold("update", "secret/copy/db", { body: { destination: "secret/open/db" } });
-    expect(await world.read("secret/data/open/db")).toEqual({});
+    expect(await world.read("secret/data/open/db")).toBeUndefined();
     const { token } = await approved();
-    await expect(world.call("ann", "update", "sys/wrapping/rewrap", { body: { token } })).rejects.toThrow(
+    await expect(world.callAs("ann", "update", "sys/wrapping/rewrap", { body: { token } })).rejects.toThrow(
       "cannot be replaced",
     );
-    expect(JSON.stringify(bodyOf(await world.call("ann", "read", "cubbyhole/response", { token })))).not.toContain(
+    expect(JSON.stringify(bodyOf(await world.callAs("ann", "read", "cubbyhole/response", { token })))).not.toContain(
       "hunter2",
     );
     const { holders } = await world.write("sys/policies/who-can", { path: "secret/data/db" });
@@ -207,7 +213,7 @@ describe("a gate", () => {
 
   it("stays with a child token", async () => {
     await world.policy("more", `${open("secret/*")} path "auth/token/create" { capabilities = ["update"] }`);
-    const create = (policies: string[]) => world.call("ann", "update", "auth/token/create", { body: { policies } });
+    const create = (policies: string[]) => world.callAs("ann", "update", "auth/token/create", { body: { policies } });
     await expect(create(["more"])).rejects.toThrow("without the approval");
     await world.policy("more", `${open("secret/+/db")} path "auth/token/create" { capabilities = ["update"] }`);
     await world.policy("own", gated("secret/data/*"));
@@ -221,7 +227,7 @@ describe("a gate", () => {
     await world.policy("own", open("secret/data/db"));
     await world.policy("more", 'path "secret/+/web*" { capabilities = ["create", "update", "read", "sudo"] }');
     const follow = (name: string) =>
-      world.call("ann", "update", `secret/references/${name}`, { body: { keys: { pw: "secret/db#password" } } });
+      world.callAs("ann", "update", `secret/references/${name}`, { body: { keys: { pw: "secret/db#password" } } });
     await follow("web");
     await world.policy("own", gated("secret/data/db"));
     await world.write("secret/data/db", { data: { password: "new" } });
@@ -233,13 +239,13 @@ describe("a gate", () => {
 
   it("is warned of in a policy that expires", async () => {
     const body = { policy: gated("secret/*"), ttl: "1h" };
-    expect(await world.nodes[0].call("update", "sys/policies/acl/own", { body })).toMatchObject({
+    expect(await world.node.call("update", "sys/policies/acl/own", { body })).toMatchObject({
       warnings: [expect.stringContaining("gates of this policy expire")],
     });
   });
 
   it("waits for the cluster version", async () => {
-    const old = await ApprovalWorld.open(8);
+    const old = await approvalScene(8);
     await expect(old.policy("own", gated("secret/*"))).rejects.toThrow("upgrade all members");
     await expect(old.write("sys/approvals/webhook", { webhook_url: "http://127.0.0.1:1" })).rejects.toThrow(
       "upgrade all members",
@@ -296,7 +302,7 @@ describe("the approvers", () => {
     await world.policy("own", gated(path));
     await world.policy("more", open("secret/data/*"));
     const { accessor } = await hold("update", path, { body });
-    expect((await world.send("bob", REQUEST, accessor))["request_data"]).toEqual(shown);
+    expect((await sendAccessor(world, "bob", REQUEST, accessor))["request_data"]).toEqual(shown);
   });
 
   it("list what waits for them, oldest first and in pages", async () => {
@@ -305,7 +311,7 @@ describe("the approvers", () => {
     const first = await listed("bob", { limit: "2" });
     const second = await listed("bob", { after: first.next });
     expect([...first.requests, ...second.requests].map(({ id }) => id)).toEqual(ids);
-    await world.send("cat", AUTHORIZE, ids[0]);
+    await sendAccessor(world, "cat", AUTHORIZE, ids[0]);
     const lists = [await listed("bob"), await listed("bob", { all: "true" }), await listed("eve")];
     expect(lists.map(({ requests }) => requests.length)).toEqual([2, 3, 0]);
   });
@@ -313,14 +319,14 @@ describe("the approvers", () => {
   it("keep a request in their list until they have approved it themselves", async () => {
     await world.policy("own", gated("secret/data/*", 2));
     const { accessor: id } = await hold();
-    await world.send("bob", AUTHORIZE, id);
+    await sendAccessor(world, "bob", AUTHORIZE, id);
     expect([await listed("bob"), await listed("cat")]).toMatchObject([{ requests: [] }, { requests: [{ id }] }]);
   });
 
   it("have their steps counted", async () => {
     const { accessor } = await approved();
-    await world.send("bob", AUTHORIZE, accessor);
-    await world.send("cat", "approvals/refuse", accessor);
+    await sendAccessor(world, "bob", AUTHORIZE, accessor);
+    await sendAccessor(world, "cat", "approvals/refuse", accessor);
     const query = new Map([["format", ["prometheus"]]]);
     const results = await Promise.all(world.nodes.map((node) => node.call("read", "sys/metrics", { query })));
     const page = results.map((result) => (result.kind === "raw" ? Buffer.from(result.body).toString() : "")).join("");
@@ -331,9 +337,9 @@ describe("the approvers", () => {
 
   it("watch requests come and go", async () => {
     const { accessor: id } = await hold();
-    const client = await world.stream("bob", "sys/approvals/watch");
+    const client = await world.stream("sys/approvals/watch", { token: world.tokenOf("bob") });
     expect(await client.take(1)).toMatchObject([{ type: "request", request: { id } }]);
-    await world.send("ann", "approvals/withdraw", id);
+    await sendAccessor(world, "ann", "approvals/withdraw", id);
     const next = await hold();
     expect(await world.time.advanceUntil(client.take(2))).toMatchObject([
       { type: "ended", id },
@@ -353,7 +359,9 @@ describe("the approvers", () => {
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
     const secret = String((await world.write("sys/approvals/webhook", { webhook_url: url }))["webhook_secret"]);
     const { accessor } = await hold("update", "secret/data/db", { body: SECRET });
-    await expect.poll(() => world.pass(5).then(() => world.rows("approval-notice/")), { timeout: 20_000 }).toEqual([]);
+    await expect
+      .poll(() => world.pass(5).then(() => identityRows(world, "approval-notice/")), { timeout: 20_000 })
+      .toEqual([]);
     server.close();
     expect(calls).toHaveLength(2);
     for (const { headers, body } of calls) {
@@ -376,11 +384,11 @@ describe("the rows of held requests", () => {
     const first = await hold();
     for (let i = 1; i < 32; i++) await hold();
     await expect(hold()).rejects.toThrow("32 open requests");
-    await world.send("ann", "approvals/withdraw", first.accessor);
+    await sendAccessor(world, "ann", "approvals/withdraw", first.accessor);
     await hold();
-    expect(await world.rows("approval/")).toHaveLength(32);
+    expect(await identityRows(world, "approval/")).toHaveLength(32);
     await expect(unwrap(first)).rejects.toThrow("not valid");
     await world.pass(3600);
-    await expect.poll(() => world.pass(1).then(() => world.rows("approval"))).toEqual([]);
+    await expect.poll(() => world.pass(1).then(() => identityRows(world, "approval"))).toEqual([]);
   });
 });

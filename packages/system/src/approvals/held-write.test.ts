@@ -4,7 +4,8 @@ import type { Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { UNPACED } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, sendAccessor } from "../testing/scenes/approvals.ts";
 import { wrapOf } from "../testing/test-node.ts";
 import { GATEKEEPER } from "./gatekeeper.ts";
 import { PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
@@ -20,10 +21,10 @@ const gated = (approvals = 1): string =>
      control_group = { factor "sec" { identity { group_names = ["security"] approvals = ${approvals} } } } }`;
 const reads = (path: string): string => `path "${path}" { capabilities = ["read"] }\n`;
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 /** Ann asks. Bob may read everything, and cat nothing. */
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.policy("gate", gated());
   await world.policy("reader", reads("*"));
   await world.write(`identity/entity/id/${world.id("ann")}`, { policies: ["gate"] });
@@ -34,11 +35,11 @@ afterEach(() => world.close());
 
 async function hold(operation: Operation, path: string, body?: Body): Promise<string> {
   const contentType = operation === "patch" ? "application/merge-patch+json" : "application/json";
-  return wrapOf(await world.call("ann", operation, path, { ...(body && { body }), contentType })).accessor;
+  return wrapOf(await world.callAs("ann", operation, path, { ...(body && { body }), contentType })).accessor;
 }
 
 async function changeOf(user: User, id: string, more: Body = {}): Promise<Body> {
-  return (await world.send(user, REQUEST, id, more))["change"] as Body;
+  return (await sendAccessor(world, user, REQUEST, id, more))["change"] as Body;
 }
 
 async function kindsOf(user: User, id: string): Promise<Body> {
@@ -63,7 +64,7 @@ describe("the change of a held write", () => {
     await world.write("plain/db", STORED);
     const id = await hold(operation, path, body);
     expect(await kindsOf("bob", id)).toEqual(kinds);
-    expect(JSON.stringify(await world.send("bob", REQUEST, id))).not.toMatch(/-host|hunter2/);
+    expect(JSON.stringify(await sendAccessor(world, "bob", REQUEST, id))).not.toMatch(/-host|hunter2/);
   });
 
   it("confirms no guess to a client that may not read", async () => {
@@ -126,7 +127,12 @@ describe("the change of a held write", () => {
 
   it("does not take a key of a secret for a field of the write that destroys its versions", async () => {
     await world.write(DB, { data: { versions: "hunter2" } });
-    const shown = await world.send("bob", REQUEST, await hold("update", "secret/destroy/db", { versions: [1] }));
+    const shown = await sendAccessor(
+      world,
+      "bob",
+      REQUEST,
+      await hold("update", "secret/destroy/db", { versions: [1] }),
+    );
     expect(shown).toMatchObject({ change: { exists: true, entries: null } });
     expect(JSON.stringify(shown)).not.toContain("hunter2");
   });
@@ -171,9 +177,9 @@ describe("the change of a held write", () => {
     await world.write(`shop/${DB}`, { data: { own: "a" } });
     const id = await hold("update", `shop/${DB}`, { data: { own: "b" } });
     expect(await kindsOf("bob", id)).toEqual({ own: "changed" });
-    await world.send("bob", AUTHORIZE, id);
+    await sendAccessor(world, "bob", AUTHORIZE, id);
     await world.write(DB, { data: {} });
-    await world.send("ann", RUN, id);
+    await sendAccessor(world, "ann", RUN, id);
     expect(await world.read(`shop/${DB}`)).toMatchObject({ data: { own: "b" } });
   });
 });
@@ -199,15 +205,15 @@ describe("an approved write", () => {
     ["update", "secret/destroy/db", { versions: [1] }, DB, data({ host: "theirs" })],
   ])("does not run once it would do something else: %s %s %j", async (operation, path, body, other, theirs) => {
     const id = await hold(operation, path, body);
-    await world.send("cat", AUTHORIZE, id);
+    await sendAccessor(world, "cat", AUTHORIZE, id);
     await world.write(other, theirs);
     const object = await world.read(other);
-    await expect(world.send("ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
+    await expect(sendAccessor(world, "ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
     expect(await world.read(other)).toEqual(object);
     expect(await changeOf("cat", id)).toMatchObject({ outdated: true });
-    await world.send("cat", AUTHORIZE, id);
-    await world.send("ann", RUN, id);
-    expect(await world.send("ann", REQUEST, id)).toMatchObject({ state: "done", change: null });
+    await sendAccessor(world, "cat", AUTHORIZE, id);
+    await sendAccessor(world, "ann", RUN, id);
+    expect(await sendAccessor(world, "ann", REQUEST, id)).toMatchObject({ state: "done", change: null });
   });
 
   it.each<Case>([
@@ -217,33 +223,35 @@ describe("an approved write", () => {
     ["update", USER, { token_policies: "mine" }, USER, { token_ttl: 5 }],
   ])("runs after an unrelated change: %s %s %j", async (operation, path, body, other, theirs) => {
     const id = await hold(operation, path, body);
-    await world.send("cat", AUTHORIZE, id);
+    await sendAccessor(world, "cat", AUTHORIZE, id);
     await world.write(other, theirs);
-    await world.send("ann", RUN, id);
+    await sendAccessor(world, "ann", RUN, id);
     expect(JSON.stringify(await world.read(path))).toContain("mine");
   });
 
   it("runs on an object whose read lists rows", async () => {
     const path = "identity/group/name/Security";
     const id = await hold("update", path, { member_entity_ids: [world.id("cat")] });
-    expect(await world.send("bob", AUTHORIZE, id)).toMatchObject({ change: { entries: [{ kind: "changed" }] } });
-    await world.send("ann", RUN, id);
+    expect(await sendAccessor(world, "bob", AUTHORIZE, id)).toMatchObject({
+      change: { entries: [{ kind: "changed" }] },
+    });
+    await sendAccessor(world, "ann", RUN, id);
     expect(await world.read(path)).toMatchObject({ member_entity_ids: [world.id("cat")] });
   });
 
   it("does not disable another mount than its approvers saw", async () => {
     const id = await hold("delete", "sys/mounts/secret");
-    await world.send("cat", AUTHORIZE, id);
+    await sendAccessor(world, "cat", AUTHORIZE, id);
     await world.write("sys/remount", { from: "secret", to: "old" });
     await world.write("sys/mounts/secret", { type: "kv-v2" });
-    await expect(world.send("ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
+    await expect(sendAccessor(world, "ann", RUN, id)).rejects.toMatchObject({ subcode: "object_changed" });
   });
 
   it("counts the bytes of both sides as work before it compares them", async () => {
     const text = "x".repeat(20_000);
     await world.write(DB, { data: { text } });
     const id = await hold("update", DB, { data: { text } });
-    await world.send("cat", AUTHORIZE, id);
+    await sendAccessor(world, "cat", AUTHORIZE, id);
     const requireUnchanged = GATEKEEPER.requireUnchanged.bind(GATEKEEPER);
     let counts: readonly number[] = [];
     vi.spyOn(GATEKEEPER, "requireUnchanged").mockImplementationOnce(async (run, held) => {
@@ -251,34 +259,34 @@ describe("an approved write", () => {
       await requireUnchanged(run, held);
       counts = step.mock.calls.map(([count = 1]) => count);
     });
-    await world.send("ann", RUN, id);
+    await sendAccessor(world, "ann", RUN, id);
     expect(Math.max(...counts)).toBeGreaterThan(2 * text.length);
   });
 
   it("takes no approval while its mount is gone", async () => {
     const id = await hold("update", DB, data({}));
-    await world.nodes[0].call("delete", "sys/mounts/secret");
-    await expect(world.send("cat", AUTHORIZE, id)).rejects.toThrow("no mount serves");
+    await world.node.call("delete", "sys/mounts/secret");
+    await expect(sendAccessor(world, "cat", AUTHORIZE, id)).rejects.toThrow("no mount serves");
   });
 
   it("needs all of its approvals for one state of the object", async () => {
     await world.policy("gate", gated(2));
     const id = await hold("update", DB, data({ host: "mine" }));
     const seen = (await changeOf("cat", id))["id"];
-    await world.send("bob", AUTHORIZE, id, { change_id: seen });
+    await sendAccessor(world, "bob", AUTHORIZE, id, { change_id: seen });
     await world.write(DB, data({ password: "rotated" }));
-    await expect(world.send("cat", AUTHORIZE, id, { change_id: seen })).rejects.toThrow("since you saw");
-    expect(await world.send("cat", AUTHORIZE, id)).toMatchObject({
+    await expect(sendAccessor(world, "cat", AUTHORIZE, id, { change_id: seen })).rejects.toThrow("since you saw");
+    expect(await sendAccessor(world, "cat", AUTHORIZE, id)).toMatchObject({
       approved: false,
       authorizations: [{ entity_name: "cat" }],
     });
-    expect(await world.send("bob", AUTHORIZE, id)).toMatchObject({ approved: true });
-    await world.send("ann", RUN, id);
+    expect(await sendAccessor(world, "bob", AUTHORIZE, id)).toMatchObject({ approved: true });
+    await sendAccessor(world, "ann", RUN, id);
   });
 
   it("runs as before if 0.4.0 held it, and approvers do not see the secrets that it stored for them", async () => {
     const id = await hold("update", USER, { password: "hunter2", token_policies: "mine" });
-    const { store, services } = world.nodes[0];
+    const { store, services } = world.node;
     await requestCommands(store, ROOT_NAMESPACE, { deadlineMs: Number.POSITIVE_INFINITY, pacer: UNPACED }).write(
       (tx) => {
         const view = services.identities.rows.view(tx);
@@ -287,13 +295,15 @@ describe("an approved write", () => {
       },
     );
     const request_data = { password: "(hidden)", token_policies: "mine" };
-    expect(await world.call("cat", "read", "sys/approvals")).toMatchObject({ data: { requests: [{ request_data }] } });
-    const client = await world.stream("cat", "sys/approvals/watch");
+    expect(await world.callAs("cat", "read", "sys/approvals")).toMatchObject({
+      data: { requests: [{ request_data }] },
+    });
+    const client = await world.stream("sys/approvals/watch", { token: world.tokenOf("cat") });
     expect(await client.take(1)).toMatchObject([{ request: { request_data } }]);
     await client.close();
-    expect(await world.send("cat", AUTHORIZE, id)).toMatchObject({ request_data });
+    expect(await sendAccessor(world, "cat", AUTHORIZE, id)).toMatchObject({ request_data });
     await world.write(USER, { token_policies: "theirs" });
-    await world.send("ann", RUN, id);
+    await sendAccessor(world, "ann", RUN, id);
     expect(await world.read(USER)).toMatchObject({ token_policies: ["mine"] });
   });
 });

@@ -1,7 +1,7 @@
 import { present } from "@strongroom/runtime";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 
 const ALL = ["create", "read", "update", "patch", "delete", "list"];
@@ -17,11 +17,11 @@ const CREATE = rule("auth/token/create*", ["update"]);
 const HOOK = { period: "720h", key: "password", webhook_url: "http://127.0.0.1:1/" };
 const DENIED = "permission denied";
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 let membership: string;
 
 async function open(version: number) {
-  world = await ApprovalWorld.open(version);
+  world = await approvalScene(version);
   const { id } = await world.write("identity/group/name/oncall", { policies: ["timed"] });
   membership = `identity/membership/${String(id)}/${world.id("ann")}`;
   await world.policy("admin", rule("secret/*", [...ALL, "sudo"]) + rule("db/creds/*") + CREATE);
@@ -32,12 +32,12 @@ beforeEach(() => open(10));
 afterEach(() => world.close());
 
 const as = (token: string, path: string, body?: object, more: object = {}) =>
-  world.call("ann", body ? "update" : "read", path, { token, ...(body && { body }), ...more });
+  world.callAs("ann", body ? "update" : "read", path, { token, ...(body && { body }), ...more });
 const create = async (token: string, path = "create", body: object = {}) =>
   authOf(await as(token, `auth/token/${path}`, body)).token;
 const read = (token: string) => as(token, "secret/data/db");
-const ann = () => world.token("ann");
-const withdraw = () => world.nodes[0].call("delete", membership);
+const ann = () => world.tokenOf("ann");
+const withdraw = () => world.node.call("delete", membership);
 const eventually = (look: () => unknown) => expect.poll(() => world.pass(1).then(look));
 const items = async (path: string) => (await world.read(path))["items"] as Record<string, string>[];
 const states = async () => (await items("sys/standing")).map(({ state }) => state);
@@ -88,15 +88,15 @@ describe("what descends from a timed membership", () => {
     ["a shortened end", () => world.write(membership, { ttl: 5 }).then(() => world.time.advance(5000))],
     ["a withdrawal and a new grant", () => withdraw().then(() => world.write(membership, { ttl: "2h" }))],
     ["a withdrawal and a lasting grant", () => withdraw().then(makeLasting)],
-    ["the deletion of the group", () => world.nodes[0].call("delete", "identity/group/name/oncall")],
-    ["the deletion of the entity", () => world.nodes[0].call("delete", "identity/entity/name/ann")],
+    ["the deletion of the group", () => world.node.call("delete", "identity/group/name/oncall")],
+    ["the deletion of the entity", () => world.node.call("delete", "identity/entity/name/ann")],
   ])("ends at any depth, before any job, with %s", async (_what, end) => {
     const made = await descendants();
     expect(await made.working()).toEqual(EACH);
     await end();
     expect(await made.working()).toEqual(NONE);
     await eventually(() => world.outside.live.size).toBe(0);
-    await eventually(() => world.rows("member-lease/")).toEqual([]);
+    await eventually(() => identityRows(world, "member-lease/")).toEqual([]);
   });
 
   const makeLasting = () => world.write("identity/group/name/oncall", { member_entity_ids: [world.id("ann")] });
@@ -104,7 +104,7 @@ describe("what descends from a timed membership", () => {
   it("is neither ended nor freed by a merge", async () => {
     const made = await descendants();
     await mergeAnn();
-    await eventually(() => world.rows("member-end/")).toHaveLength(1);
+    await eventually(() => identityRows(world, "member-end/")).toHaveLength(1);
     await world.pass(5);
     expect([await made.working(), world.outside.live.size]).toEqual([EACH, 1]);
     await withdraw();
@@ -146,7 +146,7 @@ describe("what descends from a timed membership", () => {
   it("is revoked on time in a locked namespace", async () => {
     await world.write("sys/namespaces/team", {});
     const inTeam = async (path: string, body: object) =>
-      bodyOf(await world.nodes[0].call("update", `team/${path}`, { body }));
+      bodyOf(await world.node.call("update", `team/${path}`, { body }));
     await inTeam("sys/mounts/db", { type: "lease-test" });
     await inTeam("db/roles/app", { ttl: "8h" });
     await inTeam("sys/auth/userpass", { type: "userpass" });
@@ -180,7 +180,7 @@ describe("what descends from a timed membership", () => {
       const { id } = await world.write(`identity/group/name/${name}`, { policies: [name] });
       const path = `identity/membership/${String(id)}/${world.id("ann")}`;
       await world.write(path, { ttl });
-      return () => world.nodes[0].call("delete", path);
+      return () => world.node.call("delete", path);
     };
     await timed(rule("auth/token/create", ["update"]));
     const leaveOther = await join("other", rule("db/*"), "10m");
@@ -208,8 +208,8 @@ describe("what descends from a timed membership", () => {
     await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
     await lease(ann());
     await mergeAnn();
-    await eventually(() => world.rows("member-end/")).toHaveLength(1);
-    for (const node of world.nodes) await setClusterVersion(node, 10);
+    await eventually(() => identityRows(world, "member-end/")).toHaveLength(1);
+    await world.setVersion(10);
     const orphan = await create(await create(ann(), "create/admin"), "create-orphan");
     await world.write(membership, { ttl: "2h" });
     await read(orphan);
@@ -225,7 +225,7 @@ describe("what descends from a timed membership", () => {
     await world.policy("own", rule("sys/leases/renew"));
     await timed(rule("auth/token/create/admin") + rule("db/creds/app"));
     const [token, { leaseId }] = [await create(ann(), "create/admin"), await lease(ann())];
-    for (const node of world.nodes) await setClusterVersion(node, 10);
+    await world.setVersion(10);
     await world.write(membership, { ttl: "10m" });
     const renewed = await as(ann(), "sys/leases/renew", { lease_id: leaseId, increment: "5h" });
     expect(renewed).toMatchObject({ lease: { ttlSeconds: 600 } });
@@ -259,11 +259,11 @@ describe("what a timed administrator sets up for others", () => {
       { name: "identity/group/name/friends" },
       { name: "sys/policies/acl/theirs" },
     ]);
-    expect(bodyOf(await world.call("bob", "read", "sys/expiring"))).toEqual({ items: [] });
+    expect(bodyOf(await world.callAs("bob", "read", "sys/expiring"))).toEqual({ items: [] });
     await world.write("sys/expiring/dismiss", { path: "auth/userpass/users/new" });
     expect(await left()).toHaveLength(3);
     world.time.jumpWall(31 * 86_400_000);
-    await eventually(() => world.rows("member-change/")).toEqual([]);
+    await eventually(() => identityRows(world, "member-change/")).toEqual([]);
   });
 });
 
@@ -284,7 +284,7 @@ describe("the gates of a creator", () => {
     await world.policy("reader", rule("secret/*"));
     expect(await isHeld(token)).toBe(true);
     const { accessor, token: wrapping } = wrapOf(await read(token));
-    await world.send("bob", "control-group/authorize", accessor);
+    await sendAccessor(world, "bob", "control-group/authorize", accessor);
     expect(JSON.stringify(bodyOf(await as(token, "sys/wrapping/unwrap", { token: wrapping })))).toContain("hunter2");
   });
 
@@ -320,7 +320,7 @@ describe("the gates of a creator", () => {
 
 describe("the creators of a token", () => {
   const job = (user: "ann" | "bob" | "cat", name: string) =>
-    as(world.token(user), "auth/token/create/admin", { entity_alias: name }).then(authOf);
+    as(world.tokenOf(user), "auth/token/create/admin", { entity_alias: name }).then(authOf);
   const approve = (token: string, accessor: string) => as(token, "sys/control-group/authorize", { accessor });
 
   beforeEach(async () => {
@@ -331,8 +331,8 @@ describe("the creators of a token", () => {
   it("count as the requester", async () => {
     const { token } = await job("bob", "job-1");
     const { accessor } = wrapOf(await read(await create(token, "create/admin", { entity_alias: "job-2" })));
-    await expect(approve(world.token("bob"), accessor)).rejects.toThrow("counts as the requester");
-    expect(bodyOf(await approve(world.token("cat"), accessor))).toMatchObject({
+    await expect(approve(world.tokenOf("bob"), accessor)).rejects.toThrow("counts as the requester");
+    expect(bodyOf(await approve(world.tokenOf("cat"), accessor))).toMatchObject({
       request_entity: { created_by: [expect.any(String), "bob"] },
       factors: [{ given: 1 }],
     });
@@ -346,7 +346,7 @@ describe("the creators of a token", () => {
     const { accessor } = wrapOf(await read(ann()));
     await expect(approve(anns.token, accessor)).rejects.toThrow("counts as the requester");
     await approve(bobs.token, accessor);
-    await expect(approve(world.token("bob"), accessor)).rejects.toThrow("already approved");
+    await expect(approve(world.tokenOf("bob"), accessor)).rejects.toThrow("already approved");
   });
 
   it("are bounded, however long their chain", async () => {
@@ -382,7 +382,7 @@ describe("an origin", () => {
         ["auth/token/create-orphan", {}],
         ["auth/token/create/admin", {}],
       ];
-      const proposed = vi.spyOn(world.nodes[0].store, "commit");
+      const proposed = vi.spyOn(world.node.store, "commit");
       const counts: number[] = [];
       for (const [path, body] of requests) {
         proposed.mockClear();

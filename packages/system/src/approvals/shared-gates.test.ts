@@ -1,6 +1,7 @@
 import type { Operation } from "@strongroom/logical";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { bodyOf, wrapOf } from "../testing/test-node.ts";
 
 type Request = readonly [operation: Operation, path: string, body?: Readonly<Record<string, unknown>>];
@@ -13,14 +14,14 @@ const gated = (path: string, only?: string): string => {
 };
 const RULE = { policy: open("a") };
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 /** Stands for the IDs that a table cannot know. */
 const ids: Record<string, unknown> = {};
 const filled = <T>(value: T): T =>
   JSON.parse(JSON.stringify(value).replace(/<(\w+)>/g, (_, name) => String(ids[name])));
 
 beforeAll(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.write("sys/auth/approle", { type: "approle" });
   await world.write("auth/approle/role/ci", {});
   await world.write("sys/namespaces/team", {});
@@ -36,7 +37,7 @@ afterAll(() => world.close());
 function send(request: Request, headers = {}) {
   const [operation, path, body] = filled(request);
   const contentType = operation === "patch" ? "application/merge-patch+json" : "application/json";
-  return world.call("ann", operation, path, { ...(body && { body, contentType }), headers });
+  return world.callAs("ann", operation, path, { ...(body && { body, contentType }), headers });
 }
 
 async function withPolicies(own: string, more = open("*")): Promise<void> {
@@ -55,8 +56,8 @@ async function meetsGate(request: Request): Promise<boolean> {
 
 async function approveAndRun(request: Request) {
   const { accessor } = wrapOf(await send(request));
-  await world.send("bob", "control-group/authorize", accessor);
-  return world.send("ann", "approvals/run", accessor);
+  await sendAccessor(world, "bob", "control-group/authorize", accessor);
+  return sendAccessor(world, "ann", "approvals/run", accessor);
 }
 
 describe("a gate covers an effect", () => {
@@ -253,7 +254,7 @@ describe("an approved request", () => {
     const request: Request = ["update", "secret/copy/traced", { destination: "secret/copied" }];
     await send(request);
     expect(reads()).toEqual([]);
-    expect(await world.read("secret/data/copied")).toEqual({});
+    expect(await world.read("secret/data/copied")).toBeUndefined();
     await approveAndRun(request);
     expect(reads()).not.toEqual([]);
   });
@@ -280,8 +281,8 @@ describe("a request that could never run is not held", () => {
     await withPolicies(gated("sys/policies/acl/*"), open("other"));
     const path = "sys/policies/acl/new";
     for (const held of [await send(["update", path, RULE]), await send(["read", path])])
-      await world.send("ann", "approvals/withdraw", wrapOf(held).accessor);
-    expect((await world.nodes[0].call("read", path)).kind).toBe("not-found");
+      await sendAccessor(world, "ann", "approvals/withdraw", wrapOf(held).accessor);
+    expect((await world.node.call("read", path)).kind).toBe("not-found");
   });
 
   it.each<[Request, string]>([
@@ -303,9 +304,9 @@ describe("a request that could never run is not held", () => {
     [["update", "identity/membership/<devs>/<leaver>", { ttl: "1h" }], "needs update on identity/group/id/"],
   ])("such as %j without a capability that its handler needs", async (request, reason) => {
     await withPolicies(gated(request[1]), open("other"));
-    const before = await world.rows("approval");
+    const before = await identityRows(world, "approval");
     await expect(send(request)).rejects.toThrow(reason);
-    expect(await world.rows("approval")).toEqual(before);
+    expect(await identityRows(world, "approval")).toEqual(before);
   });
 });
 
@@ -373,7 +374,7 @@ describe("the answers about policies", () => {
     ],
     [`path "secret/+/prod/*" { capabilities = ["deny"] }\n${open("secret/*")}`, []],
   ])("warn of a way around a restriction in %s", async (policy, expected) => {
-    const result = await world.nodes[0].call("update", "sys/policies/acl/p", { body: { policy } });
+    const result = await world.node.call("update", "sys/policies/acl/p", { body: { policy } });
     expect(result.kind === "data" ? result.warnings : []).toEqual(
       expected.map((text) => expect.stringContaining(text)),
     );

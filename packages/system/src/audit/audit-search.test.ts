@@ -13,7 +13,7 @@ import { isTokenOf } from "../clients/client.ts";
 import { readsOf } from "../clients/client-reads.ts";
 import { resolveClient, unknownClient } from "../clients/resolve-client.ts";
 import { setClusterVersion } from "../testing/cluster-version.ts";
-import { PLAIN_KDF } from "../testing/identity-world.ts";
+import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, TestNode } from "../testing/test-node.ts";
 
 interface Result {

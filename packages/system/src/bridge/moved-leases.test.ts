@@ -1,15 +1,15 @@
 import { beforeEach, describe, expect, it, vi } from "vitest";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
-import { MoveWorld, oldId } from "../testing/move-world.ts";
+import { MoveClient, oldId } from "../testing/move-client.ts";
 import { bodyOf, type CallOptions } from "../testing/test-node.ts";
 
 const HOUR_MS = 3_600_000;
 
-let move: MoveWorld;
+let move: MoveClient;
 let outside: OutsideWorld;
 beforeEach(async () => {
   outside = new OutsideWorld();
-  move = await MoveWorld.open([leaseEngine(outside)]);
+  move = await MoveClient.open([leaseEngine(outside)]);
   await move.write("sys/mounts/db", { type: "lease-test" });
 });
 

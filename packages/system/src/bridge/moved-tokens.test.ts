@@ -1,23 +1,24 @@
 import { KEY_KIND } from "@strongroom/storage";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { longForm, MoveWorld, oldId } from "../testing/move-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { longForm, MoveClient, oldId } from "../testing/move-client.ts";
+import { rowCensus, tokenWorks } from "../testing/scenes/tokens.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
-import type { TokenWorld } from "../testing/token-world.ts";
 
 const HOUR_MS = 3_600_000;
 
-let move: MoveWorld;
-let world: TokenWorld;
+let move: MoveClient;
+let world: MemoryCluster;
 beforeEach(async () => {
-  move = await MoveWorld.open([]);
+  move = await MoveClient.open([]);
   ({ world } = move);
 });
 
 const held = (name: string) => longForm(oldId(name));
 const working = async (...names: string[]) => {
   const found = [];
-  for (const name of names) if (await world.works(held(name))) found.push(name);
+  for (const name of names) if (await tokenWorks(world, held(name))) found.push(name);
   return found;
 };
 const family = () => [move.token("a"), move.token("b", { parent: "a" }), move.token("c", { parent: "b" })];
@@ -37,9 +38,9 @@ describe("the endpoints of a move", () => {
     await move.write("sys/namespaces/team");
     await move.write("sys/policies/acl/writer", policy(""));
     for (const namespace of ["", "team"]) await move.write("sys/policies/acl/admin", policy(', "sudo"'), { namespace });
-    const writer = await world.create({ policies: ["writer"] });
-    const admin = await world.create({ policies: ["admin"] });
-    const tenant = await world.create({ policies: ["admin"] }, { namespace: "team" });
+    const writer = await world.createToken({ policies: ["writer"] });
+    const admin = await world.createToken({ policies: ["admin"] });
+    const tenant = await world.createToken({ policies: ["admin"] }, { namespace: "team" });
     expect([...(await codes({ token: writer.token }))]).toEqual([expect.stringContaining("permission_denied")]);
     expect([...(await codes({ token: tenant.token, namespace: "team" }))]).toEqual([
       expect.stringContaining("root namespace"),
@@ -61,9 +62,9 @@ describe("the endpoints of a move", () => {
   });
 
   it("refuse each bad item by itself, and store nothing of it", async () => {
-    const own = await world.create({ id: "chosen" });
+    const own = await world.createToken({ id: "chosen" });
     await move.bring("tokens", family());
-    const before = await world.census();
+    const before = await rowCensus(world);
     const { refused } = await move.put("tokens", [
       move.token("id", { id: "chosen" }),
       move.token("accessor", { accessor: own.accessor }),
@@ -84,7 +85,7 @@ describe("the endpoints of a move", () => {
       a: "it would descend from itself",
       id: "another token has its ID or its accessor here",
     });
-    expect(await world.census()).toEqual(before);
+    expect(await rowCensus(world)).toEqual(before);
     await expect(move.write("sys/move/tokens", { items: [7] })).rejects.toThrow(
       "each item must be an object with a name",
     );
@@ -143,11 +144,11 @@ describe("a moved token", () => {
     const property = fc.asyncProperty(
       fc.oneof(cut, changed, fc.uint8Array({ minLength: 50, maxLength: 90 })),
       async (damaged) => {
-        expect(await world.works(`hvs.${Buffer.from(damaged).toString("base64url")}`)).toBe(false);
+        expect(await tokenWorks(world, `hvs.${Buffer.from(damaged).toString("base64url")}`)).toBe(false);
       },
     );
     await fc.assert(property, { seed: 1, numRuns: 150 });
-    expect(await world.works(`${held("a")}!`)).toBe(false);
+    expect(await tokenWorks(world, `${held("a")}!`)).toBe(false);
   });
 
   it.each<[string, string, Record<string, unknown>, string[]]>([
@@ -224,11 +225,11 @@ describe("a moved token", () => {
   });
 
   it("is deleted with all its rows once it expires after the cut-over", async () => {
-    const before = await world.census();
+    const before = await rowCensus(world);
     await move.bring("tokens", family());
     await move.cutOver();
     await move.pass(HOUR_MS);
-    const after = await world.census();
+    const after = await rowCensus(world);
     for (const kind of [KEY_KIND.token, KEY_KIND.accessor, KEY_KIND.index])
       expect(after.get(kind)).toBe(before.get(kind));
   });

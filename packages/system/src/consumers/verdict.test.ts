@@ -1,6 +1,7 @@
 import type { Verdict } from "@strongroom/runtime";
 import { describe, expect, it } from "vitest";
-import { bodyOf, StreamWorld, setClusterVersion } from "../testing/index.ts";
+import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 
 const APP = "secret/data/app";
 const OLD_READER = "no: 1 reader has last read an old version, without reporting";
@@ -8,12 +9,12 @@ const queryOf = (text: string) => new Map([...new URLSearchParams(text)].map(([n
 
 /** One consumer reports the current version. The token that asks may only list the consumers of the secret. */
 async function scene(clusterVersion = 10) {
-  const world = await StreamWorld.create();
+  const world = await streamScene();
   const { node, time } = world;
   await setClusterVersion(node, clusterVersion);
-  await world.allow({ "secret/data/*": ["read"], "plain/*": ["read"] });
+  await world.policy("client", { "secret/data/*": ["read"], "plain/*": ["read"] });
   await world.write("sys/policies/acl/deploy", { policy: 'path "sys/consumers/+/app" { capabilities = ["read"] }' });
-  const [token, deploy] = [await world.token(), await world.token({ policies: ["deploy"] })];
+  const [token, deploy] = [await clientToken(world), await clientToken(world, { policies: ["deploy"] })];
   const post = (path: string, body: object) =>
     node.call("update", path, { token, body: { host: "h", instance: "i", ...body } });
   const report = (version: number, more: object = {}, path = APP) =>
@@ -21,7 +22,7 @@ async function scene(clusterVersion = 10) {
   let version = 0;
   const rotate = async () => {
     time.advance(5000);
-    await world.put("app", ++version);
+    await world.put("app", { value: ++version });
     await report(version);
     time.advance(5000);
   };
@@ -43,7 +44,7 @@ async function scene(clusterVersion = 10) {
 describe("the verdict about the holders of a secret", () => {
   it("counts a reader of an old version without naming it, until it reads again or is accepted", async () => {
     const { world, rotate, listing, ask, read } = await scene();
-    const cron = await world.token({ display_name: "cron" });
+    const cron = await clientToken(world, { display_name: "cron" });
     await read(cron);
     expect(await ask()).toBe("yes");
     await rotate();
@@ -62,7 +63,7 @@ describe("the verdict about the holders of a secret", () => {
 
   it("judges the read of a secret without versions by its time", async () => {
     const { world, ask, read } = await scene();
-    const cron = await world.token();
+    const cron = await clientToken(world);
     await world.write("sys/mounts/plain", { type: "kv" });
     const answers = [];
     for (const waitMs of [0, 1000]) {
@@ -96,13 +97,13 @@ describe("the verdict about the holders of a secret", () => {
     expect(await ask()).toBe("no: 1 consumer has an old version");
     await report(2, {}, "secret/data/copy");
     expect(await ask()).toBe("yes");
-    await read(await world.token(), "secret/data/copy", "version=1");
+    await read(await clientToken(world), "secret/data/copy", "version=1");
     expect(await ask()).toBe(OLD_READER);
   });
 
   it("is no while a broken reference serves the old value, but not for a key that has another source", async () => {
     const { world, report, ask, runJobs } = await scene();
-    await world.put("other", 1);
+    await world.put("other", { value: 1 });
     await world.write("secret/references/copy", { keys: { a: "secret/app#value", b: "secret/other#value" } });
     await world.write("secret/data/other", { data: { renamed: 2 } });
     await runJobs();

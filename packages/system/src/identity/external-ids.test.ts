@@ -1,26 +1,26 @@
 import { describe, expect, it } from "vitest";
-import { TenantWorld } from "../testing/tenant-world.ts";
+import { addTenant, tenantScene } from "../testing/scenes/tenants.ts";
 
 describe("an alias", () => {
   it("keeps the external_id and issuer that it was created with", async () => {
-    const world = await TenantWorld.open();
-    await world.tenant("");
-    const { accessor: mount_accessor } = await world.call("read", "sys/auth/userpass");
+    const world = await tenantScene();
+    await addTenant(world, "");
+    const { accessor: mount_accessor } = await world.read("sys/auth/userpass");
     const external = { external_id: "u-1", issuer: "https://idp.test" };
     const { id } = await world.write("identity/entity-alias", { name: "ada", mount_accessor, ...external });
     const path = `identity/entity-alias/id/${String(id)}`;
     await world.write(path, { ...external, custom_metadata: { a: "b" } });
-    expect(await world.code("update", path, { body: { issuer: "other" } })).toContain("issuer cannot change");
-    expect(await world.call("read", path)).toMatchObject(external);
+    expect(await world.other.code("update", path, { body: { issuer: "other" } })).toContain("issuer cannot change");
+    expect(await world.read(path)).toMatchObject(external);
   });
 });
 
 describe("a write of an entity by its name", () => {
   it("is refused with the ID of another one", async () => {
-    const world = await TenantWorld.open();
+    const world = await tenantScene();
     const { id } = await world.write("identity/entity/name/ada");
     await world.write("identity/entity/name/bob");
-    const write = (name: string) => world.code("update", `identity/entity/name/${name}`, { body: { id } });
+    const write = (name: string) => world.other.code("update", `identity/entity/name/${name}`, { body: { id } });
     expect(await write("ada")).toBe("ok");
     for (const name of ["bob", "new"]) expect(await write(name)).toContain("id is not that of the entity");
   });

@@ -2,16 +2,16 @@
 import { generateKeyPairSync } from "node:crypto";
 import { codeOf, periodAt, toBase32 } from "@strongroom/logical";
 import { describe, expect, it } from "vitest";
-import { setClusterVersion } from "../testing/cluster-version.ts";
-import { IdentityWorld } from "../testing/identity-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { identityScene } from "../testing/scenes/identities.ts";
 import { authOf } from "../testing/test-node.ts";
 
 const ID = "0f6a82bc-9afb-a2d8-96e7-d14860383bca";
 
-async function duringMove(): Promise<IdentityWorld> {
-  const world = await IdentityWorld.open();
-  for (const node of world.nodes) await setClusterVersion(node, 10);
-  await world.call("update", "sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
+async function duringMove(): Promise<MemoryCluster> {
+  const world = await identityScene();
+  await world.setVersion(10);
+  await world.write("sys/move", { source: "old/", addresses: ["http://127.0.0.1:1"] });
   return world;
 }
 
@@ -24,10 +24,10 @@ const jwk = (kid: string) => ({
 describe("imported_id", () => {
   it("is kept for a mount unless a mount of any namespace has it", async () => {
     const world = await duringMove();
-    await world.call("update", "sys/namespaces/team", {});
+    await world.write("sys/namespaces/team", {});
     const accessorAt = async (path: string, imported_id: string) => {
-      await world.call("update", path, { type: "userpass", imported_id });
-      return (await world.call("read", path))?.["accessor"];
+      await world.write(path, { type: "userpass", imported_id });
+      return (await world.read(path))?.["accessor"];
     };
     expect(await accessorAt("sys/auth/a", "auth_userpass_1a2b3c4d")).toBe("auth_userpass_1a2b3c4d");
     expect(await accessorAt("team/sys/auth/a", "auth_userpass_1a2b3c4d")).not.toBe("auth_userpass_1a2b3c4d");
@@ -42,12 +42,12 @@ describe("imported_id", () => {
     ["", ["update", "sudo"], true],
   ])("is open to a token of the namespace %j with %j: %s", async (namespace, capabilities, isOpen) => {
     const world = await duringMove();
-    await world.call("update", "sys/namespaces/team", {});
-    await world.call("update", "team/sys/auth/userpass", { type: "userpass" });
-    const alias = { name: "ada", mount_accessor: (await world.call("read", "team/sys/auth/userpass"))?.["accessor"] };
+    await world.write("sys/namespaces/team", {});
+    await world.write("team/sys/auth/userpass", { type: "userpass" });
+    const alias = { name: "ada", mount_accessor: (await world.read("team/sys/auth/userpass"))?.["accessor"] };
     const policy = `path "*" { capabilities = ${JSON.stringify(capabilities)} }`;
-    await world.call("update", `${namespace}sys/policies/acl/all`, { policy });
-    const created = await world.nodes[0].call("update", `${namespace}auth/token/create`, {
+    await world.write(`${namespace}sys/policies/acl/all`, { policy });
+    const created = await world.node.call("update", `${namespace}auth/token/create`, {
       body: { policies: ["all"] },
     });
     for (const [path, body] of Object.entries({
@@ -57,21 +57,20 @@ describe("imported_id", () => {
       "identity/mfa/method/totp": { issuer: "Shop", imported_id: ID },
       "identity/oidc/client/wiki": { client_type: "public", imported_id: "wiki" },
     })) {
-      const code = await world.code("update", `team/${path}`, authOf(created).token, body);
+      const code = await world.other.code("update", `team/${path}`, { token: authOf(created).token, body });
       expect(code, path).toMatch(isOpen ? /^ok/ : /permission_denied/);
     }
   });
 
   it("replaces the ID of an application, but not with that of another", async () => {
     const world = await duringMove();
-    const write = (name: string, body: Record<string, string>) =>
-      world.call("update", `identity/oidc/client/${name}`, body);
+    const write = (name: string, body: Record<string, string>) => world.write(`identity/oidc/client/${name}`, body);
     await write("wiki", { imported_id: "first", imported_secret: "a" });
     await expect(write("shop", { imported_id: "first", imported_secret: "b" })).rejects.toThrow("has this client ID");
     await expect(write("shop", { imported_id: "second" })).rejects.toThrow("needs it");
     await write("wiki", { imported_id: "second", imported_secret: "c" });
     await write("shop", { imported_id: "first", imported_secret: "b" });
-    expect(await world.call("read", "identity/oidc/client/wiki")).toMatchObject({
+    expect(await world.read("identity/oidc/client/wiki")).toMatchObject({
       client_id: "second",
       client_secret: "c",
     });
@@ -81,25 +80,25 @@ describe("imported_id", () => {
 describe("identity/import/totp", () => {
   it("checks codes with the settings of the enrolment, and leaves a secret alone that was made here", async () => {
     const world = await duringMove();
-    const [alice, bob] = [(await world.login("alice")).entityId, (await world.login("bob")).entityId];
-    await world.call("update", "identity/mfa/method/totp", { issuer: "Shop", imported_id: ID });
-    await world.call("update", "identity/mfa/method/totp/admin-generate", { method_id: ID, entity_id: bob });
-    await world.call("update", "identity/mfa/login-enforcement/all", {
+    const [alice, bob] = [(await world.logInAs("alice")).entityId, (await world.logInAs("bob")).entityId];
+    await world.write("identity/mfa/method/totp", { issuer: "Shop", imported_id: ID });
+    await world.write("identity/mfa/method/totp/admin-generate", { method_id: ID, entity_id: bob });
+    await world.write("identity/mfa/login-enforcement/all", {
       mfa_method_ids: [ID],
       auth_method_types: ["userpass"],
     });
     const settings = { secret: Buffer.alloc(20, 7), algorithm: "SHA256", digits: 8, periodSeconds: 60 } as const;
     const seed = { key: toBase32(settings.secret), algorithm: "SHA256", digits: 8, period: 60 };
     const send = (entity_id: string, body: object) =>
-      world.call("update", "identity/import/totp", { method_id: ID, entity_id, ...body });
+      world.write("identity/import/totp", { method_id: ID, entity_id, ...body });
     const validate = async () => {
-      const login = await world.nodes[0].call("update", "auth/userpass/login/alice", {
+      const login = await world.node.call("update", "auth/userpass/login/alice", {
         token: null,
         body: { password: "pw" },
       });
       const [, mfa_request_id] = /"(?:mfa_request_id|requestId)":"([^"]+)"/.exec(JSON.stringify(login)) ?? [];
       const mfa_payload = { [ID]: [codeOf(settings, periodAt(settings, world.time.wallMs()))] };
-      return world.nodes[0].call("update", "sys/mfa/validate", { token: null, body: { mfa_request_id, mfa_payload } });
+      return world.node.call("update", "sys/mfa/validate", { token: null, body: { mfa_request_id, mfa_payload } });
     };
     await send(alice, seed);
     expect(authOf(await validate()).entityId).toBe(alice);
@@ -108,10 +107,10 @@ describe("identity/import/totp", () => {
     await expect(validate()).rejects.toThrow();
     await expect(send(bob, seed)).rejects.toThrow("has enrolled here");
     for (const entity of [alice, bob]) await send(entity, {});
-    expect(await world.call("read", `identity/mfa/enrolment/${alice}`)).toMatchObject({
+    expect(await world.read(`identity/mfa/enrolment/${alice}`)).toMatchObject({
       methods: [{ enrolled: false }],
     });
-    expect(await world.call("read", `identity/mfa/enrolment/${bob}`)).toMatchObject({ methods: [{ enrolled: true }] });
+    expect(await world.read(`identity/mfa/enrolment/${bob}`)).toMatchObject({ methods: [{ enrolled: true }] });
   });
 });
 
@@ -119,7 +118,7 @@ describe("identity/import/oidc-key", () => {
   it("replaces a key only while it is paused, and only from its source", async () => {
     const world = await duringMove();
     const send = (body: object) =>
-      world.call("update", "identity/import/oidc-key/apps", {
+      world.write("identity/import/oidc-key/apps", {
         imported_from: "old/identity/",
         algorithm: "ES256",
         signing_key: jwk("a"),
@@ -134,9 +133,9 @@ describe("identity/import/oidc-key", () => {
     await send({ retired_keys: [retired] });
     await send({});
     await expect(send({ imported_from: "other/identity/" })).rejects.toThrow("another source");
-    await world.call("update", "identity/oidc/key/apps/pause", { paused: false });
+    await world.write("identity/oidc/key/apps/pause", { paused: false });
     await expect(send({})).rejects.toThrow("rotates here");
-    await world.call("delete", "sys/move");
+    await world.data("delete", "sys/move");
     await expect(send({})).rejects.toThrow("no move is open");
   });
 });
@@ -144,12 +143,11 @@ describe("identity/import/oidc-key", () => {
 describe("sys/import-record-stamp", () => {
   it("changes with a secret that no read shows, and with nothing else", async () => {
     const world = await duringMove();
-    const stampOf = async (path: string) =>
-      (await world.call("update", "sys/import-record-stamp", { path }))?.["stamp"];
+    const stampOf = async (path: string) => (await world.write("sys/import-record-stamp", { path }))?.["stamp"];
     const before = await stampOf("auth/userpass/users/alice");
-    await world.call("update", "auth/userpass/users/bob/password", { password: "other" });
+    await world.write("auth/userpass/users/bob/password", { password: "other" });
     expect(await stampOf("auth/userpass/users/alice")).toBe(before);
-    await world.call("update", "auth/userpass/users/alice/password", { password: "other" });
+    await world.write("auth/userpass/users/alice/password", { password: "other" });
     expect(await stampOf("auth/userpass/users/alice")).not.toBe(before);
     expect(await stampOf("auth/userpass/users/nobody")).toBe("");
     for (const path of ["", "sys/mounts", "auth/userpass/login/alice"])

@@ -2,14 +2,15 @@
 import { defaultBudgetLimits } from "@strongroom/core/budget-limits";
 import { LIST_FILTERS } from "@strongroom/core/node";
 import { describe, expect, it } from "vitest";
-import { IdentityWorld } from "../testing/identity-world.ts";
 import { authOf, bodyOf, setClusterVersion } from "../testing/index.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { identityScene } from "../testing/scenes/identities.ts";
 
 type Listing = { keys: string[]; key_info: Record<string, { name: string; logins: string[] }>; total?: number };
 
-async function listed(world: IdentityWorld, given: Record<string, string>, token?: string): Promise<Listing> {
+async function listed(world: MemoryCluster, given: Record<string, string>, token?: string): Promise<Listing> {
   const query = new Map(Object.entries(given).map(([name, value]) => [name, [value]]));
-  const data = await world.call("list", "identity/entity/id/", undefined, { query, ...(token && { token }) });
+  const data = await world.data("list", "identity/entity/id/", { query, ...(token && { token }) });
   return (data ?? { keys: [], key_info: {} }) as Listing;
 }
 
@@ -17,16 +18,16 @@ function namesOf({ keys, key_info: info }: Listing): unknown[] {
   return keys.map((id) => info[id]?.logins[0] ?? info[id]?.name);
 }
 
-async function created(world: IdentityWorld, ...names: string[]): Promise<string[]> {
+async function created(world: MemoryCluster, ...names: string[]): Promise<string[]> {
   const ids = [];
-  for (const name of names) ids.push(String((await world.call("update", "identity/entity", { name }))?.["id"]));
+  for (const name of names) ids.push(String((await world.write("identity/entity", { name }))?.["id"]));
   return ids;
 }
 
 describe("the brief list of entities", () => {
   it("is sorted, searched and paged by the names that users know", async () => {
-    const world = await IdentityWorld.open();
-    await world.login("alice");
+    const world = await identityScene();
+    await world.logInAs("alice");
     const [zoe = "", al = ""] = await created(world, "Zoe Alt", "al", "Alma", "Val", "bea");
     const names = async (given: Record<string, string>) => namesOf(await listed(world, given));
     expect(await names({ brief: "true" })).toEqual(["al", "Alma", "bea", "userpass-alice", "Val", "Zoe Alt"]);
@@ -43,10 +44,10 @@ describe("the brief list of entities", () => {
   });
 
   it("follows each change on both workers, in each namespace", async () => {
-    const world = await IdentityWorld.open();
-    await setClusterVersion(world.nodes[0], LIST_FILTERS);
-    await world.call("update", "sys/namespaces/team");
-    await world.call("update", "team/identity/entity", { name: "tim" });
+    const world = await identityScene();
+    await setClusterVersion(world.node, LIST_FILTERS);
+    await world.write("sys/namespaces/team");
+    await world.write("team/identity/entity", { name: "tim" });
     const query = new Map([["brief", ["true"]]]);
     const expectNames = async (names: string[], prefix = "") => {
       for (const node of [...world.nodes, ...world.nodes]) {
@@ -60,25 +61,25 @@ describe("the brief list of entities", () => {
     await expectNames(["ann"]);
     await created(world, "bea");
     await expectNames(["ann", "bea"]);
-    await world.call("update", `identity/entity/id/${ann}`, { name: "cleo" });
+    await world.write(`identity/entity/id/${ann}`, { name: "cleo" });
     await expectNames(["bea", "cleo"]);
-    await world.login("alice");
+    await world.logInAs("alice");
     await expectNames(["bea", "cleo", "userpass-alice"]);
-    await world.call("delete", "identity/entity/name/bea");
+    await world.data("delete", "identity/entity/name/bea");
     await expectNames(["cleo", "userpass-alice"]);
   });
 
   it("tells nothing about the entities that a filter hides", async () => {
-    const world = await IdentityWorld.open();
-    await setClusterVersion(world.nodes[0], LIST_FILTERS);
+    const world = await identityScene();
+    await setClusterVersion(world.node, LIST_FILTERS);
     const [hidden = "", ...shown] = await created(world, "ann", "anna", "anne", "annika");
     const policy = `path "identity/entity/id/" {
         capabilities = ["list"]
         list_scan_response_keys_filter_path = "{{ .path }}{{ .key }}"
       }
       ${shown.map((id) => `path "identity/entity/id/${id}" { capabilities = ["read"] }`).join("\n")}`;
-    await world.call("update", "sys/policies/acl/some", { policy });
-    const made = await world.nodes[0].call("update", "auth/token/create", { body: { policies: ["some"] } });
+    await world.write("sys/policies/acl/some", { policy });
+    const made = await world.node.call("update", "auth/token/create", { body: { policies: ["some"] } });
     const token = authOf(made).token;
     const questions = [
       { search: "ann", limit: "2" },
@@ -90,17 +91,17 @@ describe("the brief list of entities", () => {
     const answers = () => Promise.all(questions.map((given) => listed(world, given, token).catch(String)));
     const before = await answers();
     expect(before[0]).toEqual({ keys: shown.slice(0, 2), key_info: expect.anything() });
-    await world.call("delete", `identity/entity/id/${hidden}`);
+    await world.data("delete", `identity/entity/id/${hidden}`);
     expect(await answers()).toEqual(before);
   });
 
   it("has the keys of the full list, with login names and without the role ID of an AppRole", async () => {
-    const world = await IdentityWorld.open();
-    await world.login("alice");
+    const world = await identityScene();
+    await world.logInAs("alice");
     const role = { role_id: "the-role-id", bind_secret_id: false, token_bound_cidrs: "0.0.0.0/0" };
-    await world.call("update", "auth/approle/role/web", role);
-    await world.call("update", "auth/approle/login", { role_id: role.role_id }, { token: null });
-    await world.call("update", "identity/entity", { name: "Zoe", disabled: true });
+    await world.write("auth/approle/role/web", role);
+    await world.write("auth/approle/login", { role_id: role.role_id }, { token: null });
+    await world.write("identity/entity", { name: "Zoe", disabled: true });
     const list = (given: Record<string, string>) => listed(world, given);
     const { keys, key_info: info } = await list({ brief: "true" });
     expect(keys.toSorted()).toEqual((await list({})).keys);
@@ -115,22 +116,22 @@ describe("the brief list of entities", () => {
     const page = await list({ brief: "true", after: keys[0] ?? "", limit: "1" });
     expect([page.keys, Object.keys(page.key_info)]).toEqual([[keys[1]], [keys[1]]]);
 
-    await world.call("update", "identity/entity/name/Zoe", { disabled: false });
+    await world.write("identity/entity/name/Zoe", { disabled: false });
     expect(Object.values((await list({ brief: "true" })).key_info)).toContainEqual({ name: "Zoe", logins: [] });
-    await world.call("delete", "identity/entity/name/Zoe");
+    await world.data("delete", "identity/entity/name/Zoe");
     expect((await list({ brief: "true" })).keys).toHaveLength(2);
   });
 
   it("counts against the client's memory while it is collected, however short its page is", async () => {
-    const world = await IdentityWorld.open();
-    for (let i = 0; i < 150; i++) await world.call("update", "identity/entity", { name: `${i}`.padEnd(1000, "x") });
-    const { responses } = world.nodes[0].services.budgets;
+    const world = await identityScene();
+    for (let i = 0; i < 150; i++) await world.write("identity/entity", { name: `${i}`.padEnd(1000, "x") });
+    const { responses } = world.node.services.budgets;
     const query = new Map(Object.entries({ brief: ["true"], limit: ["1"] }));
-    const list = () => world.call("list", "identity/entity/id/", undefined, { query });
+    const list = () => world.data("list", "identity/entity/id/", { query });
     const others = { tenant: "other", client: "others" };
     const taken = defaultBudgetLimits(1).responses - 100_000;
     responses.add(others, taken);
-    expect(await world.call("list", "identity/entity/name/", undefined, { query })).toMatchObject({
+    expect(await world.data("list", "identity/entity/name/", { query })).toMatchObject({
       keys: { length: 1 },
     });
     await expect(list()).rejects.toMatchObject({ code: "overloaded" });
@@ -145,52 +146,52 @@ describe("a write with cas", () => {
     ["entity/name/ann", "settings_digest", "policies"],
     ["mfa/login-enforcement/all", "settings_digest", "auth_method_types"],
   ])("succeeds for one of two clients that have read %s", async (below, version, field) => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const path = `identity/${below}`;
-    const method = (await world.call("update", "identity/mfa/method/totp", { issuer: "Shop" }))?.["method_id"];
+    const method = (await world.write("identity/mfa/method/totp", { issuer: "Shop" }))?.["method_id"];
     const first = { [field]: "token", ...(below.startsWith("mfa") && { mfa_method_ids: [method] }) };
-    const write = (body: Record<string, unknown>) => world.call("update", path, body);
+    const write = (body: Record<string, unknown>) => world.write(path, body);
     const mismatch = { code: "check_and_set_mismatch" };
     await expect(write({ ...first, cas: 1 })).rejects.toMatchObject(mismatch);
     await write({ ...first, cas: 0 });
     await expect(write({ cas: 0 })).rejects.toMatchObject(mismatch);
-    const cas = (await world.call("read", path))?.[version];
+    const cas = (await world.read(path))?.[version];
     const names = ["approle", "userpass"];
     const results = await Promise.allSettled(names.map((name) => write({ [field]: name, cas })));
     const winners = names.filter((_name, index) => results[index]?.status === "fulfilled");
     expect(winners).toHaveLength(1);
-    expect((await world.call("read", path))?.[field]).toEqual(winners);
+    expect((await world.read(path))?.[field]).toEqual(winners);
   });
 
   it("is refused after any change of an entity's settings, and not after its login", async () => {
-    const world = await IdentityWorld.open();
-    await world.login("alice");
+    const world = await identityScene();
+    await world.logInAs("alice");
     const path = `identity/entity/id/${(await listed(world, {})).keys[0]}`;
-    const digest = async () => (await world.call("read", path))?.["settings_digest"];
+    const digest = async () => (await world.read(path))?.["settings_digest"];
     for (const change of [{ name: "Alice" }, { metadata: { desk: "4" } }, { policies: "app" }, { disabled: true }]) {
       const cas = await digest();
-      await world.login("alice");
-      await world.call("update", path, { ...change, cas });
-      await expect(world.call("update", path, { cas })).rejects.toMatchObject({ code: "check_and_set_mismatch" });
+      await world.logInAs("alice");
+      await world.write(path, { ...change, cas });
+      await expect(world.write(path, { cas })).rejects.toMatchObject({ code: "check_and_set_mismatch" });
     }
   });
 });
 
 describe("the enrolment of an entity", () => {
   it("says for each TOTP method whether a login asks for it and whether the entity has a secret", async () => {
-    const world = await IdentityWorld.open();
-    const alias = { name: "alice", mount_accessor: await world.accessor("userpass/") };
-    const entity = (await world.call("update", "identity/entity-alias", alias))?.["canonical_id"];
-    const id = (await world.call("update", "identity/mfa/method/totp", { issuer: "Shop" }))?.["method_id"];
-    const methods = async () => (await world.call("read", `identity/mfa/enrolment/${String(entity)}`))?.["methods"];
+    const world = await identityScene();
+    const alias = { name: "alice", mount_accessor: await world.accessor("userpass") };
+    const entity = (await world.write("identity/entity-alias", alias))?.["canonical_id"];
+    const id = (await world.write("identity/mfa/method/totp", { issuer: "Shop" }))?.["method_id"];
+    const methods = async () => (await world.read(`identity/mfa/enrolment/${String(entity)}`))?.["methods"];
     const method = { id, issuer: "Shop", name: "" };
     expect(await methods()).toEqual([{ ...method, enforced: false, enrolled: false }]);
-    await world.call("update", "identity/mfa/login-enforcement/all", {
+    await world.write("identity/mfa/login-enforcement/all", {
       mfa_method_ids: [id],
       auth_method_types: "userpass",
     });
     expect(await methods()).toEqual([{ ...method, enforced: true, enrolled: false }]);
-    const made = await world.call("update", "identity/mfa/method/totp/admin-generate", {
+    const made = await world.write("identity/mfa/method/totp/admin-generate", {
       method_id: id,
       entity_id: entity,
     });

@@ -26,9 +26,7 @@ beforeEach(async () => {
   leader = new TestNode([leaseEngine(outside)], { store });
   await leader.initialize();
   follower = new TestNode([leaseEngine(outside)], { seed: 2, store, background: false });
-  follower.unsealKeys = leader.unsealKeys;
-  follower.rootToken = leader.rootToken;
-  await follower.unseal();
+  await follower.join(leader);
   await leader.call("update", "sys/mounts/db", { body: { type: "lease-test", config: { max_lease_ttl: "10h" } } });
   await leader.call("update", "db/roles/app", { body: { ttl: "1h", max_ttl: "4h" } });
 });

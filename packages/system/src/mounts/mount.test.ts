@@ -3,7 +3,7 @@ import { defineBackend, definePath } from "@strongroom/logical";
 import { kvFactory } from "@strongroom/secrets";
 import { LIMITS, runTransaction } from "@strongroom/storage";
 import { beforeEach, describe, expect, it } from "vitest";
-import { openPair, ROLES } from "../testing/node-pair.ts";
+import { openCluster, ROLES } from "../testing/memory-cluster.ts";
 import { bodyOf, TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
@@ -54,7 +54,7 @@ describe("a type that a member does not have yet", () => {
 describe.each(ROLES)("on the %s", (role) => {
   /** Changes on either node must be visible on the other. */
   beforeEach(async () => {
-    ({ node, other } = await openPair(role, [kvFactory, people]));
+    ({ node, other } = await openCluster({ role, backends: [kvFactory, people], clusterVersion: 3, background: true }));
   });
 
   describe("sys/auth", () => {
@@ -68,7 +68,7 @@ describe.each(ROLES)("on the %s", (role) => {
         accessor: expect.stringMatching(/^auth_people_[0-9a-f]{8}$/),
       });
       expect(await read("sys/auth/token")).toMatchObject({ type: "token" });
-      expect(Object.keys(await read("sys/mounts"))).toEqual(["identity/", "sys/"]);
+      expect(Object.keys(await read("sys/mounts"))).toEqual(["cubbyhole/", "identity/", "sys/"]);
       expect(bodyOf(await node.call("read", "auth/team/people/who"))).toEqual({ at: "auth/team/people/" });
       await node.call("delete", "sys/auth/team/people");
       expect(await wireCode(other.call("read", "auth/team/people/who"))).toMatch(/^unsupported_path/);
@@ -79,7 +79,7 @@ describe.each(ROLES)("on the %s", (role) => {
 
     it("refuses unknown auth methods, and the removal of its own token method", async () => {
       expect(await refusal(node, "sys/auth/x", { type: "kv" })).toBe(
-        "invalid_request: plugin not found in the catalog: kv; available: people",
+        "invalid_request: plugin not found in the catalog: kv; available: approle, people, userpass",
       );
       expect(await refusal(node, "sys/mounts/x", { type: "people" })).toContain(
         "plugin not found in the catalog: people",
@@ -328,7 +328,7 @@ describe.each(ROLES)("on the %s", (role) => {
       for (const [from, to, words] of table) {
         expect(await refusal(node, "sys/remount", { from, to }), `${from} ${to}`).toContain(words);
       }
-      expect(Object.keys(await read("sys/mounts"))).toEqual(["a/b/", "c/", "identity/", "sys/"]);
+      expect(Object.keys(await read("sys/mounts"))).toEqual(["a/b/", "c/", "cubbyhole/", "identity/", "sys/"]);
     });
 
     it("accepts one of two simultaneous moves to one path", async () => {

@@ -2,8 +2,8 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 
 const ROLE = "auth/approle/role/ci";
@@ -11,10 +11,10 @@ const WEBHOOK = "sys/approvals/webhook";
 const ALL = 'path "*" { capabilities = ["create", "read", "update", "delete", "sudo"] }';
 const CLEAN = { clean: true, verdict: { answer: "yes" } };
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 
 async function open(version: number) {
-  world = await ApprovalWorld.open(version);
+  world = await approvalScene(version);
   await world.policy("more", ALL);
   await world.write("secret/rotation/db", { period: "720h", key: "password" });
   await world.write("sys/auth/approle", { type: "approle" });
@@ -24,28 +24,28 @@ async function open(version: number) {
 beforeEach(() => open(10));
 afterEach(() => world.close());
 
-const as = (token: string, path: string, body: object = {}) => world.call("eve", "update", path, { token, body });
-const secretId = async (token = world.token("eve")) =>
+const as = (token: string, path: string, body: object = {}) => world.callAs("eve", "update", path, { token, body });
+const secretId = async (token = world.tokenOf("eve")) =>
   bodyOf(await as(token, `${ROLE}/secret-id`)) as { secret_id: string; secret_id_accessor: string };
 const logIn = async ({ secret_id }: { secret_id: string }) =>
   authOf(await as("", "auth/approle/login", { role_id: "ci", secret_id })).token;
 const wrap = async (user: "ann" | "eve") =>
-  wrapOf(await world.call(user, "read", "secret/data/db", { wrapTtlSeconds: 86_400 }));
-const read = (token: string) => world.nodes[0].call("read", "secret/data/db", { token });
+  wrapOf(await world.callAs(user, "read", "secret/data/db", { wrapTtlSeconds: 86_400 }));
+const read = (token: string) => world.node.call("read", "secret/data/db", { token });
 
 /** Each node of this world searches only its own audit trail. */
 async function offboard(body: object = {}) {
   world.time.jumpWall(10_000);
-  return bodyOf(await world.nodes[0].call("update", "sys/offboard/eve", { body, token: world.token("cat") }));
+  return bodyOf(await world.node.call("update", "sys/offboard/eve", { body, token: world.tokenOf("cat") }));
 }
 
 describe("the offboarding of an entity that a token role has given", () => {
   it.each(["service", "batch"])("finds what its %s orphan has read", async (type) => {
     await world.write("auth/token/roles/job", { allowed_entity_aliases: ["job"] });
-    const job = authOf(await as(world.token("eve"), "auth/token/create/job", { entity_alias: "job" }));
+    const job = authOf(await as(world.tokenOf("eve"), "auth/token/create/job", { entity_alias: "job" }));
     await read(authOf(await as(job.token, "auth/token/create-orphan", { type })).token);
     world.time.jumpWall(10_000);
-    const report = await world.nodes[0].call("update", `sys/offboard/${job.entityId}`, { token: world.token("cat") });
+    const report = await world.node.call("update", `sys/offboard/${job.entityId}`, { token: world.tokenOf("cat") });
     expect(bodyOf(report)).toMatchObject({ secrets: [{ path: "secret/data/db", state: "due" }] });
   });
 });
@@ -56,10 +56,10 @@ describe("the offboarding of Eve", () => {
     const receiver = createServer((_request, response) => void response.end(String(++calls))).listen(0, "127.0.0.1");
     onTestFinished(() => receiver.close().closeAllConnections());
     await once(receiver, "listening");
-    const orphan = authOf(await as(world.token("eve"), "auth/token/create-orphan")).token;
+    const orphan = authOf(await as(world.tokenOf("eve"), "auth/token/create-orphan")).token;
     await as(orphan, WEBHOOK, { webhook_url: `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/` });
     const rewrap = async (user: "ann" | "eve", { token }: { token: string }) =>
-      wrapOf(await as(world.token(user), "sys/wrapping/rewrap", { token }));
+      wrapOf(await as(world.tokenOf(user), "sys/wrapping/rewrap", { token }));
     const hers = [await wrap("eve"), await rewrap("ann", await wrap("eve")), await rewrap("eve", await wrap("ann"))];
     const other = await wrap("ann");
     expect(await offboard()).toMatchObject({
@@ -73,8 +73,8 @@ describe("the offboarding of Eve", () => {
     const { id } = await world.read("identity/group/name/security");
     await world.write("identity/group/name/prod", { approver_group_ids: [id], max_access_ttl: "1h" });
     const notify = async () => {
-      await as(world.token("ann"), "sys/approvals/access", { group: "prod", ttl: 60, reason: "incident" });
-      await expect.poll(() => world.pass(1).then(() => world.rows("approval-notice/"))).toEqual([]);
+      await as(world.tokenOf("ann"), "sys/approvals/access", { group: "prod", ttl: 60, reason: "incident" });
+      await expect.poll(() => world.pass(1).then(() => identityRows(world, "approval-notice/"))).toEqual([]);
       return calls;
     };
     expect(await notify()).toBe(0);
@@ -83,8 +83,8 @@ describe("the offboarding of Eve", () => {
   });
 
   it("keeps her secret IDs, and is not clean until they are adopted", async () => {
-    const [hers, anns] = [await secretId(), await secretId(world.token("ann"))];
-    await read(world.token("eve"));
+    const [hers, anns] = [await secretId(), await secretId(world.tokenOf("ann"))];
+    await read(world.tokenOf("eve"));
     const grants = (state: string) => [{ kind: "secret ID", name: hers.secret_id_accessor, state, detail: ROLE }];
     expect(await world.read("sys/offboard/eve")).toMatchObject({ grants: grants("live") });
     const reasons = [
@@ -106,7 +106,7 @@ describe("the offboarding of Eve", () => {
   });
 
   it("destroys her secret IDs with all that descends from their logins, and no others", async () => {
-    const [hers, anns] = [await secretId(), await secretId(world.token("ann"))];
+    const [hers, anns] = [await secretId(), await secretId(world.tokenOf("ann"))];
     const [service, kept] = [await logIn(hers), await logIn(anns)];
     const derived = await secretId(service);
     const orphan = authOf(await as(service, "auth/token/create-orphan")).token;
@@ -130,9 +130,9 @@ describe("the offboarding of Eve", () => {
 
     beforeEach(async () => {
       await world.write(ROLE, { token_type, secret_id_num_uses: 1 });
-      await read(world.token("eve"));
+      await read(world.tokenOf("eve"));
       const first = await logIn(await secretId());
-      tokens = { hers: await logIn(await secretId(first)), anns: await logIn(await secretId(world.token("ann"))) };
+      tokens = { hers: await logIn(await secretId(first)), anns: await logIn(await secretId(world.tokenOf("ann"))) };
     });
 
     it("is not clean, and rotates nothing, until all that descends from it has ended", async () => {
@@ -169,8 +169,8 @@ describe("the offboarding of Eve", () => {
   });
 
   it("ends a wrapping that her login has rewrapped, and keeps the login that made it", async () => {
-    const [hers, anns] = [await logIn(await secretId()), await logIn(await secretId(world.token("ann")))];
-    const first = wrapOf(await world.nodes[0].call("read", "secret/data/db", { token: anns, wrapTtlSeconds: 600 }));
+    const [hers, anns] = [await logIn(await secretId()), await logIn(await secretId(world.tokenOf("ann")))];
+    const first = wrapOf(await world.node.call("read", "secret/data/db", { token: anns, wrapTtlSeconds: 600 }));
     const { token } = wrapOf(await as(hers, "sys/wrapping/rewrap", { token: first.token }));
     expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
     await expect(world.write("sys/wrapping/unwrap", { token })).rejects.toThrow("not valid");
@@ -184,7 +184,7 @@ describe("the offboarding of Eve", () => {
     await world.write(ROLE, { token_type: "batch" });
     const batch = await logIn(hers);
     await offboard({ adopt_secret_ids: true });
-    await world.nodes[0].call("read", "secret/data/db", { token: batch, wrapTtlSeconds: 600 });
+    await world.node.call("read", "secret/data/db", { token: batch, wrapTtlSeconds: 600 });
     expect(await offboard({ destroy_secret_ids: true })).toMatchObject(CLEAN);
     await Promise.all([read(service), read(batch)]);
   });
@@ -196,7 +196,7 @@ describe("the offboarding of Eve", () => {
     const login = await logIn(await secretId());
     const body = { policies: ["default"] };
     const { token } = authOf(await node.call("update", "auth/token/create-orphan", { token: login, namespace, body }));
-    await node.call("update", "auth/token/create-orphan", { token: world.token("eve"), namespace, body });
+    await node.call("update", "auth/token/create-orphan", { token: world.tokenOf("eve"), namespace, body });
     world.time.jumpWall(10_000);
     await node.call("update", `sys/offboard/${world.id("eve")}`, { namespace, body: { destroy_secret_ids: true } });
     await expect(node.call("read", "auth/token/lookup-self", { token, namespace })).rejects.toThrow(
@@ -220,11 +220,11 @@ describe("the offboarding of Eve", () => {
     await world.close();
     await open(9);
     const [secret, wrapping] = [await secretId(), await wrap("eve")];
-    await read(world.token("eve"));
-    await as(world.token("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" });
+    await read(world.tokenOf("eve"));
+    await as(world.tokenOf("eve"), WEBHOOK, { webhook_url: "http://127.0.0.1:1/" });
     await expect(world.write("sys/standing/stop", { path: WEBHOOK })).rejects.toThrow("cluster version 10");
     await expect(offboard({ adopt_unowned_secret_ids: true })).rejects.toThrow("cluster version 10");
-    for (const node of world.nodes) await setClusterVersion(node, 10);
+    await world.setVersion(10);
     expect(await offboard({ rotate: true })).toMatchObject({ secrets: [{ state: "due" }] });
     expect(await offboard()).toMatchObject({
       verdict: { answer: "unknown" },
@@ -243,8 +243,8 @@ describe("the owner of a secret ID", () => {
     const gate = 'control_group = { factor "s" { identity { group_names = ["Security"] approvals = 1 } } }';
     await world.policy("gated", `path "secret/data/*" { capabilities = ["read"] ${gate} }`);
     await world.write(ROLE, { token_policies: "gated" });
-    const { accessor } = wrapOf(await read(await logIn(await secretId(world.token("bob")))));
-    const approve = (user: "bob" | "cat") => as(world.token(user), "sys/control-group/authorize", { accessor });
+    const { accessor } = wrapOf(await read(await logIn(await secretId(world.tokenOf("bob")))));
+    const approve = (user: "bob" | "cat") => as(world.tokenOf(user), "sys/control-group/authorize", { accessor });
     await expect(approve("bob")).rejects.toThrow("counts as the requester");
     expect(bodyOf(await approve("cat"))).toMatchObject({ approved: true });
   });

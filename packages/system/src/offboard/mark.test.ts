@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import { approvalScene } from "../testing/scenes/approvals.ts";
 import { bodyOf } from "../testing/test-node.ts";
 
 it("a rule for one folder marks the secrets that the token reads there, and no others", async () => {
-  const world = await ApprovalWorld.open();
+  const world = await approvalScene();
   onTestFinished(() => world.close());
   await world.policy(
     "own",
@@ -15,7 +15,7 @@ it("a rule for one folder marks the secrets that the token reads there, and no o
   await world.write("secret/references/shop/copy", { keys: { password: "secret/db#password" } });
   await world.pass(1);
   const mark = async (name: string, body = {}) =>
-    bodyOf(await world.call("ann", "update", `sys/expiring/mark/secret/data/${name}`, { body }));
+    bodyOf(await world.callAs("ann", "update", `sys/expiring/mark/secret/data/${name}`, { body }));
   expect(await mark("shop/key", { versions: [1] })).toEqual({ due: [] });
   expect(await mark("shop/key", { versions: [1, 2] })).toEqual({ due: ["secret/data/shop/key"] });
   expect(await mark("shop/copy")).toEqual({ due: ["secret/data/shop/copy"] });

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 
 const ROLE = "auth/approle/role/ci";
@@ -8,10 +9,10 @@ const ALL = 'capabilities = ["create", "read", "update", "delete", "sudo"]';
 const gated = (path: string, only: string): string =>
   `path "${path}" { ${ALL} control_group = { factor "f" { controlled_capabilities = ["${only}"] identity { group_names = ["security"] approvals = 1 } } } }`;
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.policy("more", `path "*" { ${ALL} }`);
   await world.policy("db", 'path "secret/data/db" { capabilities = ["read"] }');
   await world.write("secret/rotation/db", { period: "720h", key: "password" });
@@ -26,7 +27,7 @@ afterEach(() => world.close());
 
 const createRole = () =>
   world.write(ROLE, { role_id: "ci", bind_secret_id: false, token_bound_cidrs: "127.0.0.1/32", token_policies: "db" });
-const offboard = async () => bodyOf(await world.call("ann", "update", OFFBOARD, { body: { rotate: true } }));
+const offboard = async () => bodyOf(await world.callAs("ann", "update", OFFBOARD, { body: { rotate: true } }));
 const version = async () => (await world.read("secret/metadata/db"))["current_version"];
 const not = (...reasons: readonly RegExp[]) => ({
   clean: false,
@@ -35,8 +36,8 @@ const not = (...reasons: readonly RegExp[]) => ({
 
 async function approved(held: Parameters<typeof wrapOf>[0]) {
   const { accessor } = wrapOf(held);
-  await world.send("bob", "control-group/authorize", accessor);
-  return await world.send("ann", "approvals/run", accessor);
+  await sendAccessor(world, "bob", "control-group/authorize", accessor);
+  return await sendAccessor(world, "ann", "approvals/run", accessor);
 }
 
 describe("an offboarding", () => {
@@ -46,8 +47,8 @@ describe("an offboarding", () => {
       ...not(/^nothing was rotated/, /still accepts logins.* needs 1 approval .*delete -approval-reason=REASON auth/),
       logins: [{ state: "enabled" }],
     });
-    expect([await version(), await world.rows("approval")]).toEqual([1, []]);
-    await approved(await world.call("ann", "delete", ROLE));
+    expect([await version(), await identityRows(world, "approval")]).toEqual([1, []]);
+    await approved(await world.callAs("ann", "delete", ROLE));
     expect(await offboard()).toMatchObject({ clean: true, verdict: { answer: "yes" } });
     expect(await version()).toBe(2);
   });
@@ -62,16 +63,16 @@ describe("an offboarding", () => {
   });
 
   it("is not clean if the role is created again while it runs", async () => {
-    const { dependencies } = world.nodes[0];
+    const { dependencies } = world.node;
     const members = await dependencies.auditMembers();
-    const core = world.nodes[0].openCore({ auditMembers: () => createRole().then(() => members) });
-    const report = bodyOf(await world.nodes[0].call("update", OFFBOARD, { core }));
+    const core = world.node.openCore({ auditMembers: () => createRole().then(() => members) });
+    const report = bodyOf(await world.node.call("update", OFFBOARD, { core }));
     expect(report).toMatchObject({ ...not(/exists again/), logins: [{ state: "enabled" }] });
   });
 
   it("does all of its steps if it has needed an approval itself", async () => {
     await world.policy("own", gated("sys/offboard/*", "update"));
-    const held = await world.call("ann", "update", OFFBOARD, { body: { rotate: true } });
+    const held = await world.callAs("ann", "update", OFFBOARD, { body: { rotate: true } });
     expect(await approved(held)).toMatchObject({ clean: true, secrets: [{ state: "rotated" }] });
   });
 });

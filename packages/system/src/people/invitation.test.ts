@@ -1,7 +1,7 @@
 import { codeOf, fromBase32, periodAt } from "@strongroom/logical";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
-import { setClusterVersion } from "../testing/cluster-version.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene, identityRows, sendAccessor } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf, wrapOf } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
@@ -16,19 +16,19 @@ const INVITER = INVITING + rule("auth/userpass/users/*", "create update");
 
 type Link = Record<"entity_id" | "link_path" | "name" | "secret", string>;
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.policy("own", INVITER);
 });
 afterEach(() => world.close());
 
 async function invite(name = "dan", body = {}, options = {}) {
-  const result = await world.call("ann", "update", `identity/invitation/${name}`, { body, ...options });
+  const result = await world.callAs("ann", "update", `identity/invitation/${name}`, { body, ...options });
   return bodyOf(result) as Link;
 }
 const holder = (step: string, link: unknown, body = {}, { node = 1, ...options } = {}) =>
-  world.nodes[node === 0 ? 0 : 1].call("update", `identity/invitation/${(link as Link).name}/${step}`, {
+  world.nodeAt(node).call("update", `identity/invitation/${(link as Link).name}/${step}`, {
     token: null,
     body: { secret: (link as Link).secret, ...body },
     ...options,
@@ -36,10 +36,10 @@ const holder = (step: string, link: unknown, body = {}, { node = 1, ...options }
 const accept = (link: unknown, body = {}, options = {}) =>
   wireCode(holder("accept", link, { password: PASSWORD, ...body }, options));
 const logIn = (name = "dan", password = PASSWORD, options = {}) =>
-  world.nodes[0].call("update", `auth/userpass/login/${name}`, { token: null, body: { password }, ...options });
-const remove = (path: string) => world.nodes[0].call("delete", path);
+  world.node.call("update", `auth/userpass/login/${name}`, { token: null, body: { password }, ...options });
+const remove = (path: string) => world.node.call("delete", path);
 const accessorOf = async (mount: string) => (await world.read(`sys/auth/${mount}`))["accessor"];
-const has = async (path: string) => (await world.nodes[0].call("read", path)).kind === "data";
+const has = async (path: string) => (await world.node.call("read", path)).kind === "data";
 
 describe("an invitation", () => {
   it("creates a person who can be given access, and who logs in once the link has set a password", async () => {
@@ -52,7 +52,7 @@ describe("an invitation", () => {
     expect(await accept(link)).toBe("ok");
     expect(authOf(await logIn())).toMatchObject({ entityId: link.entity_id, policies: ["default", "shop"] });
     expect(await accept(link, { password: "another password" })).toMatch(UNKNOWN);
-    expect(await world.rows("invitation/")).toEqual([]);
+    expect(await identityRows(world, "invitation/")).toEqual([]);
   });
 
   it("is not spent by a lookup, a wrong secret or a short password", async () => {
@@ -72,9 +72,7 @@ describe("an invitation", () => {
 
   it("gives its holder nothing but the password", async () => {
     const link = await invite();
-    expect(await wireCode(world.nodes[0].call("read", "auth/token/lookup-self", { token: link.secret }))).toMatch(
-      /denied/,
-    );
+    expect(await wireCode(world.node.call("read", "auth/token/lookup-self", { token: link.secret }))).toMatch(/denied/);
     expect(await accept({ ...link, name: "bob" })).toMatch(UNKNOWN);
     const result = await holder("accept", link, { password: PASSWORD, token_policies: "own" });
     expect(result).not.toHaveProperty("auth");
@@ -91,7 +89,7 @@ describe("an invitation", () => {
   });
 
   it("is made and accepted in one command each, so a crash leaves no half", async () => {
-    const { store } = world.nodes[0];
+    const { store } = world.node;
     const commit = vi.spyOn(store, "commit");
     const crash = () => commit.mockRejectedValueOnce(new Error("the process died"));
     crash();
@@ -119,7 +117,7 @@ describe("an invitation", () => {
     const link = await invite("dan", { ttl: "1h" });
     await world.pass(3600);
     expect(await accept(link)).toMatch(/has expired/);
-    const listed = bodyOf(await world.call("ann", "list", "identity/invitation/"));
+    const listed = bodyOf(await world.callAs("ann", "list", "identity/invitation/"));
     expect(listed).toMatchObject({ keys: ["dan"] });
     expect(JSON.stringify(await world.read("identity/invitation/dan"))).not.toContain(link.secret);
     expect(await world.read("identity/invitation/dan")).toMatchObject({ state: "expired" });
@@ -129,7 +127,7 @@ describe("an invitation", () => {
 
   it("is withdrawn with its user and its entity, but leaves a person who has accepted", async () => {
     const link = await invite();
-    await world.call("ann", "delete", "identity/invitation/DAN");
+    await world.callAs("ann", "delete", "identity/invitation/DAN");
     expect(await accept(link)).toMatch(UNKNOWN);
     expect([await has("auth/userpass/users/dan"), await has("identity/entity/name/dan")]).toEqual([false, false]);
     expect(await accept(await invite())).toBe("ok");
@@ -162,10 +160,10 @@ describe("an invitation", () => {
   });
 
   it("waits until no member runs the last release", async () => {
-    const old = await ApprovalWorld.open(9);
+    const old = await approvalScene(9);
     expect(await wireCode(old.write("identity/invitation/dan", {}))).toMatch(/need cluster version 10/);
-    expect(await old.read("auth/userpass/users/dan")).toEqual({});
-    for (const node of old.nodes) await setClusterVersion(node, 10);
+    expect(await old.read("auth/userpass/users/dan")).toBeUndefined();
+    await old.setVersion(10);
     expect(await wireCode(old.write("identity/invitation/dan", {}))).toBe("ok");
     await old.close();
   });
@@ -188,7 +186,7 @@ describe("an invitation takes over nothing", () => {
   ])("and is refused for the name of %s", async (_what, create) => {
     await create();
     expect(await wireCode(invite())).toMatch(/exists already/);
-    expect(await world.rows("invitation/")).toEqual([]);
+    expect(await identityRows(world, "invitation/")).toEqual([]);
   });
 
   it.each([
@@ -277,7 +275,7 @@ describe("an inviter", () => {
   it("who is offboarded ends it for good, also through an orphan token, and the report lists it", async () => {
     await world.policy("more", rule("auth/token/create-orphan", "update"));
     const { token } = authOf(
-      await world.call("ann", "update", "auth/token/create-orphan", { body: { policies: ["own"] } }),
+      await world.callAs("ann", "update", "auth/token/create-orphan", { body: { policies: ["own"] } }),
     );
     const links = [await invite(), await invite("fay", {}, { token })];
     const grants = (state: string) =>
@@ -294,7 +292,7 @@ describe("an inviter", () => {
     const group = await world.write("identity/group/name/on-call", { policies: ["timed"] });
     const join = () => world.write(`identity/membership/${String(group["id"])}/${world.id("ann")}`, { ttl: 60 });
     await join();
-    const result = await world.call("ann", "update", "identity/invitation/dan");
+    const result = await world.callAs("ann", "update", "identity/invitation/dan");
     expect(result).toMatchObject({ warnings: [expect.stringContaining("with the group membership")] });
     await world.pass(60);
     expect(await accept(bodyOf(result))).toMatch(ENDED);
@@ -306,10 +304,10 @@ describe("an inviter", () => {
     "waits at a gate on %s, and the approved link works",
     async (path) => {
       await world.policy("more", rule(path, "create update", GATE));
-      const { accessor } = wrapOf(await world.call("ann", "update", "identity/invitation/dan"));
+      const { accessor } = wrapOf(await world.callAs("ann", "update", "identity/invitation/dan"));
       expect(await has("auth/userpass/users/dan")).toBe(false);
-      await world.send("bob", "control-group/authorize", accessor);
-      expect(await accept(await world.send("ann", "approvals/run", accessor))).toBe("ok");
+      await sendAccessor(world, "bob", "control-group/authorize", accessor);
+      expect(await accept(await sendAccessor(world, "ann", "approvals/run", accessor))).toBe("ok");
     },
   );
 });
@@ -318,7 +316,7 @@ describe("an enforced second factor", () => {
   const codeFor = (key: string) => {
     const secret = fromBase32(key) ?? new Uint8Array();
     const settings = { secret, algorithm: "SHA1", digits: 6, periodSeconds: 30 } as const;
-    return codeOf(settings, periodAt(settings, world.nodes[0].store.logTimeMs()));
+    return codeOf(settings, periodAt(settings, world.node.store.logTimeMs()));
   };
 
   it("is enrolled with the password or not at all, and its code also serves the first login", async () => {
@@ -338,7 +336,7 @@ describe("an enforced second factor", () => {
     const given = (code: string) => ({ totp_keys: { [id]: factor.key }, passcodes: { [id]: code } });
     expect(await accept(link)).toMatch(/needs a second factor/);
     expect(await accept(link, given(codeFor(seen.key)))).toMatch(/the code for Shop is wrong/);
-    expect(await world.rows("mfa/secret/")).toEqual([]);
+    expect(await identityRows(world, "mfa/secret/")).toEqual([]);
     expect(await accept(link, given(codeFor(factor.key)))).toBe("ok");
     expect(authOf(await logIn()).token).toBe("");
     const headers = { "x-vault-mfa": [`${id}:${codeFor(factor.key)}`] };

@@ -1,13 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
 const NEW = "correct horse";
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.write("sys/auth/userpass/tune", { options: { password_change: "true" } });
   await world.policy("own", 'path "auth/token/create*" { capabilities = ["update"] }');
 });
@@ -15,17 +16,17 @@ afterEach(() => world.close());
 
 const change = (body = {}, options = {}) =>
   wireCode(
-    world.call("ann", "update", "identity/password", {
+    world.callAs("ann", "update", "identity/password", {
       body: { old_password: "pw", new_password: NEW, ...body },
       ...options,
     }),
   );
 const logIn = (password: string, name = "ann") =>
-  world.nodes[1].call("update", `auth/userpass/login/${name}`, { token: null, body: { password } });
+  world.other.call("update", `auth/userpass/login/${name}`, { token: null, body: { password } });
 const works = async (token: string) =>
-  (await wireCode(world.nodes[1].call("read", "auth/token/lookup-self", { token }))) === "ok";
+  (await wireCode(world.other.call("read", "auth/token/lookup-self", { token }))) === "ok";
 const create = async (token: string, body = {}, path = "create") =>
-  authOf(await world.nodes[0].call("update", `auth/token/${path}`, { token, body })).token;
+  authOf(await world.node.call("update", `auth/token/${path}`, { token, body })).token;
 
 describe("the change of one's own password", () => {
   it("needs the old one and no rule, and keeps the user's settings and logins", async () => {
@@ -55,11 +56,11 @@ describe("the change of one's own password", () => {
   });
 
   it("concerns only the user of the token's login", async () => {
-    const orphan = await create(world.token("ann"), { policies: ["own"] }, "create-orphan");
-    for (const token of [orphan, world.nodes[0].rootToken])
+    const orphan = await create(world.tokenOf("ann"), { policies: ["own"] }, "create-orphan");
+    for (const token of [orphan, world.node.rootToken])
       expect(await change({}, { token })).toMatch(/does not come from/);
     expect(await change({}, { token: null })).toMatch(/permission denied/);
-    expect(await change({}, { token: await create(world.token("ann"), { meta: { username: "bob" } }) })).toBe("ok");
+    expect(await change({}, { token: await create(world.tokenOf("ann"), { meta: { username: "bob" } }) })).toBe("ok");
     expect([await wireCode(logIn("pw", "bob")), await wireCode(logIn(NEW))]).toEqual(["ok", "ok"]);
   });
 
@@ -73,8 +74,8 @@ describe("the change of one's own password", () => {
     const child = await create(other);
     await world.write("auth/userpass/users/ann", { token_type: "batch" });
     const batch = authOf(await logIn("pw")).token;
-    const token = await create(world.token("ann"));
-    expect(bodyOf(await world.call("ann", "read", "identity/password"))).toEqual({
+    const token = await create(world.tokenOf("ann"));
+    expect(bodyOf(await world.callAs("ann", "read", "identity/password"))).toEqual({
       mount: "userpass",
       name: "ann",
       other_logins: 2,
@@ -82,7 +83,7 @@ describe("the change of one's own password", () => {
     expect(await change({ old_password: "wrong", end_other_logins: true })).not.toBe("ok");
     expect(await works(other)).toBe(true);
     expect(await change({ end_other_logins: true }, { token })).toBe("ok");
-    const all = [other, child, batch, token, world.token("ann"), world.token("bob")];
+    const all = [other, child, batch, token, world.tokenOf("ann"), world.tokenOf("bob")];
     expect(await Promise.all(all.map(works))).toEqual([false, false, false, true, true, true]);
     expect(await works(authOf(await logIn(NEW)).token)).toBe(true);
   });
@@ -92,7 +93,7 @@ describe("the change of one's own password", () => {
     await world.write("team/sys/auth/userpass", { type: "userpass", options: { password_change: "true" } });
     await world.write("team/auth/userpass/users/ann", { password: "pw" });
     const there = (password: string) =>
-      world.nodes[0].call("update", "team/auth/userpass/login/ann", { token: null, body: { password } });
+      world.node.call("update", "team/auth/userpass/login/ann", { token: null, body: { password } });
     const [{ token }, other] = [authOf(await there("pw")), authOf(await there("pw"))];
     expect(await change({ end_other_logins: true }, { token })).toBe("ok");
     expect([await wireCode(there(NEW)), await wireCode(logIn("pw")), await works(other.token)]).toEqual([

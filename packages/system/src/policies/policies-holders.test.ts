@@ -4,7 +4,7 @@ import { userpassFactory } from "@strongroom/auth";
 import { kvFactory } from "@strongroom/secrets";
 import { beforeEach, describe, expect, it } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
-import { PLAIN_KDF } from "../testing/identity-world.ts";
+import { PLAIN_KDF } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, type CallOptions, TestNode } from "../testing/test-node.ts";
 
 type Listed = Record<string, unknown> & {

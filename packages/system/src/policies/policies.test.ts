@@ -4,7 +4,7 @@ import { LogicalError } from "@strongroom/logical";
 import { StrongroomError, utf8 } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import { beforeEach, describe, expect, it } from "vitest";
-import { openPair, ROLES } from "../testing/node-pair.ts";
+import { openCluster, ROLES } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, type TestNode } from "../testing/test-node.ts";
 
 const APP = 'path "secret/data/app/*" {\n  capabilities = ["read"]\n}\n';
@@ -48,7 +48,7 @@ const data = async (answer: Promise<CoreResult>): Promise<unknown> => bodyOf(awa
 
 describe.each(ROLES)("on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openPair(role, []));
+    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
   });
 
   describe("sys/policies/acl", () => {

@@ -1,7 +1,9 @@
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion, TokenWorld } from "../testing/index.ts";
-import { StreamWorld } from "../testing/stream-world.ts";
+import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { clientToken, streamScene } from "../testing/scenes/streams.ts";
+import { tokenScene } from "../testing/scenes/tokens.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -9,7 +11,7 @@ const [HOUR_MS, DAY_MS] = [3_600_000, 86_400_000];
 const ACL = "sys/policies/acl";
 const READ = 'path "secret/*" { capabilities = ["read"] }';
 const DENY = 'path "secret/*" { capabilities = ["deny"] }';
-let world: TokenWorld;
+let world: MemoryCluster;
 
 const put = (name: string, policy: string, more: Body = {}) =>
   world.code("update", `${ACL}/${name}`, { body: { policy, ...more } });
@@ -23,7 +25,7 @@ const get = async (path: string, fields: Record<string, string> = {}, token?: st
 const read = (name: string, query?: Record<string, string>) => get(`${ACL}/${name}`, query);
 const numbers = async (name: string) =>
   ((await read(name, { history: "true" }))?.["versions"] as Body[] | undefined)?.map(({ version }) => version);
-const tokenWith = async (...policies: string[]) => (await world.create({ policies, ttl: "768h" })).token;
+const tokenWith = async (...policies: string[]) => (await world.createToken({ policies, ttl: "768h" })).token;
 const access = (token: string) => world.code("read", "secret/data/a", { token });
 const inMs = (ms: number) => new Date(world.store.logTimeMs() + ms).toISOString().replace(".000", "");
 const runJobs = async () => {
@@ -31,15 +33,15 @@ const runJobs = async () => {
 };
 
 beforeEach(async () => {
-  world = await TokenWorld.open([], "follower");
-  for (const node of world.nodes) await setClusterVersion(node, 9);
+  world = await tokenScene({ role: "follower" });
+  await world.setVersion(9);
 });
 
 describe("the versions of a policy", () => {
   it("have each text with its author and time, beginning with the one from before the upgrade", async () => {
     expect(await read("reader")).toEqual({ name: "reader", policy: READ, version: 1, cas_required: false });
     await put("admin", `path "${ACL}/reader" { capabilities = ["update"] }`);
-    const { token } = await world.create({ policies: ["admin"], display_name: "mia" });
+    const { token } = await world.createToken({ policies: ["admin"], display_name: "mia" });
     await world.call("update", `${ACL}/Reader`, { token, body: { policy: DENY } });
     const second = { version: 2, created_time: inMs(0), created_by: { actor: "token-mia" } };
     world.time.advance(HOUR_MS);
@@ -114,7 +116,7 @@ describe("the versions of a policy", () => {
   });
 
   it("wait for cluster version 9", async () => {
-    world = await TokenWorld.open([], "leader");
+    world = await tokenScene({ role: "leader" });
     await setClusterVersion(world.leader, 8);
     for (const more of [{ ttl: 60 }, { expiration: inMs(DAY_MS) }, { cas: 0 }, { cas_required: true }])
       expect(await put("reader", READ, more)).toContain("need cluster version 9");
@@ -132,7 +134,7 @@ describe("check-and-set", () => {
   it("lets one of two racing writes through", async () => {
     for (const cas of [-1, 1]) {
       const write = (i: 0 | 1) =>
-        world.nodes[i].call("update", `${ACL}/new`, { body: { policy: `# ${cas}${i}`, cas } });
+        world.nodeAt(i).call("update", `${ACL}/new`, { body: { policy: `# ${cas}${i}`, cas } });
       const results = await Promise.allSettled([write(0), write(1)]);
       expect(results.map(({ status }) => status).toSorted()).toEqual(["fulfilled", "rejected"]);
     }
@@ -227,13 +229,15 @@ describe("a policy that expires", () => {
   });
 
   it("ends a watch", async () => {
-    const streams = await StreamWorld.create();
+    const streams = await streamScene();
     await setClusterVersion(streams.node, 9);
     await streams.put("a");
     await streams.write(`${ACL}/brief`, { policy: READ, ttl: 2 });
-    const client = await streams.open("sys/watch/secret/data/a", await streams.token({ policies: ["brief"] }));
+    const client = await streams.stream("sys/watch/secret/data/a", {
+      token: await clientToken(streams, { policies: ["brief"] }),
+    });
     await client.next();
-    await streams.pass(4);
+    await streams.tick(4);
     await expect(client.take(10)).rejects.toThrow("permission denied");
   });
 });

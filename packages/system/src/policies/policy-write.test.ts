@@ -1,6 +1,6 @@
 import type { CoreResult } from "@strongroom/core/request";
 import { beforeEach, describe, expect, it } from "vitest";
-import { openPair, ROLES } from "../testing/node-pair.ts";
+import { openCluster, ROLES } from "../testing/memory-cluster.ts";
 import { authOf, bodyOf, type TestNode } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
@@ -13,7 +13,7 @@ const put = (name: string, policy: string, path = "sys/policies/acl"): Promise<C
 
 describe.each(ROLES)("a policy that is written on the %s", (role) => {
   beforeEach(async () => {
-    ({ node } = await openPair(role, []));
+    ({ node } = await openCluster({ role, clusterVersion: 3, background: true }));
   });
 
   it("is listed below each folder of its name, with its text in the detailed list", async () => {

@@ -1,16 +1,17 @@
 import { BUILT_IN_POLICIES } from "@strongroom/policy";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene } from "../testing/scenes/approvals.ts";
 import { bodyOf } from "../testing/test-node.ts";
 
 const GATE = 'control_group = { factor "f" { identity { group_names = ["Security"] approvals = 1 } } }';
 const rule = (path: string, capabilities = "read", more = "") =>
   `path "${path}" { capabilities = ${JSON.stringify(capabilities.split(" "))} ${more} }\n`;
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 let count = 0;
 beforeAll(async () => {
-  world = await ApprovalWorld.open();
+  world = await approvalScene();
   await world.write("sys/mounts/plain", { type: "kv" });
   await world.write("sys/namespaces/team", {});
   await world.write("team/sys/mounts/a/b", { type: "kv-v2" });
@@ -25,7 +26,7 @@ afterAll(() => world.close());
 /** Returns the warnings of the write, after checking that the editor and the review give them too. */
 async function warningsOf(policy: string, name = `p${count++}`) {
   const ask = async (path: string) =>
-    await world.nodes[0].call("update", `sys/policies/${path}`, { body: { name, policy } });
+    await world.node.call("update", `sys/policies/${path}`, { body: { name, policy } });
   const ofRules = (response: unknown) =>
     ((response as { warnings?: string[] }).warnings ?? []).filter((each) => each.startsWith("line "));
   const [validated, reviewed] = [ofRules(bodyOf(await ask("validate"))), ofRules(await ask("diff"))];
@@ -84,7 +85,8 @@ describe("a rule that no route of its mount can match", () => {
 
   it("tells a token that may not write the policy only of the mounts that it can see", async () => {
     const policy = rule("secret/shop/*") + rule("secret/*", "deny");
-    const asked = async () => bodyOf(await world.call("eve", "update", "sys/policies/validate", { body: { policy } }));
+    const asked = async () =>
+      bodyOf(await world.callAs("eve", "update", "sys/policies/validate", { body: { policy } }));
     expect(await asked()).toMatchObject({ warnings: [] });
     await world.policy("own", rule("secret/data/db"));
     expect(await asked()).toMatchObject({ warnings: [expect.stringContaining("secret/data/shop/*")] });

@@ -1,14 +1,15 @@
 import { CLUSTER_KEY, encodeHold, HOLD_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
-import { IdentityWorld } from "../testing/identity-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { identityScene } from "../testing/scenes/identities.ts";
 import { authOf } from "../testing/test-node.ts";
 import { MAX_TASKS } from "./task-list.ts";
 
 const HOLD = "sys/storage/raft/hold";
 
-async function held(restoredMs = 2000, given?: IdentityWorld): Promise<IdentityWorld> {
-  const world = given ?? (await IdentityWorld.open());
+async function held(restoredMs = 2000, given?: MemoryCluster): Promise<MemoryCluster> {
+  const world = given ?? (await identityScene());
   const [node] = world.nodes;
   if (given === undefined) await setClusterVersion(node, 9);
   const wait = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
@@ -16,8 +17,8 @@ async function held(restoredMs = 2000, given?: IdentityWorld): Promise<IdentityW
   return world;
 }
 
-async function tokenOf(world: IdentityWorld, parent?: string, path = "auth/token/create") {
-  return authOf(await world.nodes[0].call("update", path, { body: {}, ...(parent && { token: parent }) }));
+async function tokenOf(world: MemoryCluster, parent?: string, path = "auth/token/create") {
+  return authOf(await world.node.call("update", path, { body: {}, ...(parent && { token: parent }) }));
 }
 
 describe("the tokens of a hold", () => {
@@ -26,13 +27,13 @@ describe("the tokens of a hold", () => {
     const [first, second] = [await tokenOf(world), await tokenOf(world)];
     const tokens = [first, await tokenOf(world, first.token), second, await tokenOf(world, second.token)];
     const valid = () =>
-      Promise.all(tokens.map(async ({ token }) => (await world.code("read", "secret/app", token)) === "ok"));
-    const names = (await world.call("update", `${HOLD}/hashes`, { inputs: [first.accessor] }))?.["hashes"];
-    expect(await world.call("update", `${HOLD}/tokens`, { names, plan: true })).toMatchObject({ revoked: names });
-    expect(await world.call("update", `${HOLD}/tokens`, { names, within: "team/" })).toMatchObject({ revoked: [] });
+      Promise.all(tokens.map(async ({ token }) => (await world.other.code("read", "secret/app", { token })) === "ok"));
+    const names = (await world.write(`${HOLD}/hashes`, { inputs: [first.accessor] }))?.["hashes"];
+    expect(await world.write(`${HOLD}/tokens`, { names, plan: true })).toMatchObject({ revoked: names });
+    expect(await world.write(`${HOLD}/tokens`, { names, within: "team/" })).toMatchObject({ revoked: [] });
     expect(await valid()).toEqual([true, true, true, true]);
-    await world.call("update", `${HOLD}/tokens`, { names });
-    await world.call("update", `${HOLD}/tokens`, { names: [second.accessor], keep_children: true });
+    await world.write(`${HOLD}/tokens`, { names });
+    await world.write(`${HOLD}/tokens`, { names: [second.accessor], keep_children: true });
     expect(await valid()).toEqual([false, false, false, true]);
   });
 
@@ -41,39 +42,39 @@ describe("the tokens of a hold", () => {
     const parent = await tokenOf(world);
     const { token } = await tokenOf(world, parent.token);
     const names = [parent.accessor];
-    expect(await world.call("update", `${HOLD}/tokens`, { names }, { token })).toEqual({ own: names, revoked: [] });
+    expect(await world.write(`${HOLD}/tokens`, { names }, { token })).toEqual({ own: names, revoked: [] });
   });
 });
 
 describe("the endpoints of a reconciliation", () => {
   it.each(["tokens", "hashes", "tasks", "done"])("%s needs sudo and a restore, which may be released", async (name) => {
-    const world = await IdentityWorld.open();
-    await setClusterVersion(world.nodes[0], 9);
-    const call = () => world.call("update", `${HOLD}/${name}`, { paths: ["a"] });
+    const world = await identityScene();
+    await setClusterVersion(world.node, 9);
+    const call = () => world.write(`${HOLD}/${name}`, { paths: ["a"] });
     await expect(call()).rejects.toThrow("not restored with a hold");
     await held(2000, world);
-    await world.call("update", "sys/policies/acl/all", { policy: 'path "*" { capabilities = ["update"] }' });
-    const { token } = authOf(await world.nodes[0].call("update", "auth/token/create", { body: { policies: ["all"] } }));
-    expect(await world.code("update", `${HOLD}/${name}`, token, {})).toContain("permission_denied");
-    await world.call("delete", HOLD);
+    await world.write("sys/policies/acl/all", { policy: 'path "*" { capabilities = ["update"] }' });
+    const { token } = authOf(await world.node.call("update", "auth/token/create", { body: { policies: ["all"] } }));
+    expect(await world.other.code("update", `${HOLD}/${name}`, { token, body: {} })).toContain("permission_denied");
+    await world.data("delete", HOLD);
     await call();
   });
 });
 
 describe("the tasks of a restore", () => {
   const task = (path: string, kind = "write", time = "") => ({ kind, path, remedy: "", time });
-  const report = (world: IdentityWorld, body: object) => world.call("update", `${HOLD}/tasks`, { ...body });
-  const done = (world: IdentityWorld, ...paths: string[]) => world.call("update", `${HOLD}/done`, { paths });
-  const open = async (world: IdentityWorld) =>
-    (((await world.call("read", HOLD))?.["tasks"] ?? []) as { kind: string; path: string }[]).map(
+  const report = (world: MemoryCluster, body: object) => world.write(`${HOLD}/tasks`, { ...body });
+  const done = (world: MemoryCluster, ...paths: string[]) => world.write(`${HOLD}/done`, { paths });
+  const open = async (world: MemoryCluster) =>
+    (((await world.read(HOLD))?.["tasks"] ?? []) as { kind: string; path: string }[]).map(
       ({ kind, path }) => `${kind} ${path}`,
     );
 
   it("stay until they are done, also after the release", async () => {
     const world = await held();
     await report(world, { repeated: ["one"], finished: false });
-    await world.call("delete", HOLD);
-    expect(await world.call("read", HOLD)).toMatchObject({
+    await world.data("delete", HOLD);
+    expect(await world.read(HOLD)).toMatchObject({
       held: false,
       access_reconciled: false,
       repeated: ["one"],
@@ -83,7 +84,7 @@ describe("the tasks of a restore", () => {
     await report(world, { tasks: ["a/1", "a/2", "b", "c"].map((path) => task(path)), unlisted: 2 });
     await done(world, "a/");
     await expect(report(world, { tasks: [{ kind: "write" }] })).rejects.toThrow("each task needs");
-    expect(await world.call("read", HOLD)).toMatchObject({
+    expect(await world.read(HOLD)).toMatchObject({
       tasks: [task("c")],
       task_count: 3,
       access_reconciled: true,
@@ -109,14 +110,14 @@ describe("the tasks of a restore", () => {
   it("count missing records as unreconciled access", async () => {
     const world = await held();
     await report(world, { tasks: [{ ...task("gap-1", "no records"), loss: true }] });
-    expect(await world.call("read", HOLD)).toMatchObject({ access_reconciled: false });
+    expect(await world.read(HOLD)).toMatchObject({ access_reconciled: false });
   });
 
   it("that did not fit stay counted until a run with all records lists them", async () => {
     const world = await held();
     await report(world, { unlisted: 2 });
     await report(world, {});
-    expect(await world.call("read", HOLD)).toMatchObject({ task_count: 2, tasks: [{ kind: "unlisted" }] });
+    expect(await world.read(HOLD)).toMatchObject({ task_count: 2, tasks: [{ kind: "unlisted" }] });
     await report(world, { all_records: true });
     expect(await open(world)).toEqual([]);
     await report(world, { unlisted: 2 });
@@ -129,11 +130,11 @@ describe("the tasks of a restore", () => {
     const tasks = Array.from({ length: MAX_TASKS + 1 }, (_, at) => task(`team/${at}`, "withdrawn"));
     await report(world, { tasks, all_records: true });
     await done(world, "team/");
-    expect(await world.call("read", HOLD)).toMatchObject({ task_count: 1, access_reconciled: false });
-    expect(JSON.stringify(await world.call("read", "sys/conditions"))).toContain("restore_unreconciled");
+    expect(await world.read(HOLD)).toMatchObject({ task_count: 1, access_reconciled: false });
+    expect(JSON.stringify(await world.read("sys/conditions"))).toContain("restore_unreconciled");
     await report(world, { tasks, all_records: true });
     await done(world, "team/");
-    expect(await world.call("read", HOLD)).toMatchObject({ task_count: 0, access_reconciled: true });
+    expect(await world.read(HOLD)).toMatchObject({ task_count: 0, access_reconciled: true });
   });
 
   it("pass to a later restore, which forgets what was applied and what was done", async () => {
@@ -141,7 +142,7 @@ describe("the tasks of a restore", () => {
     await report(world, { tasks: [task("a"), task("b")], repeated: ["one"], finished: false });
     await done(world, "b");
     await held(3000, world);
-    expect(await world.call("read", HOLD)).toMatchObject({ repeated: [] });
+    expect(await world.read(HOLD)).toMatchObject({ repeated: [] });
     expect(await open(world)).toEqual([
       `not reconciled ${HOLD}`,
       expect.stringMatching(/^withdrawn restore-/),
@@ -153,10 +154,10 @@ describe("the tasks of a restore", () => {
 
   it("cannot be reconciled after a later restore without a hold, but can be done", async () => {
     const world = await held();
-    await world.call("delete", HOLD);
+    await world.data("delete", HOLD);
     const rewrite = (tx: Transaction) => tx.put(CLUSTER_KEY, 0, tx.get(CLUSTER_KEY)?.value ?? Uint8Array.of(1));
-    await runTransaction(world.nodes[0].store, rewrite, { mode: "write", deadlineMs: Number.POSITIVE_INFINITY });
-    expect(await world.call("read", HOLD)).not.toHaveProperty("restore_time");
+    await runTransaction(world.node.store, rewrite, { mode: "write", deadlineMs: Number.POSITIVE_INFINITY });
+    expect(await world.read(HOLD)).not.toHaveProperty("restore_time");
     await done(world, HOLD);
     await expect(report(world, {})).rejects.toThrow("not restored with a hold");
     expect(await open(world)).toEqual([]);

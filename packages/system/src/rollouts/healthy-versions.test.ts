@@ -1,13 +1,14 @@
 import { describe, expect, it } from "vitest";
-import { bodyOf, StreamWorld, setClusterVersion } from "../testing/index.ts";
+import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import { clientToken, streamScene } from "../testing/scenes/streams.ts";
 
 const WEB = "secret/data/web";
 
 async function scene(clusterVersion = 10) {
-  const world = await StreamWorld.create();
+  const world = await streamScene();
   await setClusterVersion(world.node, clusterVersion);
-  await world.allow({ [WEB]: ["read"], "secret/data/copy": ["read"] });
-  const token = await world.token();
+  await world.policy("client", { [WEB]: ["read"], "secret/data/copy": ["read"] });
+  const token = await clientToken(world);
   const data = async (path: string) => bodyOf(await world.node.call("read", path));
   const send = async (verb: string, instance: string, body: object = {}) => {
     const own = { group: "web", host: "h", instance, ...(verb !== "start" && { turn: instance }) };
@@ -22,7 +23,7 @@ async function scene(clusterVersion = 10) {
   };
   const put = async (value: string, name = "web") => {
     world.time.advance(5000);
-    await world.put(name, value);
+    await world.put(name, { value });
     return newest(`secret/data/${name}`);
   };
   const healthy = async (path = WEB) => (await send("start", "new", await newest(path))).healthy;
@@ -94,7 +95,7 @@ describe("the healthy versions of a group", () => {
     const { world, put, healthy, runJobs } = await scene();
     await world.write("secret/references/copy", { keys: { url: "db://{{secret/web#value}}" } });
     const obstacles = async () => [(await healthy())?.obstacle, (await healthy("secret/data/copy"))?.obstacle];
-    const leaver = await world.token();
+    const leaver = await clientToken(world);
     await world.node.call("read", WEB, { token: leaver });
     const { accessor } = bodyOf(await world.node.call("read", "auth/token/lookup-self", { token: leaver })) as {
       accessor: string;

@@ -1,7 +1,9 @@
 import type { CoreResult } from "@strongroom/core/request";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { bodyOf, setClusterVersion, TokenWorld } from "../testing/index.ts";
+import { bodyOf, setClusterVersion } from "../testing/index.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { tokenScene } from "../testing/scenes/tokens.ts";
 
 interface Shown {
   readonly group: string;
@@ -11,12 +13,12 @@ interface Shown {
 }
 
 const [MINUTE_MS, DAY_MS] = [60_000, 86_400_000];
-let world: TokenWorld;
+let world: MemoryCluster;
 let reader: string;
 
 const dataOf = (result: CoreResult) => bodyOf(result) as Record<string, unknown>;
 const tokenWith = async (...policies: string[]) =>
-  (await world.create({ policies, no_default_policy: true, ttl: "768h" })).token;
+  (await world.createToken({ policies, no_default_policy: true, ttl: "768h" })).token;
 const send = (verb: string, instance: string, body: object = {}, token = reader) =>
   world.call("update", `sys/rollouts/${verb}`, {
     token,
@@ -35,7 +37,7 @@ const expiring = async (token?: string) => {
 };
 
 beforeEach(async () => {
-  world = await TokenWorld.open([], "follower");
+  world = await tokenScene({ role: "follower" });
   await setClusterVersion(world.leader, 9);
   reader = await tokenWith("reader");
 });

@@ -4,7 +4,7 @@ import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { leaseEngine, OutsideWorld } from "../testing/lease-engine.ts";
-import { StreamClient } from "../testing/stream-world.ts";
+import { StreamClient } from "../testing/stream-client.ts";
 import { authOf, TestNode } from "../testing/test-node.ts";
 
 let store: MemoryStore;

@@ -2,12 +2,14 @@ import { WatchedPath } from "@strongroom/core/streams";
 import { UnavailableError } from "@strongroom/storage";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
-import { type StreamClient, StreamWorld } from "../testing/stream-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { clientToken, streamScene } from "../testing/scenes/streams.ts";
+import type { StreamClient } from "../testing/stream-client.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 
-let world: StreamWorld;
+let world: MemoryCluster;
 beforeEach(async () => {
-  world = await StreamWorld.create();
+  world = await streamScene();
 });
 afterEach(() => world.node.core.close());
 
@@ -15,7 +17,7 @@ const DENIED = { code: "permission_denied" };
 
 describe("sys/watch", () => {
   it("names the effect of each operation of KV", async () => {
-    const client = await world.open("sys/watch/secret/db");
+    const client = await world.stream("sys/watch/secret/db");
     await world.put("db");
     await world.put("db2");
     await expect(world.write("secret/data/db", { data: {}, options: { cas: 9 } })).rejects.toThrow("check-and-set");
@@ -44,8 +46,8 @@ describe("sys/watch", () => {
   });
 
   it("sends the value of each version on request, as an audited read, and none that was destroyed", async () => {
-    const client = await world.open("sys/watch/secret?values=true");
-    for (const value of ["one", "two", "three"]) await world.put("db", value);
+    const client = await world.stream("sys/watch/secret?values=true");
+    for (const value of ["one", "two", "three"]) await world.put("db", { value });
     await world.write("secret/destroy/db", { versions: [2] });
     expect((await client.take(3)).map(({ data }) => data)).toEqual([{ value: "one" }, undefined, { value: "three" }]);
     expect(world.node.auditRecords().at(-1)).toMatchObject({ request: { operation: "read", path: "secret/data/db" } });
@@ -53,7 +55,7 @@ describe("sys/watch", () => {
 
   it("follows a mount without versions through its upgrade", async () => {
     await world.write("sys/mounts/old", { type: "kv" });
-    const client = await world.open("sys/watch/old?values=true");
+    const client = await world.stream("sys/watch/old?values=true");
     await world.write("old/a", { n: 1 });
     expect(await client.take(1)).toMatchObject([{ operation: "write", version: 0, data: { n: 1 } }]);
     await world.node.call("delete", "old/a");
@@ -63,11 +65,15 @@ describe("sys/watch", () => {
   });
 
   it("sends only what the token may read at delivery", async () => {
-    await world.allow({ "secret/data/+/db": ["read"], "secret/data/b/db": ["deny"], "secret/data/w": ["update"] });
-    const client = await world.open("sys/watch/secret", await world.token());
+    await world.policy("client", {
+      "secret/data/+/db": ["read"],
+      "secret/data/b/db": ["deny"],
+      "secret/data/w": ["update"],
+    });
+    const client = await world.stream("sys/watch/secret", { token: await clientToken(world) });
     for (const name of ["w", "b/db", "a/key", "a/db", "c/db", "d/key"]) await world.put(name);
     expect(await client.take(1)).toMatchObject([{ path: "a/db" }]);
-    await world.allow({ "secret/data/d/*": ["read"] });
+    await world.policy("client", { "secret/data/d/*": ["read"] });
     await world.put("d/later");
     expect(await client.take(2)).toMatchObject([{ type: "resync" }, { path: "d/key" }]);
   });
@@ -75,13 +81,13 @@ describe("sys/watch", () => {
   it("sends a resync when a policy or a group changes the token's rights, and not when they stay equal", async () => {
     await setClusterVersion(world.node, 9);
     const rules = { "secret/data/b": ["read"] };
-    await world.allow(rules);
+    await world.policy("client", rules);
     await world.write("sys/policies/acl/more", { policy: 'path "secret/data/a" { capabilities = ["read"] }' });
     await world.write("auth/token/roles/r", { allowed_policies: "client", allowed_entity_aliases: "app" });
     const body = { policies: ["client"], entity_alias: "app" };
     const { token, entityId } = authOf(await world.node.call("update", "auth/token/create/r", { body }));
-    const client = await world.open("sys/watch/secret", token);
-    const typesAfter = async (change: () => Promise<void>): Promise<unknown[]> => {
+    const client = await world.stream("sys/watch/secret", { token });
+    const typesAfter = async (change: () => Promise<unknown>): Promise<unknown[]> => {
       await change();
       for (const name of ["hidden", "b"]) await world.put(name);
       const types = [(await client.take(1))[0]?.["type"]];
@@ -89,44 +95,51 @@ describe("sys/watch", () => {
     };
     const group = (members: unknown[]) => () =>
       world.write("identity/group/name/g", { policies: ["more"], member_entity_ids: members });
-    expect(await typesAfter(() => world.allow(rules))).toEqual(["change"]);
-    for (const change of [group([entityId]), group([]), () => world.allow({ ...rules, "secret/data/c": ["read"] })]) {
+    expect(await typesAfter(() => world.policy("client", rules))).toEqual(["change"]);
+    for (const change of [
+      group([entityId]),
+      group([]),
+      () => world.policy("client", { ...rules, "secret/data/c": ["read"] }),
+    ]) {
       expect(await typesAfter(change)).toEqual(["resync", "change"]);
     }
   });
 
   it("begins with a resync if the rights have changed between two connections", async () => {
     await setClusterVersion(world.node, 9);
-    await world.allow({ "secret/data/b": ["read"] });
-    const token = await world.token();
-    const { revision } = await (await world.open("sys/watch/secret", token)).next();
-    const resume = async (): Promise<StreamClient> => world.open(`sys/watch/secret?after=${String(revision)}`, token);
+    await world.policy("client", { "secret/data/b": ["read"] });
+    const token = await clientToken(world);
+    const { revision } = await (await world.stream("sys/watch/secret", { token })).next();
+    const resume = async (): Promise<StreamClient> =>
+      world.stream(`sys/watch/secret?after=${String(revision)}`, { token });
     expect(await (await resume()).next()).toEqual({ type: "bookmark", revision });
-    await world.allow({ "secret/data/*": ["read"] });
+    await world.policy("client", { "secret/data/*": ["read"] });
     await world.put("a");
     expect(await (await resume()).take(2)).toMatchObject([{ type: "resync" }, { path: "a" }]);
   });
 
   it("refuses a token that may read nothing there, whether the mount exists or not", async () => {
-    await world.allow({ "secret/data/*": ["read"], "secret/data/hr*": ["update", "list"] });
-    const token = await world.token();
+    await world.policy("client", { "secret/data/*": ["read"], "secret/data/hr*": ["update", "list"] });
+    const token = await clientToken(world);
     for (const path of ["secret/hr", "secret/hr/", "secret/hr/pay", "missing"]) {
-      await expect(world.open(`sys/watch/${path}`, token)).rejects.toMatchObject(DENIED);
+      await expect(world.stream(`sys/watch/${path}`, { token })).rejects.toMatchObject(DENIED);
     }
-    await expect(world.open("sys/watch/missing")).rejects.toThrow("there is no mount");
-    await expect(world.open("sys/watch/secret", await world.token({ num_uses: 5 }))).rejects.toThrow("number of uses");
+    await expect(world.stream("sys/watch/missing")).rejects.toThrow("there is no mount");
+    await expect(
+      world.stream("sys/watch/secret", { token: await clientToken(world, { num_uses: 5 }) }),
+    ).rejects.toThrow("number of uses");
   });
 
   it("sends a bookmark within 10 s while nothing changes", async () => {
-    const client = await world.open("sys/watch/secret");
+    const client = await world.stream("sys/watch/secret");
     await client.next();
     const next = client.next();
-    await world.pass(10);
+    await world.tick(10);
     expect(await next).toMatchObject({ type: "bookmark" });
   });
 
   it("ends when the mount is moved", async () => {
-    const client = await world.open("sys/watch/secret");
+    const client = await world.stream("sys/watch/secret");
     await world.write("sys/remount", { from: "secret", to: "moved" });
     await expect(client.next()).rejects.toThrow("disabled or moved");
   });
@@ -142,13 +155,13 @@ describe("a stream whose client reads nothing", () => {
 
   /** The codes with which the streams have ended `seconds` after `fault`. */
   async function endsAfter(seconds: number, fault: (token: string) => unknown): Promise<unknown[]> {
-    await world.allow({ "secret/*": ["read"], "sys/*": ["read", "sudo"] });
-    const token = await world.token({ ttl: "1m" });
-    const clients = await Promise.all(TARGETS.map((target) => world.open(target, token)));
+    await world.policy("client", { "secret/*": ["read"], "sys/*": ["read", "sudo"] });
+    const token = await clientToken(world, { ttl: "1m" });
+    const clients = await Promise.all(TARGETS.map((target) => world.stream(target, { token })));
     for (const client of clients) client.next().catch(() => undefined);
-    await world.pass(1);
+    await world.tick(1);
     await fault(token);
-    await world.pass(seconds);
+    await world.tick(seconds);
     return clients.map(({ stream }) => (stream.signal.reason as { readonly code: string } | undefined)?.code);
   }
   const all = (code: string | undefined) => TARGETS.map(() => code);
@@ -158,7 +171,7 @@ describe("a stream whose client reads nothing", () => {
   it("ends within a second after its token is revoked, expires or loses its policy", async () => {
     expect(await endsAfter(1, (token) => world.write("auth/token/revoke", { token }))).toEqual(all(DENIED.code));
     expect(await endsAfter(1, () => world.time.jumpWall(60_000))).toEqual(all(DENIED.code));
-    expect(await endsAfter(1, () => world.allow({ other: ["read"] }))).toEqual(all(DENIED.code));
+    expect(await endsAfter(1, () => world.policy("client", { other: ["read"] }))).toEqual(all(DENIED.code));
     expect(world.node.logs.listeners.size).toBe(0);
   });
 
@@ -185,8 +198,8 @@ describe("a stream whose client reads nothing", () => {
     });
 
     it.each<[string, () => Promise<[token: string, fault: () => unknown]>]>([
-      ["its batch token expires", async () => [await world.token({ type: "batch", ttl: "1m" }), wait]],
-      ["the parent of its token expires", async () => [await child(await world.token({ ttl: "1m" })), wait]],
+      ["its batch token expires", async () => [await clientToken(world, { type: "batch", ttl: "1m" }), wait]],
+      ["the parent of its token expires", async () => [await child(await clientToken(world, { ttl: "1m" })), wait]],
       ["its membership ends", async () => [(await member({ ttl: "1m" })).token, wait]],
       [
         "the membership of its token's creator ends",
@@ -202,13 +215,13 @@ describe("a stream whose client reads nothing", () => {
         "its policy expires",
         async () => {
           await world.write("sys/policies/acl/client", { policy: READER, ttl: "1m" });
-          return [await world.token(), wait];
+          return [await clientToken(world), wait];
         },
       ],
       [
         "the parent of its batch token is revoked",
         async () => {
-          const token = await world.token();
+          const token = await clientToken(world);
           return [await child(token, { type: "batch" }), () => world.write("auth/token/revoke", { token })];
         },
       ],
@@ -240,25 +253,25 @@ describe("a stream whose client reads nothing", () => {
       ],
     ])("%s", async (_, prepare) => {
       const [token, fault] = await prepare();
-      const client = await world.open("sys/watch/secret", token);
+      const client = await world.stream("sys/watch/secret", { token });
       await client.next();
-      await world.pass(3);
+      await world.tick(3);
       expect(client.stream.signal.aborted).toBe(false);
       await fault();
-      await world.pass(1);
+      await world.tick(1);
       expect(client.stream.signal.reason).toMatchObject(DENIED);
     });
   });
 
   it("is not checked again after writes that do not concern it", async () => {
-    await world.allow({ "secret/*": ["read"] });
-    const client = await world.open("sys/watch/secret", await world.token());
+    await world.policy("client", { "secret/*": ["read"] });
+    const client = await world.stream("sys/watch/secret", { token: await clientToken(world) });
     await client.next();
-    await world.pass(1);
+    await world.tick(1);
     await world.put("a");
-    await world.write("auth/token/revoke", { token: await world.token() });
+    await world.write("auth/token/revoke", { token: await clientToken(world) });
     const checks = vi.spyOn(WatchedPath.prototype, "authorize");
-    await world.pass(5);
+    await world.tick(5);
     expect(checks).not.toHaveBeenCalled();
     checks.mockRestore();
   });
@@ -291,7 +304,7 @@ describe("sys/events/subscribe", () => {
 
   it("sends Vault's events for what the token may read, also of a later mount", async () => {
     await world.write("sys/policies/acl/client", { policy: POLICY });
-    const client = await world.open("sys/events/subscribe/kv*?json=true", await world.token());
+    const client = await world.stream("sys/events/subscribe/kv*?json=true", { token: await clientToken(world) });
     await world.put("hidden");
     await world.write("sys/mounts/later", { type: "kv-v2" });
     await world.write("later/data/app/db", { data: { a: 1 } });
@@ -318,13 +331,13 @@ describe("sys/events/subscribe", () => {
 
   it("selects by type and filter, and continues after the id of an event", async () => {
     const target = "sys/events/subscribe/kv-v2/data-write?json=true&filter=data_path != secret/data/a";
-    const client = await world.open(target);
+    const client = await world.stream(target);
     for (const name of ["a", "b"]) await world.put(name);
     await world.node.call("delete", "secret/data/b");
     await world.put("c");
     const events = await client.take(2);
     expect(events).toMatchObject(["b", "c"].map((name) => ({ data: { event: { metadata: { name } } } })));
-    expect(await (await world.open(`${target}&after=${String(events[0]?.["id"])}`)).next()).toEqual(events[1]);
+    expect(await (await world.stream(`${target}&after=${String(events[0]?.["id"])}`)).next()).toEqual(events[1]);
   });
 
   it("stores no policy that an older member could not parse", async () => {
@@ -342,31 +355,31 @@ describe("streams in a namespace", () => {
   });
 
   it("see only its own mounts, and those below it on request", async () => {
-    await world.allow({ "a/secret/data/app/*": ["read"], "sys/events/*": ["read"] });
-    const token = await world.token();
-    const watch = await world.open("a/sys/watch/secret?values=true", token);
-    const own = await world.open("a/sys/events/subscribe/*?json=true&namespaces=*");
-    const below = await world.open("sys/events/subscribe/*?json=true&namespaces=*", token);
-    const root = await world.open("sys/events/subscribe/*?json=true");
+    await world.policy("client", { "a/secret/data/app/*": ["read"], "sys/events/*": ["read"] });
+    const token = await clientToken(world);
+    const watch = await world.stream("a/sys/watch/secret?values=true", { token });
+    const own = await world.stream("a/sys/events/subscribe/*?json=true&namespaces=*");
+    const below = await world.stream("sys/events/subscribe/*?json=true&namespaces=*", { token });
+    const root = await world.stream("sys/events/subscribe/*?json=true");
     for (const prefix of ["b/", "", "a/"]) await world.write(`${prefix}secret/data/app/db`, { data: { prefix } });
     expect(await watch.take(1)).toMatchObject([{ mount: "secret/", data: { prefix: "a/" } }]);
     for (const client of [own, below]) expect(await client.next()).toMatchObject({ data: { namespace: "a/" } });
     expect(await root.next()).toMatchObject({ data: { namespace: "" } });
-    await expect(world.open("b/sys/watch/secret", token)).rejects.toMatchObject(DENIED);
-    await expect(world.open("a/sys/monitor")).rejects.toThrow("root namespace");
+    await expect(world.stream("b/sys/watch/secret", { token })).rejects.toMatchObject(DENIED);
+    await expect(world.stream("a/sys/monitor")).rejects.toThrow("root namespace");
   });
 
   it("follow a namespace at the start of the watched path", async () => {
-    await world.allow({ "a/secret/data/*": ["read"] });
-    const token = await world.token();
-    const watch = await world.open("sys/watch/a/secret?values=true", token);
+    await world.policy("client", { "a/secret/data/*": ["read"] });
+    const token = await clientToken(world);
+    const watch = await world.stream("sys/watch/a/secret?values=true", { token });
     for (const prefix of ["", "a/"]) await world.write(`${prefix}secret/data/db`, { data: { prefix } });
     expect(await watch.take(1)).toMatchObject([{ mount: "a/secret/", data: { prefix: "a/" } }]);
-    await expect(world.open("sys/watch/b/secret", token)).rejects.toMatchObject(DENIED);
+    await expect(world.stream("sys/watch/b/secret", { token })).rejects.toMatchObject(DENIED);
   });
 
   it("end when it is locked", async () => {
-    const watch = await world.open("a/sys/watch/secret");
+    const watch = await world.stream("a/sys/watch/secret");
     await world.write("sys/namespaces/api-lock/lock/a", {});
     await expect(watch.next()).rejects.toThrow("locked");
   });
@@ -374,16 +387,16 @@ describe("streams in a namespace", () => {
 
 describe("sys/audit-tail", () => {
   it("requires sudo, and refuses parameters that would select nothing", async () => {
-    await world.allow({ "sys/audit-tail": ["read"] });
-    await expect(world.open("sys/audit-tail", await world.token())).rejects.toMatchObject(DENIED);
+    await world.policy("client", { "sys/audit-tail": ["read"] });
+    await expect(world.stream("sys/audit-tail", { token: await clientToken(world) })).rejects.toMatchObject(DENIED);
     for (const query of ["types=reply", "operations=write", "last=1001", "last=-1", "after=7"]) {
-      await expect(world.open(`sys/audit-tail?${query}`)).rejects.toMatchObject({ code: "invalid_request" });
+      await expect(world.stream(`sys/audit-tail?${query}`)).rejects.toMatchObject({ code: "invalid_request" });
     }
   });
 
   it("selects records by type, path, operation, client and error", async () => {
-    const token = await world.token({ display_name: "ci" });
-    await world.put("a", "hunter2");
+    const token = await clientToken(world, { display_name: "ci" });
+    await world.put("a", { value: "hunter2" });
     await expect(world.node.call("read", "secret/data/b", { token })).rejects.toMatchObject(DENIED);
     const cases = {
       "path=secret/data/a": "a",
@@ -392,7 +405,7 @@ describe("sys/audit-tail", () => {
       "errors=true": "b",
     };
     for (const [query, name] of Object.entries(cases)) {
-      const messages = await (await world.open(`sys/audit-tail?types=response&${query}`)).take(2);
+      const messages = await (await world.stream(`sys/audit-tail?types=response&${query}`)).take(2);
       expect(messages).toMatchObject([{ record: { request: { path: `secret/data/${name}` } } }, { type: "end" }]);
       expect(JSON.stringify(messages)).not.toContain("hunter2");
     }
@@ -401,7 +414,7 @@ describe("sys/audit-tail", () => {
 
 describe("sys/monitor", () => {
   it("counts the lines that it drops for a slow client", async () => {
-    const reading = (await world.open("sys/monitor")).take(513);
+    const reading = (await world.stream("sys/monitor")).take(513);
     for (let i = 0; i < 600; i++) world.node.logs.write(`line ${i}`);
     expect((await reading).slice(-2)).toMatchObject([
       { line: "line 511" },
@@ -410,7 +423,7 @@ describe("sys/monitor", () => {
   });
 
   it("refuses unknown levels and formats", async () => {
-    await expect(world.open("sys/monitor?log_level=constructor")).rejects.toThrow("unknown log level");
-    await expect(world.open("sys/monitor?log_format=xml")).rejects.toThrow("unknown log format");
+    await expect(world.stream("sys/monitor?log_level=constructor")).rejects.toThrow("unknown log level");
+    await expect(world.stream("sys/monitor?log_format=xml")).rejects.toThrow("unknown log format");
   });
 });

@@ -9,15 +9,25 @@ export { echoEngine } from "./echo-engine.ts";
 export { type CopyOptions, fillCopies } from "./fill-copies.ts";
 export type { FillOptions } from "./fill-leases.ts";
 export { fillLeases, fillLog } from "./fill-leases.ts";
-export { IdentityWorld, PLAIN_KDF } from "./identity-world.ts";
 export { leaseEngine, OutsideWorld } from "./lease-engine.ts";
-export { LeaseWorld } from "./lease-world.ts";
-export { longForm, MoveWorld, oldId } from "./move-world.ts";
-export { openPair, ROLES, type Role } from "./node-pair.ts";
-export { SealWorld } from "./seal-world.ts";
+export { LeaseParts } from "./lease-parts.ts";
+export {
+  type ClusterOptions,
+  type Grants,
+  MemoryCluster,
+  openCluster,
+  PLAIN_KDF,
+  ROLES,
+  type Role,
+} from "./memory-cluster.ts";
+export { longForm, MoveClient, oldId } from "./move-client.ts";
+export { firstAliasId, identityScene } from "./scenes/identities.ts";
+export { clientToken, streamScene } from "./scenes/streams.ts";
+export { addTenant, sweepTenants, tenantLease, tenantScene } from "./scenes/tenants.ts";
+export { rowCensus, sweepTokens, tokenScene, tokenWorks } from "./scenes/tokens.ts";
+export { SealedNamespace } from "./sealed-namespace.ts";
 export { SingleNodeGate } from "./single-node-gate.ts";
-export { type Message, StreamWorld } from "./stream-world.ts";
-export { TenantWorld } from "./tenant-world.ts";
+export type { Message } from "./stream-client.ts";
 export {
   authOf,
   bodyOf,
@@ -28,5 +38,4 @@ export {
   wrapOf,
 } from "./test-node.ts";
 export { TestWorkerCalls } from "./test-worker-calls.ts";
-export { TokenWorld } from "./token-world.ts";
 export { wireCode } from "./wire-code.ts";

@@ -25,6 +25,7 @@ import { SingleNodeGate } from "./single-node-gate.ts";
 import { NO_BACKUP_HOST } from "./test-backup-host.ts";
 import { TestLogs } from "./test-logs.ts";
 import { TestWorkerCalls } from "./test-worker-calls.ts";
+import { wireCode } from "./wire-code.ts";
 
 /** Records the requests that it gets. */
 export class TestClusterView implements ClusterView {
@@ -146,7 +147,7 @@ export interface CallOptions {
   /** Serves the request in place of the node's own. */
   readonly core?: Core;
   /** Null sends none. */
-  readonly token?: string | null;
+  readonly token?: string | null | undefined;
   readonly namespace?: string;
   readonly query?: CoreRequest["query"];
   readonly contentType?: string;
@@ -289,6 +290,18 @@ export class TestNode {
 
   async unseal(): Promise<void> {
     for (const key of this.unsealKeys.slice(0, 2)) await this.call("update", "sys/unseal", { body: { key } });
+  }
+
+  /** Unseals with the keys of a node that has the same rows, and takes its root token. */
+  async join({ rootToken, unsealKeys }: TestNode): Promise<void> {
+    this.rootToken = rootToken;
+    this.unsealKeys = unsealKeys;
+    await this.unseal();
+  }
+
+  /** Returns the outcome of a request in one line. */
+  code(operation: Operation | "help", path: string, options?: CallOptions): Promise<string> {
+    return wireCode(this.call(operation, path, options));
   }
 
   /** Sends a request with the root token or with `token`; `null` sends none. */

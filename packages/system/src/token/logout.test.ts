@@ -1,21 +1,22 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ApprovalWorld } from "../testing/approval-world.ts";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene } from "../testing/scenes/approvals.ts";
 import { authOf, bodyOf } from "../testing/test-node.ts";
 import { wireCode } from "../testing/wire-code.ts";
 
 const LOGOUT = "auth/token/logout";
 const OWN = 'path "db/*" { capabilities = ["read"] } path "auth/token/create*" { capabilities = ["update"] }';
 
-let world: ApprovalWorld;
+let world: MemoryCluster;
 
 async function open(version = 10): Promise<void> {
-  world = await ApprovalWorld.open(version);
+  world = await approvalScene(version);
   await world.policy("own", OWN);
 }
 afterEach(() => world.close());
 
-const create = (body: object, path = "auth/token/create") => world.call("ann", "update", path, { body });
+const create = (body: object, path = "auth/token/create") => world.callAs("ann", "update", path, { body });
 const worksOn = (token: string): Promise<boolean[]> =>
   Promise.all(
     world.nodes.map(async (node) => (await wireCode(node.call("read", "auth/token/lookup-self", { token }))) === "ok"),
@@ -23,14 +24,14 @@ const worksOn = (token: string): Promise<boolean[]> =>
 
 /** Ann gets a database user and two children, and logs out. */
 async function issueAndLogOut() {
-  await world.call("ann", "read", "db/creds/app");
+  await world.callAs("ann", "read", "db/creds/app");
   const children = [
     authOf(await create({ ttl: "2h" })).token,
     authOf(await create({ ttl: "1h", type: "batch" })).token,
   ];
-  const { accessor } = bodyOf(await world.call("ann", "read", "auth/token/lookup-self")) as { accessor: string };
-  expect(await worksOn(world.token("ann"))).toEqual([true, true]);
-  await world.call("ann", "update", LOGOUT);
+  const { accessor } = bodyOf(await world.callAs("ann", "read", "auth/token/lookup-self")) as { accessor: string };
+  expect(await worksOn(world.tokenOf("ann"))).toEqual([true, true]);
+  await world.callAs("ann", "update", LOGOUT);
   const left = async () => [world.outside.live.size, ...(await Promise.all(children.map(worksOn))).flat()];
   return { accessor, left };
 }
@@ -40,11 +41,11 @@ describe("a logout", () => {
     await open();
     const { accessor, left } = await issueAndLogOut();
     await world.pass(60);
-    expect(await worksOn(world.token("ann"))).toEqual([false, false]);
+    expect(await worksOn(world.tokenOf("ann"))).toEqual([false, false]);
     expect(await left()).toEqual([1, true, true, true, true]);
     expect(await world.write("auth/token/lookup-accessor", { accessor })).toMatchObject({ logged_out: true });
     await world.write("auth/token/renew-accessor", { accessor });
-    expect(await worksOn(world.token("ann"))).toEqual([false, false]);
+    expect(await worksOn(world.tokenOf("ann"))).toEqual([false, false]);
     const { holders } = await world.write("sys/policies/who-can", { path: "db/creds/app", client: "ann" });
     expect(holders).toContainEqual(expect.objectContaining({ kind: "token" }));
     expect(holders).not.toContainEqual(expect.objectContaining({ id: accessor }));
@@ -69,13 +70,13 @@ describe("a logout", () => {
 
   it("lists what a revocation would end, and no orphan", async () => {
     await open();
-    const listed = async () => bodyOf(await world.call("ann", "read", LOGOUT));
+    const listed = async () => bodyOf(await world.callAs("ann", "read", LOGOUT));
     await create({}, "auth/token/create-orphan");
     expect(await listed()).toEqual({ items: [], count: 0, longest_ttl: 0 });
-    await world.call("ann", "read", "db/creds/app");
+    await world.callAs("ann", "read", "db/creds/app");
     await create({ ttl: "9h", display_name: "job" });
     await create({ ttl: "1h", type: "batch" });
-    await world.call("ann", "update", "cubbyhole/note", { body: { a: "b" } });
+    await world.callAs("ann", "update", "cubbyhole/note", { body: { a: "b" } });
     expect(await listed()).toMatchObject({
       items: [
         { kind: "lease", name: expect.stringMatching(/^db\/creds\/app\//) },
@@ -90,16 +91,16 @@ describe("a logout", () => {
 
   it("is refused for a token that may not revoke itself, for a batch token, and before cluster version 10", async () => {
     await open(9);
-    await expect(world.call("ann", "update", LOGOUT)).rejects.toThrow("cluster version 10");
+    await expect(world.callAs("ann", "update", LOGOUT)).rejects.toThrow("cluster version 10");
     for (const [body, error] of [
       [{ no_default_policy: true, policies: ["own"] }, "permission denied"],
       [{ type: "batch" }, "cannot be logged out"],
     ] as const) {
       const { token } = authOf(await create(body));
       for (const operation of ["read", "update"] as const)
-        await expect(world.nodes[0].call(operation, LOGOUT, { token })).rejects.toThrow(error);
+        await expect(world.node.call(operation, LOGOUT, { token })).rejects.toThrow(error);
     }
-    expect(await worksOn(world.token("ann"))).toEqual([true, true]);
+    expect(await worksOn(world.tokenOf("ann"))).toEqual([true, true]);
   });
 });
 
@@ -130,7 +131,7 @@ describe("a token that gets more than the named policies", () => {
 
   it("says so to its creator if the token is wrapped", async () => {
     const options = { body: { policies: ["own"] }, wrapTtlSeconds: 60 };
-    expect(await world.call("ann", "update", "auth/token/create", options)).toMatchObject({
+    expect(await world.callAs("ann", "update", "auth/token/create", options)).toMatchObject({
       wrap: { ttlSeconds: 60 },
       warnings: [expect.stringContaining('also gets "admin"')],
     });

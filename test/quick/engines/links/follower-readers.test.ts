@@ -1,7 +1,8 @@
 /** The reader of a follower is a reader of its sources, for the audit search and for an offboarding. */
 import { setClusterVersion } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import type { Body } from "./link-world.ts";
+import type { Body } from "./link-scene.ts";
+import { runLink } from "./link-scene.ts";
 import {
   column,
   due,
@@ -9,14 +10,14 @@ import {
   later,
   login,
   offboard,
-  offboardWorld,
+  offboardScene,
   plan,
   read,
   start,
   world,
-} from "./offboard-world.ts";
+} from "./offboard-scene.ts";
 
-offboardWorld();
+offboardScene();
 
 const DB = "secret/data/db";
 const WEB = "secret/data/web";
@@ -38,7 +39,7 @@ async function chain(clusterVersion = 10): Promise<void> {
 
 async function search(path: string, more: Readonly<Record<string, string>> = {}, options = {}) {
   const query = new Map(Object.entries({ path, client: "mia", ...more }).map(([name, value]) => [name, [value]]));
-  const page = (await world.call("read", "sys/audit-search", { query, ...options })) as {
+  const page = (await world.read("sys/audit-search", { query, ...options })) as {
     requests: List;
     verdict: Body;
   };
@@ -66,24 +67,24 @@ describe("a read of a follower", () => {
     expect(await known()).toEqual([`${DB} password true`, "secret/data/mid login true", `${WEB} url true`]);
     const report = await offboard("mia", { rotate: true });
     expect([report.clean, report.secrets[0]]).toMatchObject([true, { path: DB, state: "rotated", via: [WEB] }]);
-    for (let pass = 0; pass < 2; pass++) await world.pass(1);
+    for (let pass = 0; pass < 2; pass++) await runLink(world, 1);
     expect([await due(), await known()]).toEqual([[], []]);
   });
 
   it("does not count for a value that the follower has never had", async () => {
     await chain();
-    await world.call("delete", "secret/references/web");
+    await world.data("delete", "secret/references/web");
     await world.write("secret/rotate/db");
-    await world.pass(1);
+    await runLink(world, 1);
     await read(await login("mia"), WEB);
     expect(await known()).toEqual([`${WEB} url true`]);
   });
 
   it.each<[string, () => Promise<unknown>, boolean]>([
-    ["its reference has ended", () => world.call("delete", "secret/references/web"), true],
+    ["its reference has ended", () => world.data("delete", "secret/references/web"), true],
     ["it follows another secret", () => refer("secret/web", { url: "secret/other#key" }), true],
-    ["it is deleted", () => world.call("delete", "secret/metadata/web"), false],
-    ["the middle of its chain is deleted", () => world.call("delete", "secret/metadata/mid"), true],
+    ["it is deleted", () => world.data("delete", "secret/metadata/web"), false],
+    ["the middle of its chain is deleted", () => world.data("delete", "secret/metadata/mid"), true],
   ])("still counts when %s", async (_when, change, isCertain) => {
     await chain();
     await read(await login("mia"), WEB);
@@ -91,7 +92,7 @@ describe("a read of a follower", () => {
     for (let pass = 0; pass < 2; pass++) {
       expect((await search(DB)).reads).toEqual([`${DB} ${WEB}`]);
       expect(await known()).toContain(`${DB} password ${isCertain}`);
-      await world.pass(1);
+      await runLink(world, 1);
     }
     expect((await offboard("mia")).clean).toBe(true);
     expect(await due()).toContain(DB);
@@ -106,7 +107,7 @@ describe("a read of a follower", () => {
     await read(await login("mia"), "plain/data/app");
     const changes = [
       () => world.write("sys/remount", { from: "plain", to: "moved" }),
-      () => world.call("delete", "sys/mounts/moved"),
+      () => world.data("delete", "sys/mounts/moved"),
     ];
     for (const change of changes) {
       await change();
@@ -118,8 +119,8 @@ describe("a read of a follower", () => {
   it("is remembered after the end of its reference from cluster version 10 on, and for 400 days", async () => {
     await chain(9);
     const rowsAfterEnd = async (name: string): Promise<string[]> => {
-      await world.call("delete", `secret/references/${name}`);
-      await world.pass(1);
+      await world.data("delete", `secret/references/${name}`);
+      await runLink(world, 1);
       return (await search("secret/data/mid")).reads;
     };
     await read(await login("mia"), WEB);
@@ -128,7 +129,7 @@ describe("a read of a follower", () => {
     await refer("secret/web", { url: "secret/mid#login" });
     expect(await rowsAfterEnd("web")).toHaveLength(1);
     world.time.jumpWall(401 * 86_400_000);
-    await world.pass(1);
+    await runLink(world, 1);
     expect((await search("secret/data/mid")).reads).toEqual([]);
   });
 

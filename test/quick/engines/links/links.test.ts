@@ -4,24 +4,36 @@ import { encodeJson } from "@strongroom/logical";
 import { fromUtf8, metricsText } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { HOLD_KEY, runTransaction } from "@strongroom/storage";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
-import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
+import {
+  ALL_DATA,
+  type Body,
+  clientWith,
+  currentVersion,
+  jobRecords,
+  LINK_ADMIN,
+  linkScene,
+  rule,
+  runLink,
+  writeLink,
+} from "./link-scene.ts";
 
-let world: LinkWorld;
+let world: MemoryCluster;
 let vault: VaultServer;
 
 const mirror = (fields: Body = {}, options = {}) =>
-  world.link({ ...vault.fields(), direction: "mirror", ...fields }, options);
+  writeLink(world, { ...vault.fields(), direction: "mirror", ...fields }, options);
 const push = (fields: Body = {}, options = {}) =>
-  world.link({ ...vault.fields(), direction: "push", ...fields }, options);
+  writeLink(world, { ...vault.fields(), direction: "push", ...fields }, options);
 const steps = () =>
-  world.records().map(({ request, error }) => `${request.operation} ${request.path} ${error ?? ""}`.trim());
+  jobRecords(world).map(({ request, error }) => `${request.operation} ${request.path} ${error ?? ""}`.trim());
 const isListing = (url: URL) => url.pathname.endsWith("/secrets");
 
 function use(Server: new () => VaultServer): void {
   beforeEach(async () => {
-    world = await LinkWorld.start();
+    world = await linkScene();
     vault = new Server();
     await vault.listen();
   });
@@ -46,9 +58,9 @@ describe.each([
     expect(read.kind === "data" && read.data && fromUtf8(encodeJson(read.data))).toContain(json);
     vault.put("p-a", "p-a");
     vault.put("p-b", "rotated");
-    expect(await world.pass()).toMatchObject({ secrets: { written: 1, unchanged: 3 } });
-    expect([await world.version("app/a"), await world.secret("app/b")]).toEqual([1, { value: "rotated" }]);
-    expect(await world.call("read", "secret/metadata/app/b")).toMatchObject({
+    expect(await runLink(world)).toMatchObject({ secrets: { written: 1, unchanged: 3 } });
+    expect([await currentVersion(world, "app/a"), await world.get("app/b")]).toEqual([1, { value: "rotated" }]);
+    expect(await world.read("secret/metadata/app/b")).toMatchObject({
       versions: { 2: { created_by: { actor: "link-cloud", operation: "update" } } },
     });
   });
@@ -66,13 +78,16 @@ describe.each([
     ];
     for (const fault of faults) {
       vault.fault = fault;
-      await world.pass();
+      await runLink(world);
     }
     vault.fault = () => undefined;
     vault.secrets.clear();
-    expect(await world.pass()).toMatchObject({ state: "failing", secrets: { failed: 5, deleted: 0 } });
+    expect(await runLink(world)).toMatchObject({ state: "failing", secrets: { failed: 5, deleted: 0 } });
     for (const name of ["a", "e"])
-      expect([await world.secret(`app/${name}`), await world.version(`app/${name}`)]).toEqual([{ value: name }, 1]);
+      expect([await world.get(`app/${name}`), await currentVersion(world, `app/${name}`)]).toEqual([
+        { value: name },
+        1,
+      ]);
   });
 
   it("deletes softly, on request, and only the versions that it has mirrored", async () => {
@@ -81,17 +96,17 @@ describe.each([
     await world.put("app/edited", { by: "hand" });
     await world.put("app/local", { by: "hand" });
     for (const name of ["gone", "edited"]) vault.secrets.delete(name);
-    await world.pass();
-    expect(await world.secret("app/gone")).toBeDefined();
+    await runLink(world);
+    expect(await world.get("app/gone")).toBeDefined();
     expect(await mirror({ delete: true })).toMatchObject({ state: "synced", secrets: { deleted: 1 } });
-    expect(await Promise.all(["gone", "edited", "local"].map((name) => world.secret(`app/${name}`)))).toEqual([
+    expect(await Promise.all(["gone", "edited", "local"].map((name) => world.get(`app/${name}`)))).toEqual([
       undefined,
       { by: "hand" },
       { by: "hand" },
     ]);
     await world.write("secret/undelete/app/gone", { versions: [1] });
-    await world.pass();
-    expect(await world.secret("app/gone")).toEqual({ value: "gone" });
+    await runLink(world);
+    expect(await world.get("app/gone")).toEqual({ value: "gone" });
   });
 
   it("pushes a write without waiting for its interval, and repairs a change in the vault", async () => {
@@ -100,13 +115,13 @@ describe.each([
     await push({ prefix: "p-" });
     await world.put("app/db/main", { user: "app", password: "first" });
     await world.put("app/plain", { value: "text" });
-    await world.pass(2);
+    await runLink(world, 2);
     expect([...vault.secrets].map(([name, versions]) => [name, versions.length])).toEqual([
       [nested, 1],
       ["p-plain", 1],
     ]);
     vault.put("p-plain", "drifted", vault.secrets.get("p-plain")?.[0]?.tags);
-    expect(await world.pass(3600)).toMatchObject({ state: "synced", secrets: { written: 1, unchanged: 1 } });
+    expect(await runLink(world, 3600)).toMatchObject({ state: "synced", secrets: { written: 1, unchanged: 1 } });
     expect([vault.value(nested), vault.value("p-plain")]).toEqual(['{"user":"app","password":"first"}', "text"]);
   });
 
@@ -118,11 +133,11 @@ describe.each([
     expect(vault.value("theirs")).toBe("old");
     expect(await push({ overwrite: true })).toMatchObject({ state: "synced" });
     vault.put("changed", "by hand", vault.secrets.get("changed")?.[0]?.tags);
-    for (const name of ["ours", "theirs", "changed"]) await world.call("delete", `secret/data/app/${name}`);
-    await world.pass(2);
+    for (const name of ["ours", "theirs", "changed"]) await world.data("delete", `secret/data/app/${name}`);
+    await runLink(world, 2);
     expect(["ours", "theirs", "changed"].map((name) => vault.value(name))).toEqual([undefined, "new", "by hand"]);
     await world.write("secret/undelete/app/ours", { versions: [1] });
-    await world.pass(2);
+    await runLink(world, 2);
     expect(vault.value("ours")).toBe("new");
   });
 
@@ -130,16 +145,16 @@ describe.each([
     await world.put("app/a.b", { value: "first" });
     await push({ delete: true });
     await world.put("app/a b", { value: "second" });
-    expect(await world.pass(2)).toMatchObject({ state: "failing", problems: [{ name: "a b" }] });
+    expect(await runLink(world, 2)).toMatchObject({ state: "failing", problems: [{ name: "a b" }] });
     expect(vault.value("a-b")).toBe("first");
-    await world.call("delete", "secret/metadata/app/a.b");
-    expect([await world.pass(), vault.value("a-b")]).toMatchObject([{ state: "synced" }, "second"]);
+    await world.data("delete", "secret/metadata/app/a.b");
+    expect([await runLink(world), vault.value("a-b")]).toMatchObject([{ state: "synced" }, "second"]);
   });
 
   it("shows no credential, and sends none to a new endpoint", async () => {
     expect(JSON.stringify([await mirror(), world.node.auditRecords()])).not.toMatch(/PRIVATE KEY|test-client-secret/);
     await world.write("secret/links/cloud", { interval: "10m" });
-    expect(await world.pass()).toMatchObject({ state: "synced", interval: "10m0s" });
+    expect(await runLink(world)).toMatchObject({ state: "synced", interval: "10m0s" });
     await expect(world.write("secret/links/cloud", { endpoint: `${vault.url}/other` })).rejects.toThrow("new endpoint");
   });
 });
@@ -151,13 +166,13 @@ describe("a link", () => {
     vault.put("in-key", Buffer.of(0xff, 0));
     vault.put("in-json", '{"a":1}');
     await mirror({ prefix: "in-", values: "text" });
-    expect([await world.secret("app/key"), await world.secret("app/json")]).toEqual([
+    expect([await world.get("app/key"), await world.get("app/json")]).toEqual([
       { value_base64: "/wA=" },
       { value: '{"a":1}' },
     ]);
     await world.put("out/key", { value_base64: "/wA=" });
     await world.write("secret/links/out", { ...vault.fields(), direction: "push", folder: "out", policies: "link" });
-    await world.pass(2);
+    await runLink(world, 2);
     expect(vault.secrets.get("key")?.[0]?.bytes).toEqual(Buffer.of(0xff, 0));
   });
 
@@ -166,35 +181,32 @@ describe("a link", () => {
     for (const name of ["first", "later"]) vault.put(name, "cloud");
     await mirror();
     await world.put("app/later", { by: "hand" });
-    expect(await world.pass()).toMatchObject({ problems: [{ name: "first" }] });
-    expect([await world.secret("app/first"), await world.secret("app/later")]).toEqual([
-      { by: "hand" },
-      { value: "cloud" },
-    ]);
+    expect(await runLink(world)).toMatchObject({ problems: [{ name: "first" }] });
+    expect([await world.get("app/first"), await world.get("app/later")]).toEqual([{ by: "hand" }, { value: "cloud" }]);
   });
 
   it("needs sudo, and policies that its creator holds", async () => {
     await world.policy("plain", rule("secret/links/*", "read", "update", "delete"));
     await world.policy("admin", rule("secret/links/*", "update", "sudo"));
-    const plain = await world.token(["plain", "link"]);
+    const plain = await clientWith(world, ["plain", "link"]);
     await expect(push({}, plain)).rejects.toThrow('"sudo"');
-    await expect(push({}, await world.token(["admin"]))).rejects.toThrow('does not hold the policy "link"');
+    await expect(push({}, await clientWith(world, ["admin"]))).rejects.toThrow('does not hold the policy "link"');
     await expect(push({ policies: "root" })).rejects.toThrow("root policy");
-    await push({}, await world.token(["admin", "link"]));
+    await push({}, await clientWith(world, ["admin", "link"]));
     await expect(world.write("secret/links/cloud", { delete: true }, plain)).rejects.toThrow('"sudo"');
-    await expect(world.call("delete", "secret/links/cloud", plain)).rejects.toThrow('"sudo"');
+    await expect(world.data("delete", "secret/links/cloud", plain)).rejects.toThrow('"sudo"');
   });
 
   it("obeys the denies of its own policies and of its creator's, as they are at each sync", async () => {
     await world.policy("admin", LINK_ADMIN + rule("secret/data/app/hidden", "deny"));
     for (const name of ["hidden", "open"]) await world.put(`app/${name}`, { value: "first" });
-    expect(await push({}, await world.token(["admin", "link"]))).toMatchObject({
+    expect(await push({}, await clientWith(world, ["admin", "link"]))).toMatchObject({
       state: "synced",
       secrets: { denied: 1, written: 1 },
     });
     await world.policy("link", ALL_DATA + rule("secret/data/app/open", "deny"));
     await world.put("app/open", { value: "second" });
-    expect(await world.pass(3600)).toMatchObject({ state: "failing", secrets: { denied: 2 } });
+    expect(await runLink(world, 3600)).toMatchObject({ state: "failing", secrets: { denied: 2 } });
     expect([vault.value("hidden"), vault.value("open")]).toEqual([undefined, "first"]);
     expect(steps()).toContain("read secret/data/app/hidden permission denied");
   });
@@ -202,12 +214,12 @@ describe("a link", () => {
   it("does not retire a secret that returns during its deletion", async () => {
     await world.put("app/a", { value: "first" });
     await push({ delete: true });
-    await world.call("delete", "secret/data/app/a");
+    await world.data("delete", "secret/data/app/a");
     vault.beforeAnswer = async ({ url }) => {
       if (url.pathname.endsWith(":access")) await world.write("secret/undelete/app/a", { versions: [1] });
     };
-    await world.pass(2);
-    expect([await world.secret("app/a"), vault.value("a")]).toEqual([{ value: "first" }, "first"]);
+    await runLink(world, 2);
+    expect([await world.get("app/a"), vault.value("a")]).toEqual([{ value: "first" }, "first"]);
     expect(vault.secrets.get("a")).toHaveLength(1);
   });
 
@@ -220,7 +232,7 @@ describe("a link", () => {
     await push({}, { token });
     await world.write(`identity/entity/id/${entityId}`, { disabled: true });
     await world.put("app/a", { value: "second" });
-    expect([await world.pass(3600), vault.value("a")]).toMatchObject([{ state: "failing" }, "first"]);
+    expect([await runLink(world, 3600), vault.value("a")]).toMatchObject([{ state: "failing" }, "first"]);
   });
 
   it("mirrors nothing into a denied path, and deletes only with that capability", async () => {
@@ -228,8 +240,8 @@ describe("a link", () => {
     for (const name of ["hidden", "open"]) vault.put(name, name);
     await mirror({ delete: true });
     vault.secrets.delete("open");
-    await world.pass();
-    expect([await world.secret("app/hidden"), await world.secret("app/open")]).toEqual([undefined, { value: "open" }]);
+    await runLink(world);
+    expect([await world.get("app/hidden"), await world.get("app/open")]).toEqual([undefined, { value: "open" }]);
     expect(vault.requests.filter(({ url }) => url.pathname.includes("hidden"))).toEqual([]);
   });
 
@@ -244,15 +256,15 @@ describe("a link", () => {
     );
     for (const name of ["a", "b"]) vault.put(name, name);
     await expect(mirror({ credentials: "", use_node_credentials: true }, team)).rejects.toThrow("root namespace");
-    for (const creator of [await world.token(["link"], team), team]) {
+    for (const creator of [await clientWith(world, ["link"], team), team]) {
       await mirror({}, creator);
-      expect(await world.call("read", "secret/links/cloud", team)).toMatchObject({
+      expect(await world.read("secret/links/cloud", team)).toMatchObject({
         state: "synced",
         secrets: { denied: 1 },
       });
     }
-    expect(await world.call("list", "secret/metadata/app/", team)).toEqual({ keys: ["a"] });
-    expect(world.records()[0]?.request.namespace).toMatchObject({ path: "team/" });
+    expect(await world.data("list", "secret/metadata/app/", team)).toEqual({ keys: ["a"] });
+    expect(jobRecords(world)[0]?.request.namespace).toMatchObject({ path: "team/" });
   });
 
   it("uses the node's credentials in the root namespace, when asked to", async () => {
@@ -269,17 +281,17 @@ describe("a link", () => {
     vault.put("a", "second");
     vault.requests.length = 0;
     world.node.auditDisk.freeBytes = 0;
-    await expect(world.pass()).rejects.toThrow(/audit/);
+    await expect(runLink(world)).rejects.toThrow(/audit/);
     expect(vault.requests).toEqual([]);
     world.node.auditDisk.freeBytes = Number.POSITIVE_INFINITY;
     vault.fault = ({ url }) => {
       if (url.pathname.endsWith(":access")) world.node.auditDisk.freeBytes = 0;
       return undefined;
     };
-    await expect(world.pass()).rejects.toThrow(/audit/);
+    await expect(runLink(world)).rejects.toThrow(/audit/);
     world.node.auditDisk.freeBytes = Number.POSITIVE_INFINITY;
     world.time.advance(1000);
-    expect(await world.version("app/a")).toBe(1);
+    expect(await currentVersion(world, "app/a")).toBe(1);
   });
 
   it("waits when it is throttled, reports a failure, and goes on where it has stopped", async () => {
@@ -295,7 +307,7 @@ describe("a link", () => {
     };
     const last_error = "Google Secret Manager answered 429 and limits the rate of requests";
     expect(await mirror()).toMatchObject({ state: "failing", last_error });
-    expect(await world.call("read", "sys/expiring")).toMatchObject({
+    expect(await world.read("sys/expiring")).toMatchObject({
       items: expect.arrayContaining([expect.objectContaining({ kind: "failed_link", name: "secret/links/cloud" })]),
     });
     expect(metricsText(await world.node.dependencies.allMetrics())).toMatch(
@@ -303,13 +315,13 @@ describe("a link", () => {
     );
     vault.fault = () => undefined;
     vault.requests.length = 0;
-    expect([await world.pass(10), vault.requests]).toMatchObject([{ state: "failing" }, []]);
+    expect([await runLink(world, 10), vault.requests]).toMatchObject([{ state: "failing" }, []]);
     const monotonicMs = nodeClock.monotonicMs.bind(nodeClock);
     const later = vi.spyOn(nodeClock, "monotonicMs").mockImplementation(() => monotonicMs() + 60_000);
     onTestFinished(() => later.mockRestore());
-    expect(await world.pass(30)).toMatchObject({ state: "synced", secrets: { failed: 0 } });
+    expect(await runLink(world, 30)).toMatchObject({ state: "synced", secrets: { failed: 0 } });
     expect(vault.requests.filter(({ url }) => url.pathname.endsWith(":access"))).toHaveLength(100 - 64);
-    expect(new Set(await Promise.all(names.map((name) => world.version(`app/${name}`))))).toEqual(new Set([1]));
+    expect(new Set(await Promise.all(names.map((name) => currentVersion(world, `app/${name}`))))).toEqual(new Set([1]));
   });
 
   it("adds no second version if the answer to a write is lost", async () => {
@@ -320,7 +332,7 @@ describe("a link", () => {
       return { status: 503, json: {} };
     };
     expect(await push()).toMatchObject({ state: "failing" });
-    expect([await world.pass(), vault.secrets.get("a")?.length]).toMatchObject([{ state: "synced" }, 1]);
+    expect([await runLink(world), vault.secrets.get("a")?.length]).toMatchObject([{ state: "synced" }, 1]);
   });
 
   it("does nothing while a restored cluster is on hold, or after its deletion", async () => {
@@ -330,10 +342,10 @@ describe("a link", () => {
     await world.put("app/a", { value: "first" });
     expect([await push(), vault.requests]).toMatchObject([{ state: "pending" }, []]);
     await runTransaction(store, (tx) => tx.delete(HOLD_KEY), wait);
-    await world.pass(2);
-    await world.call("delete", "secret/links/cloud");
+    await runLink(world, 2);
+    await world.data("delete", "secret/links/cloud");
     await world.put("app/a", { value: "second" });
-    expect([await world.pass(), vault.value("a")]).toEqual([undefined, "first"]);
+    expect([await runLink(world), vault.value("a")]).toEqual([undefined, "first"]);
     expect([await push(), vault.value("a")]).toMatchObject([{ state: "synced" }, "second"]);
   });
 
@@ -352,9 +364,9 @@ describe("a link", () => {
     const other = { ...vault.fields(), folder: "app/in", policies: "link" };
     await expect(world.write("secret/links/other", { ...other, direction: "mirror" })).rejects.toThrow("overlaps");
     await world.write("secret/links/other", { ...other, direction: "push" });
-    expect(await world.call("list", "secret/links/")).toEqual({ keys: ["cloud", "other"] });
-    await world.pass(2);
-    world = await LinkWorld.start(7);
+    expect(await world.data("list", "secret/links/")).toEqual({ keys: ["cloud", "other"] });
+    await runLink(world, 2);
+    world = await linkScene(7);
     await expect(push()).rejects.toThrow("cluster version 8");
   });
 });
@@ -372,10 +384,10 @@ describe("a link to Azure", () => {
   it("counts a secret as denied once its creator cannot list it, although it is in step", async () => {
     await world.policy("admin", LINK_ADMIN);
     await world.put("app/a", { value: "first" });
-    await push({}, await world.token(["admin", "link"]));
-    expect(await world.pass(3600)).toMatchObject({ secrets: { unchanged: 1 } });
+    await push({}, await clientWith(world, ["admin", "link"]));
+    expect(await runLink(world, 3600)).toMatchObject({ secrets: { unchanged: 1 } });
     await world.policy("admin", rule("secret/links/*", "update", "sudo"));
-    expect(await world.pass(3600)).toMatchObject({ secrets: { denied: 1 } });
+    expect(await runLink(world, 3600)).toMatchObject({ secrets: { denied: 1 } });
   });
 
   it("recovers a deleted secret only if it has created it", async () => {
@@ -386,8 +398,8 @@ describe("a link to Azure", () => {
       (vault as AzureServer).softDelete(name);
       await world.put(`app/${name}`, { value: "second" });
     }
-    await world.pass();
-    expect(JSON.stringify(await world.pass())).toContain("recover or purge it");
+    await runLink(world);
+    expect(JSON.stringify(await runLink(world))).toContain("recover or purge it");
     expect([vault.value("own"), vault.value("foreign")]).toEqual(["second", undefined]);
   });
 
@@ -403,11 +415,11 @@ describe("a link to Azure", () => {
 
 describe("a scheduled rotation", () => {
   it("is audited under the secret's path", async () => {
-    world = await LinkWorld.start();
+    world = await linkScene();
     await world.put("app", { password: "first" });
     await world.write("secret/rotation/app", { period: "1m", key: "password" });
-    await world.pass();
-    expect(world.records("rotation")).toMatchObject([{ request: { operation: "patch", path: "secret/data/app" } }]);
-    expect(await world.version("app")).toBe(2);
+    await runLink(world);
+    expect(jobRecords(world, "rotation")).toMatchObject([{ request: { operation: "patch", path: "secret/data/app" } }]);
+    expect(await currentVersion(world, "app")).toBe(2);
   });
 });

@@ -1,22 +1,23 @@
 /** The secrets that an offboarded client knows are rotated or due. */
 import { setClusterVersion } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
+import { currentVersion, runLink } from "./link-scene.ts";
 import {
   column,
   due,
   later,
   login,
   offboard,
-  offboardWorld,
+  offboardScene,
   plan,
   read,
   receiver,
   start,
   webhook_url,
   world,
-} from "./offboard-world.ts";
+} from "./offboard-scene.ts";
 
-offboardWorld();
+offboardScene();
 
 describe("the secrets that a client knows", () => {
   it("are those with a value that it has read, in whichever version and under whichever key", async () => {
@@ -31,7 +32,7 @@ describe("the secrets that a client knows", () => {
     await world.put("same", { user: "app", password: "old same", more: "new" });
     await world.put("renamed", { nested: { pass: "old renamed" } });
     for (const name of ["changed", "destroyed"]) await world.put(name, { user: "app", password: "new" });
-    await world.call("delete", "secret/data/deleted");
+    await world.data("delete", "secret/data/deleted");
     await world.write("secret/destroy/destroyed", { versions: [1] });
     await world.write("plain/written", { password: "old" });
     await world.write("sys/remount", { from: "plain", to: "moved" });
@@ -63,13 +64,13 @@ describe("the secrets that a client knows", () => {
     ]);
     await world.write("plain/a", { password: "old" });
     await world.write("sys/expiring/dismiss", { path: "secret/data/note" });
-    await world.pass();
+    await runLink(world);
     expect(await due()).toEqual(["plain/a", "secret/data/two"]);
     await world.write("plain/a", { password: "new" });
     await world.put("two", { password: "c", api_key: "d" });
     expect(await due()).toEqual([]);
     expect(column((await offboard("mia", { rotate: true })).secrets, "path")).toEqual(["secret/data/note"]);
-    expect(await world.version("db")).toBe(2);
+    expect(await currentVersion(world, "db")).toBe(2);
   });
 
   it("are never rotated through its webhook, nor through one without an owner, which is not clean", async () => {

@@ -1,7 +1,7 @@
 /** Offboarding, from the client's side: nothing that it holds works afterwards. */
 import { type CallOptions, setClusterVersion, wireCode } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { rule } from "./link-world.ts";
+import { clientWith, currentVersion, rule, runLink, writeLink } from "./link-scene.ts";
 import {
   column,
   due,
@@ -9,7 +9,7 @@ import {
   later,
   login,
   offboard,
-  offboardWorld,
+  offboardScene,
   plan,
   read,
   start,
@@ -18,9 +18,9 @@ import {
   webhook_url,
   works,
   world,
-} from "./offboard-world.ts";
+} from "./offboard-scene.ts";
 
-offboardWorld();
+offboardScene();
 
 /** Gives a client a child, an orphan, an orphan of that, and a batch orphan. */
 async function family(client: CallOptions) {
@@ -43,7 +43,7 @@ describe("offboarding a person", () => {
     ];
     await world.put("app/a", { key: "pushed" });
     await world.write("secret/rotation/db", { period: "720h", key: "password", webhook_url }, hers[3]);
-    await world.link({ ...vault.fields(), direction: "push" }, mia);
+    await writeLink(world, { ...vault.fields(), direction: "push" }, mia);
     const before = await world.node.store.rows();
     const planned = await plan("userpass-mia");
     expect(await world.node.store.rows()).toEqual(before);
@@ -65,7 +65,7 @@ describe("offboarding a person", () => {
     await world.write(`identity/entity/id/${mia.entityId}`, { disabled: false });
     expect(await Promise.all([...hers, ...his].map(works))).toEqual([...hers.map(() => false), ...his.map(() => true)]);
     await world.put("app/a", { key: "new" });
-    await world.pass();
+    await runLink(world);
     expect(vault.value("a")).not.toContain("new");
     later();
     expect(await works(await tokenFrom("auth/token/create", {}, await login("mia")))).toBe(true);
@@ -75,7 +75,7 @@ describe("offboarding a person", () => {
     await start();
     await world.put("app/a", { key: "pushed" });
     vault.fault = ({ url }) => (url.pathname.endsWith(":addVersion") ? { status: 400, json: {} } : undefined);
-    await world.link({ ...vault.fields(), direction: "push" }, await login("mia"));
+    await writeLink(world, { ...vault.fields(), direction: "push" }, await login("mia"));
     await login("bob");
     expect(vault.value("a")).toBeUndefined();
     expect((await plan("bob")).secrets).toEqual([]);
@@ -88,7 +88,7 @@ describe("offboarding a person", () => {
     const mia = await login("mia");
     const [child, orphan, second] = await family(mia);
     await world.put("app/a", { key: "pushed" });
-    await world.link({ ...vault.fields(), direction: "push" }, mia);
+    await writeLink(world, { ...vault.fields(), direction: "push" }, mia);
     await read(second ?? {}, "secret/data/db");
     await expect(offboard("mia")).rejects.toThrow("cluster version 9");
     await setClusterVersion(world.node, 9);
@@ -101,10 +101,10 @@ describe("offboarding a person", () => {
   it("knows what her link of an earlier release has sent, also after it is deleted", async () => {
     await start(8);
     await world.put("app/a", { key: "pushed" });
-    await world.link({ ...vault.fields(), direction: "push" }, await login("mia"));
+    await writeLink(world, { ...vault.fields(), direction: "push" }, await login("mia"));
     await login("bob");
     await setClusterVersion(world.node, 9);
-    await world.call("delete", "secret/links/cloud");
+    await world.data("delete", "secret/links/cloud");
     expect((await plan("bob")).secrets).toEqual([]);
     expect(await offboard("mia")).toMatchObject({ standing: [] });
     expect(await due()).toEqual(["secret/data/app/a"]);
@@ -170,7 +170,7 @@ describe("offboarding a person", () => {
 describe("a client that is partly deleted", () => {
   async function peopleWhoRead(client: string): Promise<string[]> {
     const query = new Map(Object.entries({ client: [client], operations: ["read"] }));
-    const { requests } = (await world.call("read", "sys/audit-search", { query })) as { requests: List };
+    const { requests } = (await world.read("sys/audit-search", { query })) as { requests: List };
     return column(requests, "person");
   }
 
@@ -178,7 +178,7 @@ describe("a client that is partly deleted", () => {
     await start();
     const mia = await login("mia");
     await read(mia, "secret/data/db");
-    await world.call("delete", `identity/entity/id/${mia.entityId}`);
+    await world.data("delete", `identity/entity/id/${mia.entityId}`);
     for (const name of ["mia", "userpass-mia", "bob", "userpass-bob"])
       await expect(offboard(name)).rejects.toThrow(`by its path: auth/userpass/users/${name.slice(-3)}`);
     expect((await offboard(mia.entityId)).problems).toEqual([expect.stringContaining("the entity is deleted")]);
@@ -194,7 +194,7 @@ describe("a client that is partly deleted", () => {
     const mia = await login("mia");
     await read(mia, "secret/data/db");
     for (const path of [`identity/entity/id/${mia.entityId}`, "auth/userpass/users/mia"])
-      await world.call("delete", path);
+      await world.data("delete", path);
     expect(await peopleWhoRead("auth/userpass/users/mia")).toEqual(["userpass-mia"]);
   });
 
@@ -203,7 +203,7 @@ describe("a client that is partly deleted", () => {
     await start(9, team);
     const mia = await login("mia", team);
     await read(mia, "secret/data/db");
-    await world.call("delete", `identity/entity/id/${mia.entityId}`, team);
+    await world.data("delete", `identity/entity/id/${mia.entityId}`, team);
     expect(await peopleWhoRead("team/userpass-mia")).toEqual(["team/userpass-mia"]);
   });
 });
@@ -238,7 +238,7 @@ describe("offboarding a role or a token", () => {
     expect(column(listed, "type", "state")).toEqual(["batch revoked"]);
     expect(logins).toEqual([{ kind: "role", name: "auth/approle/role/ci", state: "deleted" }]);
     expect(await Promise.all(tokens.map(works))).toEqual([false, true, false, true]);
-    expect(await world.call("read", "auth/approle/role/ci")).toBeUndefined();
+    expect(await world.read("auth/approle/role/ci")).toBeUndefined();
     expect((await offboard("auth/approle/role/ci")).clean).toBe(true);
   });
 
@@ -250,7 +250,7 @@ describe("offboarding a role or a token", () => {
     await world.write("secret/rotate/db");
     await world.write("auth/token/revoke-accessor", { accessor: token.accessor });
     await world.node.core.background.run("token-sweep");
-    await world.call("delete", "secret/rotation/db");
+    await world.data("delete", "secret/rotation/db");
     expect((await offboard(token.accessor)).clean).toBe(true);
     expect([await works(orphan), await works(other)]).toEqual([false, true]);
     expect(await due()).toEqual(["secret/data/db"]);
@@ -265,7 +265,7 @@ describe("offboarding a role or a token", () => {
   it("refuses a name that many tokens share, a typo, and a single batch token", async () => {
     await start();
     const [first, batch] = [
-      await world.token(["staff"]),
+      await clientWith(world, ["staff"]),
       await tokenFrom("auth/token/create", { type: "batch", policies: "staff" }),
     ];
     await read(batch, "secret/data/db");
@@ -276,7 +276,7 @@ describe("offboarding a role or a token", () => {
       ["operations", ["read"]],
       ["path", ["secret/data/db"]],
     ]);
-    const { requests } = (await world.call("read", "sys/audit-search", { query })) as { requests: List };
+    const { requests } = (await world.read("sys/audit-search", { query })) as { requests: List };
     await expect(offboard(String(requests[0]?.["token"]))).rejects.toThrow("cannot be ended alone");
     expect(await works(first)).toBe(true);
   });
@@ -304,7 +304,7 @@ describe("offboarding a role or a token", () => {
       later();
       expect(await offboard(mia.accessor, { rotate: true })).toMatchObject({ clean: true });
       expect(await Promise.all(tokens.map(works))).not.toContain(true);
-      expect([await world.version("db"), await due()]).toEqual([2, ["secret/data/api"]]);
+      expect([await currentVersion(world, "db"), await due()]).toEqual([2, ["secret/data/api"]]);
       if (!isDone) await world.node.core.close();
     }
   });
@@ -318,7 +318,7 @@ describe("offboarding in a namespace", () => {
     await world.write("secret/rotation/db", { period: "720h", key: "password" }, team);
     const mia = await login("mia", team);
     await read(mia, "secret/data/db");
-    const admin = await world.token(["admin"], team);
+    const admin = await clientWith(world, ["admin"], team);
     let policy = "";
     const grant = async (path: string, ...capabilities: string[]) => {
       policy += rule(path, ...capabilities);
@@ -370,10 +370,10 @@ describe("the name of a link in the audit trail", () => {
   it("offboards that link, and leaves its owner alone", async () => {
     await start();
     const mia = await login("mia");
-    await world.link({ ...vault.fields(), direction: "push", adopt: true }, mia);
-    await world.pass(5);
+    await writeLink(world, { ...vault.fields(), direction: "push", adopt: true }, mia);
+    await runLink(world, 5);
     expect((await offboard("link-cloud")).problems).toEqual([]);
-    expect(await world.call("read", "sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
+    expect(await world.read("sys/standing")).toMatchObject({ items: [{ state: "stopped" }] });
     expect(await works(mia)).toBe(true);
   });
 });
@@ -382,9 +382,9 @@ describe("a revocation by path", () => {
   it("stops the earlier links of that login, also after its own row is deleted", async () => {
     await start();
     const push = async (client: CallOptions) =>
-      world.link({ ...vault.fields(), direction: "push", adopt: true }, client);
+      writeLink(world, { ...vault.fields(), direction: "push", adopt: true }, client);
     await push(await tokenFrom("auth/token/create", {}, await login("mia")));
-    const listed = async () => ((await world.call("read", "sys/standing")) as { items: List }).items;
+    const listed = async () => ((await world.read("sys/standing")) as { items: List }).items;
     const state = async () => (await listed())[0]?.["state"];
     await world.write("sys/leases/revoke-prefix/auth/userpass/login/bob", { sync: false });
     expect(await state()).toBe("running");
@@ -394,7 +394,7 @@ describe("a revocation by path", () => {
     expect(await state()).toBe("running");
     await world.write("sys/leases/revoke-prefix/auth/userpass/login/mia", { sync: false });
     world.time.jumpWall(33 * 86_400_000);
-    await world.pass(1);
+    await runLink(world, 1);
     expect(column(await listed(), "state", "reason")).toEqual(["stopped the tokens of its owner were revoked"]);
   });
 });

@@ -1,14 +1,26 @@
 /** The owners of links and webhooks, and each decision that ends or pauses their access. */
 import { GoogleServer } from "@strongroom/cloud/testing";
 import { Receiver } from "@strongroom/secrets/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf, bodyOf, type CallOptions, setClusterVersion } from "@strongroom/system/testing";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
+import {
+  ALL_DATA,
+  type Body,
+  clientWith,
+  currentVersion,
+  jobRecords,
+  LINK_ADMIN,
+  linkScene,
+  rule,
+  runLink,
+  writeLink,
+} from "./link-scene.ts";
 
 const ADMIN = LINK_ADMIN + rule("secret/rotation/*", "update", "sudo");
 const ROTATION = "secret/rotation/db";
 
-let world: LinkWorld;
+let world: MemoryCluster;
 let vault: GoogleServer;
 let receiver: Receiver;
 let webhook_url: string;
@@ -26,7 +38,7 @@ afterEach(async () => {
 });
 
 async function start(clusterVersion = 9): Promise<void> {
-  world = await LinkWorld.start(clusterVersion);
+  world = await linkScene(clusterVersion);
   await world.policy("admin", ADMIN);
   await world.put("db", { password: "first" });
 }
@@ -42,7 +54,7 @@ async function loginAsEve(fields: Body = {}) {
   return tokenFrom("auth/userpass/login/eve", { password: "secret" }, { token: null });
 }
 
-const push = (options: CallOptions = {}) => world.link({ ...vault.fields(), direction: "push" }, options);
+const push = (options: CallOptions = {}) => writeLink(world, { ...vault.fields(), direction: "push" }, options);
 
 /** Makes a push of `app/` and a webhook for `db`. */
 async function setUp(options: CallOptions = {}): Promise<void> {
@@ -54,11 +66,11 @@ async function setUp(options: CallOptions = {}): Promise<void> {
 async function delivered(options: CallOptions = {}): Promise<readonly boolean[]> {
   const [value, calls] = [`value ${writes++}`, receiver.calls.length];
   await world.write("secret/data/app/a", { data: { value } }, options);
-  await world.pass(3600);
+  await runLink(world, 3600);
   return [vault.value("a") === value, receiver.calls.length > calls];
 }
 
-const standing = async () => (await world.call("read", "sys/standing"))?.["items"] as readonly Body[];
+const standing = async () => (await world.read("sys/standing"))?.["items"] as readonly Body[];
 const states = async () => (await standing()).map(({ state }) => state);
 
 async function reviewed(endpoint: string, body: Body): Promise<readonly Body[]> {
@@ -69,7 +81,7 @@ async function reviewed(endpoint: string, body: Body): Promise<readonly Body[]> 
 }
 
 async function expiring(): Promise<readonly string[]> {
-  const items = (await world.call("read", "sys/expiring"))?.["items"] as readonly Record<string, string>[];
+  const items = (await world.read("sys/expiring"))?.["items"] as readonly Record<string, string>[];
   return items.filter(({ name }) => name?.startsWith("secret/")).map(({ kind, name }) => `${kind} ${name}`);
 }
 
@@ -87,7 +99,7 @@ describe("a link and a webhook", () => {
       { kind: "webhook", path: ROTATION, owner, state: "running", destination: new URL(webhook_url).origin },
     ]);
     for (const path of ["secret/links/cloud", ROTATION]) {
-      expect(await world.call("read", path)).toMatchObject({ owner: "userpass-eve", owner_entity_id: eve.entityId });
+      expect(await world.read(path)).toMatchObject({ owner: "userpass-eve", owner_entity_id: eve.entityId });
     }
     expect(await expiring()).toEqual([]);
   });
@@ -109,7 +121,7 @@ describe("a link and a webhook", () => {
       { ...link, changes: [{ path: "secret/data/app/*", lost: ["read"] }] },
       { ...webhook, changes: [{ path: "secret/data/db" }] },
     ]);
-    await world.call("delete", "auth/userpass/users/eve");
+    await world.data("delete", "auth/userpass/users/eve");
     expect(await reviewed("who-can", { path: "secret/*" })).toEqual([]);
   });
 
@@ -126,11 +138,11 @@ describe("a link and a webhook", () => {
 
   const ENDS: Readonly<Record<string, (entityId: string) => Promise<unknown>>> = {
     "the entity is disabled": (id) => world.write(`identity/entity/id/${id}`, { disabled: true }),
-    "the entity is deleted": (id) => world.call("delete", `identity/entity/id/${id}`),
-    "the user is deleted": () => world.call("delete", "auth/userpass/users/eve"),
+    "the entity is deleted": (id) => world.data("delete", `identity/entity/id/${id}`),
+    "the user is deleted": () => world.data("delete", "auth/userpass/users/eve"),
     "the user loses the policy": () => world.write("auth/userpass/users/eve/policies", { token_policies: "admin" }),
-    "the policy is deleted": () => world.call("delete", "sys/policies/acl/link"),
-    "the auth method is disabled": () => world.call("delete", "sys/auth/userpass"),
+    "the policy is deleted": () => world.data("delete", "sys/policies/acl/link"),
+    "the auth method is disabled": () => world.data("delete", "sys/auth/userpass"),
   };
 
   it.each(Object.entries(ENDS))("stop when %s", async (_name, end) => {
@@ -142,7 +154,7 @@ describe("a link and a webhook", () => {
       ["stopped", "stopped"],
     ]);
     await expect(world.write("secret/rotate/db")).rejects.toThrow("webhook is stopped");
-    expect([receiver.calls, await world.version("db")]).toEqual([[], 1]);
+    expect([receiver.calls, await currentVersion(world, "db")]).toEqual([[], 1]);
     expect(await expiring()).toEqual(["stopped_access secret/links/cloud", `stopped_access ${ROTATION}`]);
   });
 
@@ -153,7 +165,7 @@ describe("a link and a webhook", () => {
     await world.policy("admin", ADMIN + rule("auth/token/create", "update"));
     await setUp(await logIn());
     expect(await delivered()).toEqual([true, true]);
-    await world.call("delete", "auth/userpass/users/eve");
+    await world.data("delete", "auth/userpass/users/eve");
     expect(await delivered()).toEqual([false, false]);
   });
 
@@ -171,7 +183,7 @@ describe("a link and a webhook", () => {
     await world.write("auth/approle/role/ci", role);
     await setUp(await tokenFrom("auth/approle/login", { role_id: "ci" }, { token: null }));
     expect(await delivered()).toEqual([true, true]);
-    await world.call("delete", "auth/approle/role/ci");
+    await world.data("delete", "auth/approle/role/ci");
     await world.write("auth/approle/role/ci", role);
     expect(await delivered()).toEqual([false, false]);
   });
@@ -182,13 +194,13 @@ describe("a link and a webhook", () => {
     expect(await delivered()).toEqual([true, true]);
     await world.write("auth/token/roles/ops", { allowed_policies: "admin" });
     expect(await delivered()).toEqual([false, false]);
-    await world.call("delete", "auth/token/roles/ops");
+    await world.data("delete", "auth/token/roles/ops");
     expect(await standing()).toMatchObject([{ reason: expect.stringContaining("token role ops") }, {}]);
   });
 
   it("cannot be made by a token whose user is deleted", async () => {
     const eve = await loginAsEve();
-    await world.call("delete", "auth/userpass/users/eve");
+    await world.data("delete", "auth/userpass/users/eve");
     await expect(setUp(eve)).rejects.toThrow("cannot own");
     await expect(push(eve)).rejects.toThrow("cannot own");
   });
@@ -215,8 +227,8 @@ describe("a link and a webhook", () => {
   it("can be stopped and deleted through sys/standing, with sudo", async () => {
     await setUp();
     await world.policy("plain", rule("sys/standing*", "read", "update"));
-    const plain = await world.token(["plain"]);
-    await expect(world.call("read", "sys/standing", plain)).rejects.toThrow("permission denied");
+    const plain = await clientWith(world, ["plain"]);
+    await expect(world.read("sys/standing", plain)).rejects.toThrow("permission denied");
     await expect(world.write("sys/standing/stop", { path: ROTATION }, plain)).rejects.toThrow("permission denied");
     for (const path of [
       "",
@@ -231,7 +243,7 @@ describe("a link and a webhook", () => {
     for (const { path } of await standing()) await world.write("sys/standing/stop", { path });
     expect(await delivered()).toEqual([false, false]);
     for (const { path } of await standing()) await world.write("sys/standing/delete", { path });
-    expect([await standing(), await world.call("read", ROTATION)]).toEqual([[], undefined]);
+    expect([await standing(), await world.read(ROTATION)]).toEqual([[], undefined]);
   });
 });
 
@@ -241,18 +253,18 @@ describe("a webhook", () => {
   it("is audited as a read by its owner, and the new version as a write", async () => {
     const eve = await loginAsEve();
     await setUp(eve);
-    await world.pass(3600);
+    await runLink(world, 3600);
     await world.write("secret/rotate/db");
     const [call, version] = ["read", "patch"].map((operation) => ({ operation, path: "secret/data/db" }));
     const auth = {
       entity_id: eve.entityId,
       metadata: { owner: "userpass-eve", destination: new URL(webhook_url).origin },
     };
-    expect(world.records("webhook")).toMatchObject([
+    expect(jobRecords(world, "webhook")).toMatchObject([
       { request: call, auth },
       { request: call, auth },
     ]);
-    expect([world.records("rotation"), world.records("root").slice(-2, -1)]).toMatchObject([
+    expect([jobRecords(world, "rotation"), jobRecords(world, "root").slice(-2, -1)]).toMatchObject([
       [{ request: version }],
       [{ request: version }],
     ]);
@@ -265,18 +277,21 @@ describe("a webhook", () => {
       await world.write(`identity/entity/id/${eve.entityId}`, { disabled: true });
       response.writeHead(status).end();
     };
-    await world.pass(3600);
-    await world.pass();
+    await runLink(world, 3600);
+    await runLink(world);
     expect(receiver.calls).toHaveLength(1);
-    expect([await world.secret("db"), await world.version("db")]).toEqual([{ password: receiver.calls[0]?.value }, 2]);
+    expect([await world.get("db"), await currentVersion(world, "db")]).toEqual([
+      { password: receiver.calls[0]?.value },
+      2,
+    ]);
   });
 
   it("that is deleted with a pending value leaves it as a version", async () => {
     await setUp();
     receiver.respondWith(500);
-    await world.pass(3600);
+    await runLink(world, 3600);
     await world.write("sys/standing/delete", { path: ROTATION });
-    expect(await world.secret("db")).toEqual({ password: receiver.calls[0]?.value });
+    expect(await world.get("db")).toEqual({ password: receiver.calls[0]?.value });
   });
 });
 
@@ -302,10 +317,10 @@ describe("a push", () => {
     const putAll = (end: string) =>
       Promise.all(["hidden", "open", "sub/deep"].map((key) => world.put(`app/${key}${end}`, { value: "x" })));
     await putAll("");
-    await push(await world.token(["admin", "link"]));
+    await push(await clientWith(world, ["admin", "link"]));
     expect([...vault.secrets.keys()].sort()).toEqual(names);
     await putAll("2");
-    await world.pass(2);
+    await runLink(world, 2);
     expect([...vault.secrets.keys()].sort()).toEqual(names.flatMap((name) => [name, `${name}2`]));
   });
 });
@@ -329,12 +344,12 @@ describe("a locked namespace", () => {
   async function passUnlocked(): Promise<void> {
     await unlock();
     await world.node.core.background.run("job-keeper");
-    await world.pass();
+    await runLink(world);
   }
 
   it("sends nothing until it is unlocked", async () => {
     await lock();
-    await world.pass(7200);
+    await runLink(world, 7200);
     expect([vault.value("a"), receiver.calls, await states()]).toEqual([undefined, [], ["waiting", "waiting"]]);
     await passUnlocked();
     expect([vault.value("a"), receiver.calls.length]).toEqual(["queued", 1]);
@@ -344,18 +359,18 @@ describe("a locked namespace", () => {
     await world.write(ROTATION, { webhook_url: "" }, team);
     await world.write("auth/token/create", { policies: ["link"], ttl: "1h" }, team);
     await lock();
-    await world.pass(7200);
+    await runLink(world, 7200);
     await world.node.core.background.run("lease-expiry");
     await unlock();
-    expect(await world.call("read", "secret/metadata/db", team)).toMatchObject({ current_version: 1 });
-    expect(await world.call("list", "sys/leases/lookup/auth/token/create/", team)).toBeUndefined();
+    expect(await world.read("secret/metadata/db", team)).toMatchObject({ current_version: 1 });
+    expect(await world.data("list", "sys/leases/lookup/auth/token/create/", team)).toBeUndefined();
   });
 
   it("sends nothing more if the lock comes in the middle of a run", async () => {
     vault.beforeAnswer = async ({ method, url }) => {
       if (method === "POST" && url.searchParams.has("secretId")) await lock();
     };
-    await world.pass(2);
+    await runLink(world, 2);
     expect([vault.secrets.has("a"), vault.value("a")]).toEqual([true, undefined]);
     await passUnlocked();
     expect(vault.value("a")).toBe("queued");
@@ -366,9 +381,9 @@ describe("a locked namespace", () => {
       await lock();
       response.end();
     };
-    await world.pass(3600);
+    await runLink(world, 3600);
     await unlock();
-    expect(await world.call("read", "secret/data/db", team)).toMatchObject({
+    expect(await world.read("secret/data/db", team)).toMatchObject({
       data: { password: receiver.calls[0]?.value },
     });
   });
@@ -378,7 +393,7 @@ describe("a locked namespace", () => {
     expect((await standing()).map(({ path }) => path)).toEqual(["top/team/secret/links/cloud", `top/team/${ROTATION}`]);
     for (const { path } of await standing()) await world.write("sys/standing/delete", { path });
     await passUnlocked();
-    await world.pass(3600);
+    await runLink(world, 3600);
     expect([vault.value("a"), receiver.calls, await standing()]).toEqual([undefined, [], []]);
   });
 });
@@ -386,7 +401,7 @@ describe("a locked namespace", () => {
 describe("a link and a webhook from before cluster version 9", () => {
   it("keep running, and are listed without an owner until a token writes them", async () => {
     await start(8);
-    await setUp(await world.token(["admin", "link"]));
+    await setUp(await clientWith(world, ["admin", "link"]));
     await expect(world.write("sys/standing/stop", { path: ROTATION })).rejects.toThrow("cluster version 9");
     await setClusterVersion(world.node, 9);
     expect(await delivered()).toEqual([true, true]);
@@ -408,7 +423,7 @@ describe("a link and a webhook from before cluster version 9", () => {
 
   it("go on with the secrets that they have sent, but send no new name that the creator cannot list", async () => {
     await start(8);
-    await setUp(await world.token(["admin", "link"]));
+    await setUp(await clientWith(world, ["admin", "link"]));
     await delivered();
     await world.policy("admin", rule("secret/links/*", "update", "sudo"));
     await world.put("app/new", { value: "x" });

@@ -1,7 +1,8 @@
 /** The limits on what a link keeps of the answers of a server that a tenant has chosen. */
 import { AzureServer, GoogleServer, startApi, type VaultServer } from "@strongroom/cloud/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { type Body, LinkWorld } from "./link-world.ts";
+import type { Body } from "./link-scene.ts";
+import { linkScene, writeLink } from "./link-scene.ts";
 
 const HUGE = "x".repeat(1_000_000);
 
@@ -50,10 +51,10 @@ describe.each(SERVICES)("a listing of %s", (_service, Server, pageOf) => {
     ["a page is too large", () => Array(5).fill(HUGE), "", "larger than", 1],
     ["its pages exceed the memory of jobs", long, "", "limits.job_memory", 200],
   ])("ends when %s", async (name, namesOf, padding, error, mostPages) => {
-    const world = await LinkWorld.start(9, name.includes("memory") ? { limits: { jobs: 8 * 2 ** 20 } } : {});
+    const world = await linkScene(9, name.includes("memory") ? { limits: { jobs: 8 * 2 ** 20 } } : {});
     let pages = 0;
     const fields = await serverOf(Server, (origin) => pageOf(namesOf(pages), `${++pages}${padding}`, origin));
-    expect(await world.link({ ...fields, direction: "mirror" })).toMatchObject({
+    expect(await writeLink(world, { ...fields, direction: "mirror" })).toMatchObject({
       state: "failing",
       last_error: expect.stringContaining(error),
     });
@@ -68,11 +69,11 @@ describe("a link", () => {
     ["a version", /secrets\/a$/, { id: `a/${"1".repeat(2000)}`, value: "" }, "a name of over"],
     ["tags", /secrets\/a$/, { tags: { a: "x".repeat(100_000) } }, "tags have more than"],
   ])("keeps %s only up to a limit", async (name, path, json, error) => {
-    const [world, vault] = [await LinkWorld.start(), await listening(AzureServer)];
+    const [world, vault] = [await linkScene(), await listening(AzureServer)];
     vault.put("a", "remote");
     vault.fault = ({ url }) => (path.test(url.pathname) ? { status: 200, json } : undefined);
     if (name === "tags") await world.put("app/a", { value: "local" });
-    const status = await world.link({ ...vault.fields(), direction: name === "tags" ? "push" : "mirror" });
+    const status = await writeLink(world, { ...vault.fields(), direction: name === "tags" ? "push" : "mirror" });
     expect(JSON.stringify(status)).toContain(error);
   });
 });

@@ -1,9 +1,9 @@
 /** A node in memory behind a real listener on loopback, with KV at `secret/`. */
 
-import type { BackendFactory, PasswordHasher } from "@strongroom/logical";
+import type { BackendFactory } from "@strongroom/logical";
 import { silentLogger, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
-import type { MemoryStore } from "@strongroom/storage/testing";
+import type { TestNodeOptions } from "@strongroom/system/testing";
 import { TestNode } from "@strongroom/system/testing";
 import { testBodies } from "../../testing/test-bodies.ts";
 import { WebSockets } from "../../websocket/web-sockets.ts";
@@ -27,36 +27,33 @@ interface RequestOptions {
   readonly headers?: readonly string[];
 }
 
-/** Starts the server; `kv` is the engine at `secret/`. */
+interface ListenerOptions extends Partial<HttpServerOptions> {
+  readonly protocol?: "http" | "https";
+  readonly timers?: Timers;
+  readonly bodyMemoryBytes?: number;
+}
+
+/** Starts a node and its listener; `kv` is the engine at `secret/`. */
 export async function startTestServer(
   kv: BackendFactory,
-  options: Partial<HttpServerOptions> & {
-    protocol?: "http" | "https";
-    initialize?: boolean;
-    timers?: Timers;
-    bodyMemoryBytes?: number;
-    backends?: readonly BackendFactory[];
-    kdf?: PasswordHasher;
-    store?: MemoryStore;
-    seed?: number;
-  } = {},
+  options: ListenerOptions &
+    Pick<TestNodeOptions, "kdf" | "seed" | "store"> & {
+      initialize?: boolean;
+      backends?: readonly BackendFactory[];
+    } = {},
 ): Promise<TestServer> {
-  const {
-    protocol = "http",
-    initialize = true,
-    timers = nodeTimers,
-    bodyMemoryBytes,
-    backends = [],
-    kdf,
-    store,
-    seed = 1,
-    ...rest
-  } = options;
+  const { initialize = true, backends = [], kdf, store, seed = 1, ...rest } = options;
   const node = new TestNode([kv, ...backends], { seed, ...(kdf && { kdf }), ...(store && { store }) });
   if (initialize) {
     await node.initialize();
     await node.call("update", "sys/mounts/secret", { body: { type: "kv", options: { version: "2" } } });
   }
+  return serveNode(node, rest);
+}
+
+/** Puts a listener in front of a node. Closing it closes the node too. */
+export async function serveNode(node: TestNode, options: ListenerOptions = {}): Promise<TestServer> {
+  const { protocol = "http", timers = nodeTimers, bodyMemoryBytes, ...rest } = options;
   const tls = protocol === "https" ? { tls: { cert: LOCALHOST_CERTIFICATE, key: LOCALHOST_KEY } } : undefined;
   const { clock, entropy } = node.dependencies;
   const parts = { core: node.core, clock, timers, entropy, logger: silentLogger };

@@ -2,12 +2,13 @@
 import { codeOf, fromBase32 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
-import { authOf, TenantWorld } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { addTenant, authOf, tenantScene } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
 const RULE = "identity/mfa/login-enforcement/all";
 
-let world: TenantWorld;
+let world: MemoryCluster;
 let methodId: string;
 
 async function logIn(prefix: string, code?: string): Promise<ReturnType<typeof authOf>> {
@@ -29,8 +30,8 @@ async function enroll(prefix: string, entityId: string): Promise<string> {
 }
 
 beforeEach(async () => {
-  world = await TenantWorld.open();
-  await world.tenant("");
+  world = await tenantScene();
+  await addTenant(world, "");
   methodId = String((await world.write("identity/mfa/method/totp", { issuer: "Test" }))["method_id"]);
 });
 
@@ -78,14 +79,14 @@ describe("a merge", () => {
     await expect(merge()).rejects.toThrow('lift a deny in the policy "no-hr"');
     await world.write(`identity/entity/id/${to}`, { policies: "no-hr" });
     await merge();
-    expect(await world.call("read", `identity/entity/id/${to}`)).toMatchObject({ merged_entity_ids: [from] });
+    expect(await world.read(`identity/entity/id/${to}`)).toMatchObject({ merged_entity_ids: [from] });
   });
 });
 
 describe("the enforcement of a parent namespace", () => {
   beforeEach(async () => {
-    await world.tenant("a/");
-    await world.tenant("a/team/");
+    await addTenant(world, "a/");
+    await addTenant(world, "a/team/");
   });
 
   it("covers its descendants only if it is inheritable, and they enroll with its method", async () => {
@@ -95,7 +96,7 @@ describe("the enforcement of a parent namespace", () => {
     await expect(enroll("a/team/", entityId)).rejects.toThrow("does not exist");
     await world.write(RULE, { inheritable: true });
     await world.write(RULE, { auth_method_types: "userpass,approle" });
-    expect(await world.call("read", RULE)).toMatchObject({ inheritable: true });
+    expect(await world.read(RULE)).toMatchObject({ inheritable: true });
     expect([await constraints("a/"), await constraints("a/team/")]).toEqual([["../all"], ["../../all"]]);
     const code = await enroll("a/team/", entityId);
     await expect(logIn("a/", code)).rejects.toThrow("permission denied");
@@ -107,14 +108,14 @@ describe("the enforcement of a parent namespace", () => {
     const own = await world.write("a/identity/mfa/method/totp", { issuer: "Child" });
     await world.write(`a/${RULE}`, { mfa_method_ids: own["method_id"], auth_method_types: "userpass" });
     expect(await constraints("a/")).toEqual(["all", "../all"]);
-    expect(await world.call("read", `a/identity/mfa/method/totp/${methodId}`)).toEqual({});
+    expect(await world.read(`a/identity/mfa/method/totp/${methodId}`)).toBeUndefined();
     await expect(world.write(`a/identity/mfa/method/totp/${methodId}`, { issuer: "Child" })).rejects.toThrow(
       "does not exist",
     );
   });
 
   it("can name the auth methods and entities of descendants, and not those of other namespaces", async () => {
-    const { accessor } = await world.call("read", "a/team/sys/auth/userpass");
+    const { accessor } = await world.read("a/team/sys/auth/userpass");
     const [inside, outside] = [await logIn("a/team/"), await logIn("")];
     const { method_id } = await world.write("a/identity/mfa/method/totp", { issuer: "Child" });
     const rule = { mfa_method_ids: method_id, auth_method_accessors: accessor, inheritable: true };

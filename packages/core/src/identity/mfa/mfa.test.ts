@@ -1,9 +1,10 @@
 import { codeOf, fromBase32 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { authOf, IdentityWorld, wireCode } from "@strongroom/system/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
+import { authOf, identityScene, wireCode } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it } from "vitest";
 
-let world: IdentityWorld;
+let world: MemoryCluster;
 let methodId: string;
 let secret: Uint8Array;
 
@@ -15,7 +16,7 @@ function appCode(periods = 0): string {
 
 async function pending(headers?: Readonly<Record<string, readonly string[]>>): Promise<ReturnType<typeof authOf>> {
   const options = { token: null, body: { password: "pw" }, ...(headers && { headers }) };
-  return authOf(await world.nodes[0].call("update", "auth/userpass/login/alice", options));
+  return authOf(await world.node.call("update", "auth/userpass/login/alice", options));
 }
 
 async function requestId(): Promise<string> {
@@ -24,20 +25,20 @@ async function requestId(): Promise<string> {
 
 function validate(id: string, code: string, node: 0 | 1 = 1): Promise<Parameters<typeof authOf>[0]> {
   const body = { mfa_request_id: id, mfa_payload: { [methodId]: [code] } };
-  return world.nodes[node].call("update", "sys/mfa/validate", { token: null, body });
+  return world.nodeAt(node).call("update", "sys/mfa/validate", { token: null, body });
 }
 
 beforeEach(async () => {
-  world = await IdentityWorld.open();
-  const { entityId } = await world.login("alice");
-  const method = await world.call("update", "identity/mfa/method/totp", { issuer: "Test", method_name: "app" });
+  world = await identityScene();
+  const { entityId } = await world.logInAs("alice");
+  const method = await world.write("identity/mfa/method/totp", { issuer: "Test", method_name: "app" });
   methodId = String(method?.["method_id"]);
   const enrolled = { method_id: methodId, entity_id: entityId };
-  const made = await world.call("update", "identity/mfa/method/totp/admin-generate", enrolled);
+  const made = await world.write("identity/mfa/method/totp/admin-generate", enrolled);
   const text = /secret=([A-Z2-7]+)/.exec(String(made?.["url"]))?.[1] ?? "";
   secret = present(fromBase32(text), "the URL has the secret");
   const rule = { mfa_method_ids: methodId, auth_method_types: "userpass" };
-  await world.call("update", "identity/mfa/login-enforcement/all", rule);
+  await world.write("identity/mfa/login-enforcement/all", rule);
 });
 
 describe("a login with a second factor", () => {
@@ -46,7 +47,7 @@ describe("a login with a second factor", () => {
     expect(first.token).toBe("");
     const id = present(first.mfaRequirement, "the login is not complete").requestId;
     const { token, entityId } = authOf(await validate(id, appCode()));
-    expect(await world.code("read", "auth/token/lookup-self", token)).toBe("ok");
+    expect(await world.other.code("read", "auth/token/lookup-self", { token })).toBe("ok");
     expect(entityId).not.toBe("");
     expect(await wireCode(validate(id, appCode(1)))).toContain("invalid request ID");
   });
@@ -78,7 +79,7 @@ describe("a login with a second factor", () => {
   });
 
   it("names the field that a validation lacks", async () => {
-    const send = (body: object) => wireCode(world.nodes[0].call("update", "sys/mfa/validate", { token: null, body }));
+    const send = (body: object) => wireCode(world.node.call("update", "sys/mfa/validate", { token: null, body }));
     expect(await send({ mfa_payload: { [methodId]: [appCode()] } })).toContain("missing request ID");
     expect(await send({ mfa_request_id: await requestId() })).toContain("missing mfa_payload");
   });
@@ -91,7 +92,7 @@ describe("a login with a second factor", () => {
 
   it("is refused for users without a secret", async () => {
     const options = { token: null, body: { password: "pw" } };
-    const bob = authOf(await world.nodes[0].call("update", "auth/userpass/login/bob", options));
+    const bob = authOf(await world.node.call("update", "auth/userpass/login/bob", options));
     const id = present(bob.mfaRequirement, "the login is not complete").requestId;
     expect(await wireCode(validate(id, appCode()))).toContain("failed to satisfy");
   });
@@ -105,15 +106,15 @@ describe("a TOTP method", () => {
     [{ qr_size: 4097 }, "qr_size must be between"],
     [{ skew: 2 }, "skew can only be"],
   ])("is refused with %j", async (settings, message) => {
-    const written = world.call("update", "identity/mfa/method/totp", { issuer: "Test", ...settings });
+    const written = world.write("identity/mfa/method/totp", { issuer: "Test", ...settings });
     await expect(written).rejects.toThrow(message);
   });
 });
 
 describe("a method of another provider", () => {
   const shown = async (type: string, settings: Readonly<Record<string, unknown>>) => {
-    const method = await world.call("update", `identity/mfa/method/${type}`, settings);
-    return world.call("read", `identity/mfa/method/${type}/${String(method?.["method_id"])}`);
+    const method = await world.write(`identity/mfa/method/${type}`, settings);
+    return world.read(`identity/mfa/method/${type}/${String(method?.["method_id"])}`);
   };
 
   it("has an empty mount_accessor, as in Vault", async () => {

@@ -1,5 +1,6 @@
 import { createHash, createPublicKey, type JsonWebKeyInput, verify } from "node:crypto";
-import { IdentityWorld, type TestNode } from "@strongroom/system/testing";
+import type { MemoryCluster, TestNode } from "@strongroom/system/testing";
+import { identityScene } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 
 type Members = Readonly<Record<string, unknown>>;
@@ -21,71 +22,74 @@ function claimsOf(token: string, { keys }: KeySet): Members | undefined {
   return valid ? (JSON.parse(Buffer.from(body, "base64url").toString()) as Members) : undefined;
 }
 
-async function allow(world: IdentityWorld): Promise<void> {
+async function allow(world: MemoryCluster): Promise<void> {
   const policy = 'path "identity/oidc/*" { capabilities = ["read", "update"] }';
-  await world.call("update", "sys/policies/acl/default", { policy });
+  await world.write("sys/policies/acl/default", { policy });
 }
 
 describe("identity tokens", () => {
   it.each(["RS256", "ES256", "ES512", "EdDSA"])(
     "signed with %s can be verified with the published keys",
     async (algorithm) => {
-      const world = await IdentityWorld.open();
+      const world = await identityScene();
       await allow(world);
-      const { token, entityId } = await world.login("alice");
-      await world.call("update", `identity/entity/id/${entityId}`, { name: 'a"b', metadata: { team: "x" } });
-      await world.call("update", "identity/oidc/key/k", { algorithm, allowed_client_ids: "*" });
+      const { token, entityId } = await world.logInAs("alice");
+      await world.write(`identity/entity/id/${entityId}`, { name: 'a"b', metadata: { team: "x" } });
+      await world.write("identity/oidc/key/k", { algorithm, allowed_client_ids: "*" });
       const template = '{"who": {{identity.entity.name}}, "in": {"team": {{ identity.entity.metadata.team }} }}';
-      await world.call("update", "identity/oidc/role/r", { key: "k", template, ttl: "10m" });
-      const issued = await world.call("read", "identity/oidc/token/r", undefined, { token });
-      const keys = (await world.call("read", "identity/oidc/.well-known/keys", undefined, { token: null })) as unknown;
+      await world.write("identity/oidc/role/r", { key: "k", template, ttl: "10m" });
+      const issued = await world.read("identity/oidc/token/r", { token });
+      const keys = (await world.read("identity/oidc/.well-known/keys", { token: null })) as unknown;
       const claims = claimsOf(String(issued?.["token"]), keys as KeySet);
       expect(claims).toMatchObject({ sub: entityId, aud: issued?.["client_id"], who: 'a"b', in: { team: "x" } });
       const introspect = { token: issued?.["token"] };
-      expect(await world.call("update", "identity/oidc/introspect", introspect)).toEqual({ active: true });
-      await world.call("update", `identity/entity/id/${entityId}`, { disabled: true });
-      expect(await world.call("update", "identity/oidc/introspect", introspect)).toMatchObject({ active: false });
+      expect(await world.write("identity/oidc/introspect", introspect)).toEqual({ active: true });
+      await world.write(`identity/entity/id/${entityId}`, { disabled: true });
+      expect(await world.write("identity/oidc/introspect", introspect)).toMatchObject({ active: false });
     },
   );
 
   it("are valid after a rotation, until the old key's time is over", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     await allow(world);
-    const { token } = await world.login("alice");
-    await world.call("update", "identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*" });
-    await world.call("update", "identity/oidc/role/r", { key: "k" });
-    const before = await world.call("read", "identity/oidc/.well-known/keys");
-    const issued = await world.call("read", "identity/oidc/token/r", undefined, { token });
-    await world.call("update", "identity/oidc/key/k/rotate", {});
-    const fresh = await world.call("read", "identity/oidc/token/r", undefined, { token });
-    const after = await world.call("read", "identity/oidc/.well-known/keys");
+    const { token } = await world.logInAs("alice");
+    await world.write("identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*" });
+    await world.write("identity/oidc/role/r", { key: "k" });
+    const before = await world.read("identity/oidc/.well-known/keys");
+    const issued = await world.read("identity/oidc/token/r", { token });
+    await world.write("identity/oidc/key/k/rotate", {});
+    const fresh = await world.read("identity/oidc/token/r", { token });
+    const after = await world.read("identity/oidc/.well-known/keys");
     expect(claimsOf(String(issued?.["token"]), after as unknown as KeySet)).toBeDefined();
     // The key that signs now was published before.
     expect(claimsOf(String(fresh?.["token"]), before as unknown as KeySet)).toBeDefined();
-    await world.call("update", "identity/oidc/key/k/rotate", { verification_ttl: 0 });
-    const last = await world.call("read", "identity/oidc/.well-known/keys");
+    await world.write("identity/oidc/key/k/rotate", { verification_ttl: 0 });
+    const last = await world.read("identity/oidc/.well-known/keys");
     expect(claimsOf(String(fresh?.["token"]), last as unknown as KeySet)).toBeUndefined();
   });
 
   it("keep their key after a change of its settings, until a whole period has passed", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const publishedAfter = async (seconds: number) => {
       world.time.advance(seconds * 1000);
       for (const node of world.nodes) await node.core.background.run("scheduler");
-      return world.call("read", "identity/oidc/.well-known/keys");
+      return world.read("identity/oidc/.well-known/keys");
     };
-    await world.call("update", "identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*" });
-    await world.call("update", "identity/oidc/role/r", { key: "k", ttl: 60 });
+    await world.write("identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "*" });
+    await world.write("identity/oidc/role/r", { key: "k", ttl: 60 });
     const before = await publishedAfter(0);
-    await world.call("update", "identity/oidc/key/k", { rotation_period: 600, verification_ttl: 600 });
+    await world.write("identity/oidc/key/k", { rotation_period: 600, verification_ttl: 600 });
     expect(await publishedAfter(590)).toEqual(before);
     expect(await publishedAfter(20)).not.toEqual(before);
   });
 
   it("cannot have claims that only the server sets", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const write = (template: string): Promise<string> =>
-      world.code("update", "identity/oidc/role/r", world.nodes[0].rootToken, { key: "default", template });
+      world.other.code("update", "identity/oidc/role/r", {
+        token: world.node.rootToken,
+        body: { key: "default", template },
+      });
     expect(await write('{"sub": "x"}')).toContain('top level key "sub" not allowed');
     expect(await write("{")).toContain("error parsing template JSON");
     expect(await write('{"a": {{identity.other}}}')).toContain("do not support");
@@ -97,25 +101,25 @@ interface Application {
   readonly client_secret: string;
 }
 
-async function application(world: IdentityWorld, settings: Members = {}): Promise<Application> {
+async function application(world: MemoryCluster, settings: Members = {}): Promise<Application> {
   await allow(world);
   const template = '{"username": {{identity.entity.name}}}';
-  await world.call("update", "identity/oidc/scope/user", { template });
+  await world.write("identity/oidc/scope/user", { template });
   const redirects = { redirect_uris: "https://app.example/cb", assignments: "allow_all" };
-  await world.call("update", "identity/oidc/client/app", { ...redirects, ...settings });
-  await world.call("update", "identity/oidc/provider/p", { allowed_client_ids: "*", scopes_supported: "user" });
-  return (await world.call("read", "identity/oidc/client/app")) as unknown as Application;
+  await world.write("identity/oidc/client/app", { ...redirects, ...settings });
+  await world.write("identity/oidc/provider/p", { allowed_client_ids: "*", scopes_supported: "user" });
+  return (await world.read("identity/oidc/client/app")) as unknown as Application;
 }
 
 const REQUEST = { redirect_uri: "https://app.example/cb", scope: "openid user", response_type: "code", nonce: "n" };
 
-async function codeFor(world: IdentityWorld, token: string, more: Members): Promise<Members> {
+async function codeFor(world: MemoryCluster, token: string, more: Members): Promise<Members> {
   const body = { ...REQUEST, state: "s", ...more };
-  return (await world.call("update", "identity/oidc/provider/p/authorize", body, { token })) as Members;
+  return (await world.write("identity/oidc/provider/p/authorize", body, { token })) as Members;
 }
 
 async function exchange(
-  world: IdentityWorld,
+  world: MemoryCluster,
   { client_id, client_secret }: Application,
   more: Members,
 ): Promise<Members> {
@@ -126,65 +130,65 @@ async function exchange(
     client_secret,
     ...more,
   };
-  return (await world.call("update", "identity/oidc/provider/p/token", body, { token: null })) as Members;
+  return (await world.write("identity/oidc/provider/p/token", body, { token: null })) as Members;
 }
 
 describe("the provider", () => {
   it("signs only with a key that allows the application", async () => {
-    const world = await IdentityWorld.open();
-    await world.call("update", "identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "other" });
+    const world = await identityScene();
+    await world.write("identity/oidc/key/k", { algorithm: "ES256", allowed_client_ids: "other" });
     const app = await application(world, { key: "k" });
-    const { token } = await world.login("alice");
+    const { token } = await world.logInAs("alice");
     const logIn = async (): ReturnType<TestNode["call"]> => {
       const { code } = await codeFor(world, token, { client_id: app.client_id });
       const body = { grant_type: "authorization_code", redirect_uri: REQUEST.redirect_uri, code };
       const headers = { authorization: [`Basic ${btoa(`${app.client_id}:${app.client_secret}`)}`] };
-      return world.nodes[0].call("update", "identity/oidc/provider/p/token", { token: null, body, headers });
+      return world.node.call("update", "identity/oidc/provider/p/token", { token: null, body, headers });
     };
     expect(await logIn()).toMatchObject({ status: 401, body: { error: "invalid_client" } });
-    await world.call("update", "identity/oidc/key/k", { allowed_client_ids: ["other", app.client_id] });
+    await world.write("identity/oidc/key/k", { allowed_client_ids: ["other", app.client_id] });
     expect(await logIn()).toMatchObject({ status: 200, body: { token_type: "Bearer" } });
   });
 
   it("logs a person in to an application, once for each code", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const app = await application(world);
-    const { token, entityId } = await world.login("alice");
-    await world.call("update", `identity/entity/id/${entityId}`, { name: "alice" });
+    const { token, entityId } = await world.logInAs("alice");
+    await world.write(`identity/entity/id/${entityId}`, { name: "alice" });
     const { code, state } = await codeFor(world, token, { client_id: app.client_id });
     expect(state).toBe("s");
     const attempts = await Promise.all([1, 2, 3].map(() => exchange(world, app, { code })));
     const [tokens, ...others] = attempts.toSorted((a) => ("id_token" in a ? -1 : 1));
     expect(others.map(({ error }) => error)).toEqual(["invalid_grant", "invalid_grant"]);
-    const keys = await world.call("read", "identity/oidc/provider/p/.well-known/keys");
+    const keys = await world.read("identity/oidc/provider/p/.well-known/keys");
     const claims = claimsOf(String(tokens?.["id_token"]), keys as unknown as KeySet);
     expect(claims).toMatchObject({ sub: entityId, aud: app.client_id, nonce: "n", username: "alice" });
     const access = `Bearer ${String(tokens?.["access_token"])}`;
     const asked = { token: null, headers: { authorization: [access] } };
-    const userinfo = (): Promise<unknown> => world.call("read", "identity/oidc/provider/p/userinfo", undefined, asked);
+    const userinfo = (): Promise<unknown> => world.read("identity/oidc/provider/p/userinfo", asked);
     expect(await userinfo()).toEqual({ sub: entityId, username: "alice" });
-    await world.call("update", `identity/entity/id/${entityId}`, { disabled: true });
+    await world.write(`identity/entity/id/${entityId}`, { disabled: true });
     expect(await userinfo()).toMatchObject({ error: "invalid_token" });
   });
 
   it("gives access tokens that no other endpoint accepts", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const app = await application(world);
-    const { token, entityId } = await world.login("alice");
-    await world.call("update", `identity/entity/id/${entityId}`, { policies: "app" });
+    const { token, entityId } = await world.logInAs("alice");
+    await world.write(`identity/entity/id/${entityId}`, { policies: "app" });
     const { code } = await codeFor(world, token, { client_id: app.client_id });
     const { access_token: access } = await exchange(world, app, { code });
-    expect(await world.code("read", "secret/app", String(access))).toContain("permission_denied");
+    expect(await world.other.code("read", "secret/app", { token: String(access) })).toContain("permission_denied");
   });
 
   it("refuses wrong secrets, other redirects and entities without an assignment", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const app = await application(world, { assignments: "" });
-    const { token, entityId } = await world.login("alice");
+    const { token, entityId } = await world.logInAs("alice");
     expect(await codeFor(world, token, { client_id: app.client_id })).toMatchObject({ error: "access_denied" });
-    const group = await world.call("update", "identity/group", { name: "staff", member_entity_ids: entityId });
-    await world.call("update", "identity/oidc/assignment/staff", { group_ids: group?.["id"] });
-    await world.call("update", "identity/oidc/client/app", { assignments: "staff" });
+    const group = await world.write("identity/group", { name: "staff", member_entity_ids: entityId });
+    await world.write("identity/oidc/assignment/staff", { group_ids: group?.["id"] });
+    await world.write("identity/oidc/client/app", { assignments: "staff" });
     const evil = { client_id: app.client_id, redirect_uri: "https://app.example.evil/cb" };
     expect(await codeFor(world, token, evil)).toMatchObject({ error: "invalid_redirect_uri" });
     const { code } = await codeFor(world, token, { client_id: app.client_id });
@@ -193,9 +197,9 @@ describe("the provider", () => {
   });
 
   it("requires the verifier of a public application's challenge", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const app = await application(world, { client_type: "public" });
-    const { token } = await world.login("alice");
+    const { token } = await world.logInAs("alice");
     const verifier = "v".repeat(43);
     const challenge = createHash("sha256").update(verifier).digest("base64url");
     const asked = { client_id: app.client_id, code_challenge: challenge, code_challenge_method: "S256" };
@@ -210,9 +214,9 @@ describe("the provider", () => {
   });
 
   it("forgets codes that were never used", async () => {
-    const world = await IdentityWorld.open();
+    const world = await identityScene();
     const app = await application(world);
-    const { token } = await world.login("alice");
+    const { token } = await world.logInAs("alice");
     const [node] = world.nodes;
     const rows = (await node.store.rows()).length;
     await codeFor(world, token, { client_id: app.client_id });

@@ -1,15 +1,16 @@
 import { beforeAll, describe, expect, it } from "vitest";
-import { IdentityWorld } from "../../testing/identity-world.ts";
+import type { MemoryCluster } from "../../testing/memory-cluster.ts";
+import { identityScene } from "../../testing/scenes/identities.ts";
 
 const REDIRECT = "https://app.test/cb";
 const VERIFIER = "v".repeat(43);
 const PKCE = { code_challenge: VERIFIER, code_challenge_method: "plain" };
-let world: IdentityWorld;
+let world: MemoryCluster;
 let token: string;
 let entityId: string;
 let credentials: Record<string, unknown>;
 
-const write = (path: string, body: Record<string, unknown>) => world.call("update", `identity/oidc/${path}`, body);
+const write = (path: string, body: Record<string, unknown>) => world.write(`identity/oidc/${path}`, body);
 
 function authorize(fields: object = {}, provider = "open", as = token) {
   const body = {
@@ -19,28 +20,28 @@ function authorize(fields: object = {}, provider = "open", as = token) {
     response_type: "code",
     state: "s",
   };
-  return world.call("update", `identity/oidc/provider/${provider}/authorize`, { ...body, ...fields }, { token: as });
+  return world.write(`identity/oidc/provider/${provider}/authorize`, { ...body, ...fields }, { token: as });
 }
 
 function exchange(code: unknown, fields: object = {}, provider = "open") {
   const body = { ...credentials, code, redirect_uri: REDIRECT, grant_type: "authorization_code", ...fields };
-  return world.call("update", `identity/oidc/provider/${provider}/token`, body, { token: null });
+  return world.write(`identity/oidc/provider/${provider}/token`, body, { token: null });
 }
 
 const newCode = async (fields: object = {}) => (await authorize(fields))?.["code"];
 const refusal = (error: string, text: string) => ({ error, error_description: expect.stringContaining(text) });
 
 beforeAll(async () => {
-  world = await IdentityWorld.open();
+  world = await identityScene();
   const policy = 'path "identity/oidc/*" { capabilities = ["update"] }';
-  await world.call("update", "sys/policies/acl/default", { policy });
-  ({ token, entityId } = await world.login("alice"));
+  await world.write("sys/policies/acl/default", { policy });
+  ({ token, entityId } = await world.logInAs("alice"));
   await write("key/k", { algorithm: "ES256", allowed_client_ids: "*" });
   await write("assignment/staff", { entity_ids: entityId });
   await write("client/app", { key: "k", redirect_uris: REDIRECT, assignments: "staff" });
   for (const name of ["open", "second"]) await write(`provider/${name}`, { allowed_client_ids: "*" });
   await write("provider/closed", { allowed_client_ids: "other" });
-  const { client_id, client_secret } = (await world.call("read", "identity/oidc/client/app")) ?? {};
+  const { client_id, client_secret } = (await world.read("identity/oidc/client/app")) ?? {};
   credentials = { client_id, client_secret };
 });
 
@@ -65,7 +66,7 @@ describe("an authorization request", () => {
   it("needs a provider that allows the client, and an entity that is assigned to it", async () => {
     expect(await authorize({}, "missing")).toMatchObject(refusal("invalid_request", "provider not found"));
     expect(await authorize({}, "closed")).toMatchObject(refusal("unauthorized_client", "not authorized"));
-    const strangers = [world.nodes[0].rootToken, (await world.login("bob")).token];
+    const strangers = [world.node.rootToken, (await world.logInAs("bob")).token];
     expect(await Promise.all(strangers.map((each) => authorize({}, "open", each)))).toMatchObject([
       refusal("access_denied", "must be associated"),
       refusal("access_denied", "client assignment"),

@@ -1,9 +1,10 @@
 /** A cluster with two users, and the steps that the tests of offboarding share. */
 import { GoogleServer } from "@strongroom/cloud/testing";
 import { Receiver } from "@strongroom/secrets/testing";
+import type { MemoryCluster } from "@strongroom/system/testing";
 import { authOf, type CallOptions, wireCode } from "@strongroom/system/testing";
 import { afterEach, beforeEach } from "vitest";
-import { ALL_DATA, type Body, LINK_ADMIN, LinkWorld, rule } from "./link-world.ts";
+import { ALL_DATA, type Body, LINK_ADMIN, linkScene, rule } from "./link-scene.ts";
 
 const STAFF =
   ALL_DATA +
@@ -19,13 +20,13 @@ interface Report extends Record<"logins" | "tokens" | "leases" | "standing" | "s
   readonly verdict: Body;
 }
 
-export let world: LinkWorld;
+export let world: MemoryCluster;
 export let vault: GoogleServer;
 export let receiver: Receiver;
 export let webhook_url: string;
 
 /** Gives each test of the calling file a cloud vault and a receiver of webhooks, and closes its cluster. */
-export function offboardWorld(): void {
+export function offboardScene(): void {
   beforeEach(async () => {
     [vault, receiver] = [new GoogleServer(), new Receiver()];
     await vault.listen();
@@ -40,7 +41,7 @@ export function offboardWorld(): void {
 }
 
 export async function start(clusterVersion = 9, options: CallOptions = {}): Promise<void> {
-  world = await LinkWorld.start(clusterVersion);
+  world = await linkScene(clusterVersion);
   if (options.namespace !== undefined) {
     await world.write(`sys/namespaces/${options.namespace}`);
     await world.write("sys/mounts/secret", { type: "kv-v2" }, options);
@@ -67,19 +68,19 @@ export const login = (name: string, options: CallOptions = {}) =>
 export const works = async (client: CallOptions): Promise<boolean> =>
   (await wireCode(world.node.call("read", "auth/token/lookup-self", client))) === "ok";
 export const plan = async (name: string, options?: CallOptions) =>
-  (await world.call("read", `sys/offboard/${name}`, options)) as unknown as Report;
+  (await world.read(`sys/offboard/${name}`, options)) as unknown as Report;
 export const offboard = async (name: string, body: Body = {}, options?: CallOptions) =>
   (await world.write(`sys/offboard/${name}`, body, options)) as unknown as Report;
 export const column = (list: List, ...names: readonly string[]): string[] =>
   list.map((item) => names.map((name) => String(item[name])).join(" ")).sort();
 
 export async function read(client: CallOptions, ...paths: readonly string[]): Promise<void> {
-  for (const path of paths) await world.call("read", path, client);
+  for (const path of paths) await world.read(path, client);
   later();
 }
 
 export async function due(options?: CallOptions): Promise<string[]> {
-  const { items } = (await world.call("read", "sys/expiring", options)) as { items: List };
+  const { items } = (await world.read("sys/expiring", options)) as { items: List };
   const exposed = items.filter(({ kind }) => kind === "due_secret");
   return column(exposed, "name");
 }

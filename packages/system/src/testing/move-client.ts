@@ -1,9 +1,10 @@
-/** A cluster in memory with an open move, and the requests with which `strongroom import -complete` fills it. */
+/** The requests with which `strongroom import -complete` fills a cluster. */
 import { createHash } from "node:crypto";
 import type { BackendFactory } from "@strongroom/logical";
-import { setClusterVersion } from "./cluster-version.ts";
-import { bodyOf, type CallOptions } from "./test-node.ts";
-import { TokenWorld } from "./token-world.ts";
+import { SUPPORTED_VERSION } from "@strongroom/storage";
+import type { MemoryCluster } from "./memory-cluster.ts";
+import { tokenScene } from "./scenes/tokens.ts";
+import type { CallOptions } from "./test-node.ts";
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -27,19 +28,18 @@ export function longForm(id: string, counters: readonly number[] = []): string {
   return `hvs.${Buffer.concat([Buffer.of(0x08, 1, 0x12, 32), mac, Buffer.of(0x1a, token.length), token]).toString("base64url")}`;
 }
 
-export class MoveWorld {
-  readonly world: TokenWorld;
+export class MoveClient {
+  readonly world: MemoryCluster;
   /** The index of the snapshot that the requests name. */
   snapshotIndex = 100;
 
-  private constructor(world: TokenWorld) {
+  private constructor(world: MemoryCluster) {
     this.world = world;
   }
 
-  /** Its requests go to a node that follows. */
-  static async open(backends: readonly BackendFactory[]): Promise<MoveWorld> {
-    const move = new MoveWorld(await TokenWorld.open(backends, "follower"));
-    for (const node of move.world.nodes) await setClusterVersion(node);
+  /** Opens a move in a new cluster. Its requests go to a node that follows. */
+  static async open(backends: readonly BackendFactory[]): Promise<MoveClient> {
+    const move = new MoveClient(await tokenScene({ backends, role: "follower", clusterVersion: SUPPORTED_VERSION }));
     await move.begin();
     return move;
   }
@@ -57,8 +57,8 @@ export class MoveWorld {
     await this.write("sys/move/cut-over");
   }
 
-  async write<T = Body>(path: string, body: Body = {}, options: CallOptions = {}): Promise<T> {
-    return bodyOf(await this.world.call("update", path, { body, ...options })) as T;
+  write<T = Body>(path: string, body: Body = {}, options: CallOptions = {}): Promise<T> {
+    return this.world.write<T>(path, body, options);
   }
 
   /** Returns the item of an orphan that the token store has made, and that lasts an hour. Its accessor is its name. */
@@ -112,6 +112,6 @@ export class MoveWorld {
   /** Lets time pass, and has the leader do what is due. */
   async pass(ms = 0): Promise<void> {
     this.world.time.advance(ms);
-    for (let round = 0; round < 3; round++) for (const task of TASKS) await this.world.leader.core.background.run(task);
+    for (let round = 0; round < 3; round++) await this.world.runTasks(...TASKS);
   }
 }

@@ -10,17 +10,11 @@ import { type MountEntry, Mounts, PLAIN_MOUNT } from "@strongroom/core/mounts";
 import { NamespaceKeys, NamespaceStore, VolatileSecrets } from "@strongroom/core/namespaces";
 import { LeaseQuotas } from "@strongroom/core/quotas";
 import { MetricsRegistry, metricsText, silentLogger, toHex } from "@strongroom/runtime";
-import { VirtualTime } from "@strongroom/runtime/testing";
 import { runTransaction, type Transaction } from "@strongroom/storage";
-import { MemoryStore } from "@strongroom/storage/testing";
-import { leaseEngine, OutsideWorld } from "./lease-engine.ts";
-import { TestNode } from "./test-node.ts";
+import { leaseEngine } from "./lease-engine.ts";
+import { MemoryCluster } from "./memory-cluster.ts";
 
-export class LeaseWorld {
-  readonly time: VirtualTime = new VirtualTime();
-  readonly store: MemoryStore = new MemoryStore({ clock: this.time, timers: this.time });
-  readonly outside: OutsideWorld = new OutsideWorld();
-  readonly node: TestNode = new TestNode([leaseEngine(this.outside)], { store: this.store, background: false });
+export class LeaseParts extends MemoryCluster {
   readonly metrics: MetricsRegistry = new MetricsRegistry();
   readonly mounts: Mounts = new Mounts(this.node.barrier, [leaseEngine(this.outside)]);
   /** The expiry worker's calls to the tokens, by the first bytes of their hashes. */
@@ -32,13 +26,12 @@ export class LeaseWorld {
   #made = 0;
 
   /** With mounts of the engine at these paths; leases of those that begin with `quiet` have no effect to undo. */
-  static async open(...paths: readonly string[]): Promise<LeaseWorld> {
-    const world = new LeaseWorld();
-    await world.node.initialize();
+  static async open(...paths: readonly string[]): Promise<LeaseParts> {
+    const world = await new LeaseParts({ clusterVersion: 3 }).start();
     world.store.onInvalidation((event) => world.mounts.onInvalidation(event));
     for (const path of paths) {
       const options = path.startsWith("quiet") ? { effect: "none" } : {};
-      await world.node.call("update", `sys/mounts/${path}`, { body: { type: "lease-test", options } });
+      await world.write(`sys/mounts/${path}`, { type: "lease-test", options });
     }
     world.restart();
     return world;
@@ -72,7 +65,7 @@ export class LeaseWorld {
         nowMs: store.logTimeMs(),
         mount: mount.info,
         entropy: node.dependencies.entropy,
-        kdf: { hash: unused, verify: unused },
+        kdf: node.dependencies.kdf,
         ...wait,
       }),
       onWorked: (mountUuid) => this.worked.push(mountUuid),
@@ -90,14 +83,14 @@ export class LeaseWorld {
     }
   }
 
-  async write<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
+  async transact<T>(body: (tx: Transaction) => Promise<T> | T): Promise<T> {
     const options = { mode: "write", deadlineMs: Number.POSITIVE_INFINITY } as const;
     return (await runTransaction(this.store, body, options)).result;
   }
 
   /** Creates a secret's lease with its external credential; by default for one hour, at `database/creds/app`. */
   async grant(lease: Partial<NewLease> = {}): Promise<string> {
-    return this.write((tx) => this.grantIn(tx, lease));
+    return this.transact((tx) => this.grantIn(tx, lease));
   }
 
   grantIn(tx: Transaction, lease: Partial<NewLease> = {}): string {
@@ -121,7 +114,7 @@ export class LeaseWorld {
 
   /** Writes a row at a token's key. */
   async putToken(hash: Uint8Array): Promise<void> {
-    await this.write((tx) => tx.put(tokenRowKey(hash), 0, hash));
+    await this.transact((tx) => tx.put(tokenRowKey(hash), 0, hash));
   }
 
   mountAt(tx: Transaction, path: string): MountEntry {
@@ -136,7 +129,7 @@ export class LeaseWorld {
   }
 
   /** Lets time pass in steps of a second, with the leader's work on due and failed leases after each. */
-  async pass(seconds: number): Promise<void> {
+  override async pass(seconds: number): Promise<void> {
     for (let i = 0; i < seconds; i++) {
       this.time.advance(1000);
       for (const task of ["lease-retry", "lease-unpark", "lease-expiry"]) await this.work.run(task);
@@ -163,7 +156,3 @@ export class LeaseWorld {
     this.rows = (await this.store.rows()).length;
   }
 }
-
-const unused = (): never => {
-  throw new Error("no lease of a test hashes passwords");
-};

@@ -4,20 +4,9 @@ import type { IncomingMessage } from "node:http";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
-import { approleFactory, userpassFactory } from "@strongroom/auth";
 import { StrongroomError } from "@strongroom/runtime";
-import { VirtualTime } from "@strongroom/runtime/testing";
 import { pkiFactory, transitFactory } from "@strongroom/secrets";
-import { MemoryStore } from "@strongroom/storage/testing";
-import {
-  authOf,
-  bodyOf,
-  type CallOptions,
-  PLAIN_KDF,
-  setClusterVersion,
-  TestNode,
-  wireCode,
-} from "@strongroom/system/testing";
+import { authOf, bodyOf, type CallOptions, MemoryCluster, wireCode } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -26,11 +15,11 @@ const CLUSTER_ID = "old-cluster";
 /** The old server is behind a reverse proxy, which serves it below this path. */
 const PREFIX = "/vault/";
 const MOUNTS = ["auth/userpass/", "auth/approle/", "transit/"];
+const END = { backends: [transitFactory, pkiFactory], clusterVersion: 9 };
 
-export class BridgeWorld {
-  readonly time: VirtualTime = new VirtualTime();
-  readonly old: TestNode = this.#node(1);
-  readonly ours: TestNode = this.#node(2);
+export class BridgeEnds {
+  readonly old: MemoryCluster = new MemoryCluster({ ...END, seed: 1 });
+  readonly ours: MemoryCluster = new MemoryCluster({ ...END, seed: 2 });
   /** The paths that the old server was asked for. */
   readonly asked: string[] = [];
   /** Runs before the old server answers. A status that it returns replaces the answer. */
@@ -38,17 +27,16 @@ export class BridgeWorld {
   #settings: Body = {};
 
   /** Both ends have the user `ada` with the password `pw` there, the role `app`, and there the key `cards`. */
-  static async open(): Promise<BridgeWorld> {
-    const world = new BridgeWorld();
-    for (const node of [world.old, world.ours]) {
-      await node.initialize();
-      await setClusterVersion(node, 9);
-      for (const type of ["userpass", "approle"]) await node.call("update", `sys/auth/${type}`, { body: { type } });
-      await node.call("update", "sys/mounts/transit", { body: { type: "transit" } });
+  static async open(): Promise<BridgeEnds> {
+    const world = new BridgeEnds();
+    for (const end of [world.old, world.ours]) {
+      await end.start();
+      for (const type of ["userpass", "approle"]) await end.write(`sys/auth/${type}`, { type });
+      await end.write("sys/mounts/transit", { type: "transit" });
     }
-    await world.there("auth/userpass/users/ada", { password: "pw" });
-    await world.there("auth/approle/role/app", { role_id: "app" });
-    await world.there("transit/keys/cards");
+    await world.old.write("auth/userpass/users/ada", { password: "pw" });
+    await world.old.write("auth/approle/role/app", { role_id: "app" });
+    await world.old.write("transit/keys/cards");
     await world.import("auth/userpass/", "users/ada", { password: "discarded" });
     await world.import("auth/approle/", "role/app", { role_id: "app" });
     await world.import("transit/", "keys/cards/reservation");
@@ -56,50 +44,40 @@ export class BridgeWorld {
     return world;
   }
 
-  async there(path: string, body: Body = {}): Promise<Body> {
-    return (bodyOf(await this.old.call("update", path, { body })) ?? {}) as Body;
-  }
-
-  async here(path: string, body: Body = {}, options: CallOptions = {}): Promise<Body> {
-    return (bodyOf(await this.ours.call("update", path, { body, ...options })) ?? {}) as Body;
-  }
-
   import(mount: string, path: string, body: Body = {}): Promise<Body> {
-    return this.here(mount + path, { ...body, imported_from: `${CLUSTER_ID}/${mount}` });
+    return this.ours.write(mount + path, { ...body, imported_from: `${CLUSTER_ID}/${mount}` });
   }
 
   async openBridge(fields: Body = {}, options: CallOptions = {}): Promise<void> {
-    const { policy } = await this.here("sys/bridge/policy", { mounts: MOUNTS });
-    await this.there("sys/policies/acl/bridge", { policy });
+    const { policy } = await this.ours.write("sys/bridge/policy", { mounts: MOUNTS });
+    await this.old.write("sys/policies/acl/bridge", { policy });
     const body = { policies: ["bridge"], period: "2h", no_default_policy: true };
     const { token } = authOf(await this.old.call("update", "auth/token/create-orphan", { body }));
-    await this.here("sys/bridge/open", { ...this.#settings, mounts: MOUNTS, until: "1h", token, ...fields }, options);
+    await this.ours.write(
+      "sys/bridge/open",
+      { ...this.#settings, mounts: MOUNTS, until: "1h", token, ...fields },
+      options,
+    );
     this.asked.length = 0;
   }
 
   user(password: string, name = "ada", options: CallOptions = {}): Promise<string> {
-    return wireCode(this.here(`auth/userpass/login/${name}`, { password }, { token: null, ...options }));
+    return wireCode(this.ours.write(`auth/userpass/login/${name}`, { password }, { token: null, ...options }));
   }
 
   app(secretId: string, options: CallOptions = {}): Promise<string> {
     return wireCode(
-      this.here("auth/approle/login", { role_id: "app", secret_id: secretId }, { token: null, ...options }),
+      this.ours.write("auth/approle/login", { role_id: "app", secret_id: secretId }, { token: null, ...options }),
     );
-  }
-
-  #node(seed: number): TestNode {
-    const store = new MemoryStore({ clock: this.time, timers: this.time });
-    const backends = [userpassFactory, approleFactory, transitFactory, pkiFactory];
-    return new TestNode(backends, { store, seed, kdf: PLAIN_KDF, background: false });
   }
 
   async #serve(): Promise<void> {
     // TLS checks the certificate by the machine's time, not by the virtual one.
     const settings = { key_type: "ec", not_before: "2020-01-01T00:00:00Z", not_after: "2200-01-01T00:00:00Z" };
-    await this.there("sys/mounts/pki", { type: "pki", config: { max_lease_ttl: "73000d" } });
-    const root = await this.there("pki/root/generate/internal", { ...settings, common_name: "CA" });
-    await this.there("pki/roles/any", { ...settings, allow_any_name: true });
-    const leaf = await this.there("pki/issue/any", { common_name: "old", ip_sans: "127.0.0.1" });
+    await this.old.write("sys/mounts/pki", { type: "pki", config: { max_lease_ttl: "73000d" } });
+    const root = await this.old.write("pki/root/generate/internal", { ...settings, common_name: "CA" });
+    await this.old.write("pki/roles/any", { ...settings, allow_any_name: true });
+    const leaf = await this.old.write("pki/issue/any", { common_name: "old", ip_sans: "127.0.0.1" });
     const server = createServer(
       { cert: String(leaf["certificate"]), key: String(leaf["private_key"]) },
       (request, response) => {

@@ -1,24 +1,25 @@
-/** A cluster of two workers with the unsealed namespace `a/`, whose seal has three shares and a threshold of two. */
+/** The custodians of the namespace `a/`, whose seal has three shares and a threshold of two. It begins unsealed. */
 
 import { nodeTimers } from "@strongroom/runtime/node";
-import { TenantWorld } from "./tenant-world.ts";
+import type { MemoryCluster } from "./memory-cluster.ts";
+import { addTenant, tenantScene } from "./scenes/tenants.ts";
 import { bodyOf } from "./test-node.ts";
 
-export class SealWorld {
-  readonly world: TenantWorld;
+export class SealedNamespace {
+  readonly world: MemoryCluster;
   shares: readonly string[] = [];
   /** The token of the namespace's administrator. */
   alice = "";
 
-  private constructor(world: TenantWorld) {
+  private constructor(world: MemoryCluster) {
     this.world = world;
   }
 
-  static async open(): Promise<SealWorld> {
-    const seals = new SealWorld(await TenantWorld.open());
+  static async open(): Promise<SealedNamespace> {
+    const seals = new SealedNamespace(await tenantScene());
     seals.shares = await seals.create("sys/namespaces/a");
     await seals.unseal();
-    seals.alice = await seals.world.tenant("a/");
+    seals.alice = await addTenant(seals.world, "a/");
     await seals.world.write("a/secret/x", { value: "tenant's secret" });
     return seals;
   }
