@@ -6,6 +6,7 @@ export type RefusalSubcode =
   | "approvals_missing"
   | "extension_not_allowed"
   | "no_password_login"
+  | "not_counted"
   | "object_changed"
   | "older_cluster"
   | `request_${"done" | "refused" | "withdrawn"}`

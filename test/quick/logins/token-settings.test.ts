@@ -217,9 +217,42 @@ describe.each(ROLES)("on the %s", (asked) => {
       expect(await login(near)).toBe("ok");
     });
 
+    it.each(["hunter2", "00000000-0000-0000-0000-000000000001", "123e4567-e89b-42d3-a456-426614174001"])(
+      "stops guesses at the custom secret ID %s, and never a generated one",
+      async (custom) => {
+        await setClusterVersion(node);
+        await write(ROLE, { role_id: "web" });
+        await write(`${ROLE}/custom-secret-id`, { secret_id: custom });
+        await write(ROLE, { token_ttl: "1h" });
+        const generated = await newSecretId();
+        for (const digit of "34567") {
+          expect(await login(custom.slice(0, -1) + digit)).toMatch(/invalid role or secret ID/);
+          expect(await login(generated)).toBe("ok");
+        }
+        expect(await login(custom)).toBe("permission_denied: permission denied");
+        expect(await login(await newSecretId())).toBe("ok");
+      },
+    );
+
+    it("does not count a generated secret ID that has ended, and says so also for an unknown role", async () => {
+      await write(ROLE, { role_id: "web" });
+      await write(`${ROLE}/custom-secret-id`, { secret_id: "chosen" });
+      const secret_id = await newSecretId({ num_uses: 1 });
+      expect(await login(secret_id)).toBe("ok");
+      for (let i = 0; i < 12; i++) {
+        const body = { role_id: i % 2 === 0 ? "web" : "unknown", secret_id };
+        await expect(node.call("update", "auth/approle/login", { body, token: null })).rejects.toMatchObject({
+          message: "invalid role or secret ID",
+          subcode: "not_counted",
+        });
+      }
+      expect(await login("chosen")).toBe("ok");
+    });
+
     it("is listed and unlocked by the role's ID and by its name", async () => {
       await write(ROLE, { role_id: "the/id" });
-      const body = { role_id: "the/id", secret_id: await newSecretId() };
+      const body = { role_id: "the/id", secret_id: "chosen" };
+      await write(`${ROLE}/custom-secret-id`, { secret_id: body.secret_id });
       const good = () => wireCode(node.call("update", "auth/approle/login", { body, token: null }));
       for (const identifier of ["the/id", "web"]) {
         for (let i = 0; i < 5; i++)

@@ -29,7 +29,9 @@ import {
   rewriteSecretId,
   type SecretIdRow,
 } from "./secret-id-row.ts";
+import { looksGenerated } from "./uuid.ts";
 
+const INVALID = "invalid role or secret ID";
 const NO_ROLE = { number: "none" };
 
 export const pathLogin: PathDefinition = definePath({
@@ -53,44 +55,56 @@ export const pathLogin: PathDefinition = definePath({
     },
   },
   synopsis: "Log in with a role ID and a secret ID.",
-  description: "Too many failed logins in a row lock the role out for a while.",
+  description:
+    "Too many failed logins in a row lock out the role's custom secret IDs for a while. A generated one is never locked out.",
 });
 
 function login(context: RequestContext, request: LogicalRequest, roleId: string, secretId: string): LogicalResponse {
   if (roleId === "") throw new LogicalError("invalid_request", "missing role_id");
   const found = findRole(context.storage, roleId);
-  const lockout = new Lockout(context, found?.name ?? roleId, found !== undefined);
-  lockout.check();
-  const refusal = (text: string): LogicalResponse => {
-    lockout.failed(context.storage);
-    return { kind: "refusal", error: new LogicalError("invalid_request", text) };
-  };
   // A client with correct credentials in the wrong network is not guessing, and must not lock the role for others.
-  const outside = (): LogicalError => refused(unauthorized(request));
+  const outside = (): LogicalError => refused(unauthorized(request), "not_counted");
   if (found === undefined) {
     // The same work and response as for an existing role that requires a secret id.
     if (secretId === "") throw missingSecretId();
     readSecretId(context.storage, NO_ROLE, hashSecretId(context.storage, NO_ROLE, secretId));
-    return refusal("invalid role or secret ID");
+    const unknown = looksGenerated(secretId) ? undefined : new Lockout(context, roleId, false);
+    unknown?.check();
+    return refusal(context, unknown);
   }
   const { name, role } = found;
   if (!admits(role.secretIdBoundCidrs, request)) throw outside();
-  if (!role.bindSecretId) return grant(context, request, { name, role, roleId, secret: undefined }, lockout);
+  if (!role.bindSecretId) return grant(request, { name, role, roleId, secret: undefined });
   if (secretId === "") throw missingSecretId();
   const { hash, row } = locateSecretId(context.storage, role, secretId);
+  const lockout = mayBeGuess(secretId, role, row) ? new Lockout(context, name, true) : undefined;
+  lockout?.check();
   // Until the cut-over only the old server counts the uses of a moved one, which a bridge can spend there.
   const waits = row !== undefined && row.numUses > 0 && awaitsCutOver(context, row.move);
   const secret = waits
     ? oldSecretId(context, role, hashSecretId(context.storage, role, secretId))
     : (row ?? oldSecretId(context, role, hash));
-  if (waits && secret === undefined) throw refused(beforeCutOver("spends the uses of this secret ID"));
+  if (waits && secret === undefined) throw refused(beforeCutOver("spends the uses of this secret ID"), "not_counted");
   if (secret === "unasked") return NEEDS_PREPARE;
   if (secret === "outside") throw outside();
-  if (secret === undefined || isExpired(secret, context.nowMs)) return refusal("invalid role or secret ID");
+  if (secret === undefined || isExpired(secret, context.nowMs)) return refusal(context, lockout);
   if (!admits(secret.cidrList, request)) throw outside();
   takeUse(context, role, hash, secret);
   if (secret.numUses === 1) context.recordEnd?.({ kind: "secret_id", name: secret.accessor, of: name });
-  return grant(context, request, { name, role, roleId, secret }, lockout);
+  lockout?.succeeded(context.storage);
+  return grant(request, { name, role, roleId, secret });
+}
+
+/** A generated secret ID cannot be guessed, so the lockout neither refuses a valid one nor counts one that has ended. */
+function mayBeGuess(secretId: string, role: RoleRow, row: SecretIdRow | undefined): boolean {
+  return !looksGenerated(secretId) || (row === undefined ? role.hasChosenUuid : row.isChosenUuid) === true;
+}
+
+/** Returns the refusal that commits the count. Without a lockout there is nothing to commit, and it throws. */
+function refusal({ storage }: RequestContext, lockout: Lockout | undefined): LogicalResponse {
+  if (lockout === undefined) throw refused(INVALID, "not_counted");
+  lockout.failed(storage);
+  return { kind: "refusal", error: new LogicalError("invalid_request", INVALID) };
 }
 
 function missingSecretId(): LogicalError {
@@ -106,7 +120,6 @@ function takeUse({ storage, nowMs }: RequestContext, role: RoleRow, hash: string
 }
 
 function grant(
-  { storage }: RequestContext,
   { remoteAddress }: LogicalRequest,
   who: {
     readonly name: string;
@@ -114,10 +127,8 @@ function grant(
     readonly roleId: string;
     readonly secret: SecretIdRow | undefined;
   },
-  lockout: Lockout,
 ): LogicalResponse {
   const { name, role, roleId, secret } = who;
-  lockout.succeeded(storage);
   const metadata = new Map([...Object.entries(secret?.metadata ?? {}), ["role_name", name]]);
   const granted = grantOf(role.token, {
     displayName: "",

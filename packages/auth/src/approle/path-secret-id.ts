@@ -20,7 +20,7 @@ import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { listAccessors, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
 import { settle } from "./settled-row.ts";
-import { randomUuid } from "./uuid.ts";
+import { looksGenerated, randomUuid } from "./uuid.ts";
 
 const FIELDS = {
   role_name: ROLE_NAME,
@@ -49,6 +49,7 @@ const CUSTOM_FIELDS = {
 
 const MAX_METADATA = 64;
 const MAX_SECRET_ID = 4096;
+const MARKS_CHOSEN_FROM = 11;
 
 export const pathSecretId: PathDefinition = definePath({
   pattern: "role/:role_name/secret-id",
@@ -115,6 +116,10 @@ function create(
   const ttlSeconds = within(fields.get("ttl"), role.secretIdTtlSeconds, "ttl");
   const numUses = within(fields.get("num_uses"), role.secretIdNumUses, "num_uses");
   const creationMs = Math.floor(nowMs);
+  const isChosenUuid =
+    source === "chosen" &&
+    looksGenerated(secretId) &&
+    (context.clusterVersion?.() ?? MARKS_CHOSEN_FROM) >= MARKS_CHOSEN_FROM;
   const row: SecretIdRow = {
     accessor: randomUuid(entropy),
     creationMs,
@@ -126,7 +131,9 @@ function create(
     cidrList: blocksWithin(fields.get("cidr_list"), role.secretIdBoundCidrs, "cidr_list"),
     tokenBoundCidrs: blocksWithin(fields.get("token_bound_cidrs"), role.token.boundCidrs, "token_bound_cidrs"),
     origin: context.origin?.(),
+    ...(isChosenUuid && { isChosenUuid }),
   };
+  if (isChosenUuid && !role.hasChosenUuid) ROLES.write(storage, name, { ...role, hasChosenUuid: true });
   writeSecretId(storage, role, hash, row);
   // The old server may have the same one, whose uses must not follow these.
   if (source === "chosen") settle(storage, role, hash);

@@ -20,6 +20,8 @@ export interface RoleRow {
   readonly token: TokenSettings;
   /** The key under which another server has stored the secret IDs that a complete move has brought. */
   readonly oldKey?: string;
+  /** Present once it has had a secret ID with `isChosenUuid`. Wrong UUIDs then count towards its lockout too. */
+  readonly hasChosenUuid?: true;
   /** Present if an import created the role. */
   readonly imported?: {
     readonly from: string;

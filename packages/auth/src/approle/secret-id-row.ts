@@ -21,6 +21,8 @@ export interface SecretIdRow {
   readonly tokenBoundCidrs: readonly string[];
   /** Names its owner, and ends nothing. Undefined if it was made before cluster version 10, or by another server. */
   readonly origin: Origin | undefined;
+  /** Present if a client chose it in the form of a generated one, from cluster version 11 on. */
+  readonly isChosenUuid?: true;
   /** The ID of the complete move that has brought it. */
   readonly move?: string;
 }

@@ -9,3 +9,12 @@ export function randomUuid(entropy: Entropy): string {
   bytes.fill(0);
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }
+
+/** A random UUID has fewer different digits about once in a billion times. */
+const DIFFERENT_DIGITS_MIN = 7;
+
+/** True if `randomUuid` may have returned the text, or Vault, which sets no version. False for a placeholder of zeros. */
+export function looksGenerated(text: string): boolean {
+  const isUuid = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text);
+  return isUuid && new Set(text.replaceAll("-", "")).size >= DIFFERENT_DIGITS_MIN;
+}
