@@ -119,3 +119,11 @@ export class ResponseError extends StrongroomError {
   /** The same call would get the same response. */
   readonly retryable = false;
 }
+
+/** Passed to `onError` if the client cannot use other members, and so depends on fewer nodes than it could. No call throws it. */
+export class DiscoveryError extends StrongroomError {
+  /** The stable name of the error's cause. */
+  readonly code = "discovery";
+  /** The cause lasts until an address or a certificate is changed. */
+  readonly retryable = false;
+}

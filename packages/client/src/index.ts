@@ -10,6 +10,7 @@ export {
   CallError,
   CheckAndSetError,
   ClientOptionsError,
+  DiscoveryError,
   NotCommittedError,
   OutcomeUnknownError,
   PermissionDeniedError,

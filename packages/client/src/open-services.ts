@@ -15,8 +15,8 @@ import { Session } from "./session/session.ts";
 import { type ClientParts, checkConsumerName, settingsFrom } from "./settings.ts";
 import type { TargetAddress } from "./transport/address.ts";
 import { Caller } from "./transport/caller.ts";
-import { Channel } from "./transport/channel.ts";
-import { trustFrom } from "./transport/credentials.ts";
+import { type CallChannel, Channel } from "./transport/channel.ts";
+import { type Trust, trustFrom } from "./transport/credentials.ts";
 import type { ConnectOptions } from "./types.ts";
 
 /** The longest wait of `connect` for the list of members. */
@@ -36,7 +36,12 @@ export interface Services {
   close(): void;
 }
 
-export async function openServices(options: ConnectOptions, given: Partial<ClientParts>): Promise<Services> {
+/** `channelTo` replaces the network in a test. */
+export async function openServices(
+  options: ConnectOptions,
+  given: Partial<ClientParts>,
+  channelTo?: (address: TargetAddress, trust: Trust) => CallChannel,
+): Promise<Services> {
   const { clock = nodeClock, timers = nodeTimers, random = nodeRandom, entropy = nodeEntropy } = given;
   const { auth, signal, onError = (error) => process.emitWarning(error) } = options;
   const settings = settingsFrom(options, given.environment ?? process.env);
@@ -45,17 +50,14 @@ export async function openServices(options: ConnectOptions, given: Partial<Clien
   const trust = await trustFrom(settings, timers, signal);
   const backgroundTimers = given.timers ?? nodeBackgroundTimers;
   const parts = { clock, timers, backgroundTimers, random };
-  const open = (address: TargetAddress): Channel => new Channel(address, trust, settings, parts);
+  const open = (address: TargetAddress): CallChannel =>
+    channelTo?.(address, trust) ?? new Channel(address, trust, settings, parts);
   const caller = new Caller({ ...settings, open, isPlain: trust.kind === "insecure" }, parts);
-  const session = new Session(caller, auth ?? settings.token, {
-    ...parts,
-    entropy,
-    deadlineMs: settings.deadlineMs,
-    report: onError,
-  });
+  const context = { ...parts, entropy, deadlineMs: settings.deadlineMs, report: onError };
+  const session = new Session(caller, auth ?? settings.token, context, settings.storedToken);
   await session.open({ signal });
   if (settings.discovers && session.token !== undefined) {
-    const listed = caller.discover({ token: () => session.token, closed: session.context.closed });
+    const listed = caller.discover({ token: () => session.token, closed: session.context.closed, report: onError });
     // Until then, a client with one address depends on that node.
     const limits = { signal, deadlineMs: Math.min(DISCOVERY_MS, settings.deadlineMs) };
     if (settings.addresses.length === 1) await waitFor(session.context, listed, limits).catch(() => undefined);

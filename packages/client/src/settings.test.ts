@@ -17,7 +17,8 @@ describe("settingsFrom", () => {
     expect(() => settingsFrom({}, { VAULT_CLIENT_CERT: "cert.pem" })).toThrow("VAULT_CLIENT_KEY together");
     const folder = mkdtempSync(join(tmpdir(), "strongroom-cas-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
-    expect(settingsFrom({}, { VAULT_CAPATH: folder }).security).toEqual({ kind: "ca", pem: "\n" });
+    const { kind, pem } = settingsFrom({}, { VAULT_CAPATH: folder }).security as { kind: string; pem: () => string };
+    expect([kind, pem()]).toEqual(["ca", "\n"]);
     expect(settingsFrom({}, { VAULT_CAPATH: folder, VAULT_CACERT_BYTES: "pem" }).security).toMatchObject({
       pem: "pem",
     });

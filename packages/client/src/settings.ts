@@ -6,7 +6,7 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { createSecureContext } from "node:tls";
-import { followKeyPair } from "@strongroom/network/tls";
+import { followAuthorities, followKeyPair } from "@strongroom/network/tls";
 import { asError, type Clock, decodeText, type Entropy, type Random, type Timers } from "@strongroom/runtime";
 import { ClientOptionsError } from "./errors.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./transport/address.ts";
@@ -29,14 +29,16 @@ export interface Settings {
   readonly discovers: boolean;
   readonly security:
     | { readonly kind: "insecure" }
-    /** Undefined: the CAs that Node trusts. */
-    | { readonly kind: "ca"; readonly pem: string | Uint8Array | undefined }
+    /** Undefined: the CAs that Node trusts. A function returns the current content of a file. */
+    | { readonly kind: "ca"; readonly pem: string | Uint8Array | (() => string) | undefined }
     | { readonly kind: "fingerprint"; readonly sha256: string };
   /** Returns the current client certificate and its key. */
   readonly identity: (() => { readonly cert: string; readonly key: string }) | undefined;
   /** The name that the nodes' certificates must have, in place of their hosts. */
   readonly serverName: string | undefined;
   readonly token: string | undefined;
+  /** Reads the stored token again, if that is the source of `token`. */
+  readonly storedToken: (() => string | undefined) | undefined;
   readonly namespace: string | undefined;
   readonly deadlineMs: number;
   readonly retry: RetryOptions;
@@ -52,10 +54,8 @@ export const DEFAULT_RETRY: RetryOptions = { maxTries: Number.MAX_SAFE_INTEGER, 
 export function settingsFrom(options: ConnectOptions, environment: Environment): Settings {
   if (options.token !== undefined && options.auth !== undefined)
     throw new ClientOptionsError("give token or auth, not both");
-  const token =
-    options.auth === undefined
-      ? (options.token ?? fromEnvironment(environment, "TOKEN") ?? storedToken(environment))
-      : undefined;
+  const given = options.token ?? fromEnvironment(environment, "TOKEN");
+  const token = options.auth === undefined ? (given ?? storedToken(environment)) : undefined;
   if (token !== undefined) checkToken(token);
   const namespace = options.namespace ?? fromEnvironment(environment, "NAMESPACE");
   checkNamespace(namespace);
@@ -69,6 +69,7 @@ export function settingsFrom(options: ConnectOptions, environment: Environment):
     identity: identityFrom(options, environment),
     serverName: fromEnvironment(environment, "TLS_SERVER_NAME"),
     token,
+    storedToken: token !== undefined && given === undefined ? () => storedToken(environment) : undefined,
     namespace,
     deadlineMs,
     retry: { ...DEFAULT_RETRY, ...options.retry },
@@ -167,7 +168,8 @@ function securityFrom(
     return { kind: "insecure" };
   }
   if (options.caCert !== undefined) return { kind: "ca", pem: options.caCert };
-  if (options.caCertFile !== undefined) return { kind: "ca", pem: readCertificate(options.caCertFile) };
+  if (options.caCertFile !== undefined)
+    return { kind: "ca", pem: followAuthorities(options.caCertFile, readCertificate) };
   const fingerprint = options.caFingerprint ?? environment["STRONGROOM_CA_FINGERPRINT"];
   if (fingerprint !== undefined && fingerprint !== "") {
     const sha256 = fingerprint.replaceAll(":", "").toLowerCase();
@@ -177,7 +179,10 @@ function securityFrom(
     return { kind: "fingerprint", sha256 };
   }
   const path = fromEnvironment(environment, "CACERT") ?? fromEnvironment(environment, "CAPATH");
-  return { kind: "ca", pem: fromEnvironment(environment, "CACERT_BYTES") ?? (path && readCertificate(path)) };
+  return {
+    kind: "ca",
+    pem: fromEnvironment(environment, "CACERT_BYTES") ?? (path && followAuthorities(path, readCertificate)),
+  };
 }
 
 /**

@@ -25,7 +25,7 @@ export interface ConnectOptions {
   readonly clientKey?: string | Uint8Array | undefined;
   /** The CA of the servers' certificates, in PEM. */
   readonly caCert?: string | Uint8Array | undefined;
-  /** The file with that CA, in place of `caCert`. */
+  /** The file with that CA, in place of `caCert`. The client follows its changes. */
   readonly caCertFile?: string | undefined;
   /** SHA-256 of that CA's certificate in hexadecimal, as a server prints it at its start. */
   readonly caFingerprint?: string | undefined;
@@ -48,7 +48,7 @@ export interface ConnectOptions {
    * over a restart, and several processes may share it. The default `host` is the host's name. Default: no reports.
    */
   readonly consumer?: { readonly host?: string | undefined; readonly instance: string } | undefined;
-  /** Receives failures of background work, such as a renewal. Default: `process.emitWarning`. */
+  /** Receives failures of background work, such as a renewal: each cause once while it lasts. Default: `process.emitWarning`. */
   readonly onError?: ((error: Error) => void) | undefined;
   /** Aborts `connect`. It has no effect on later calls. */
   readonly signal?: AbortSignal | undefined;

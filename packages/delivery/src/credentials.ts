@@ -92,7 +92,7 @@ export class Credentials {
     const revoke = ({ lease }: { readonly lease: Lease }): Promise<void> =>
       this.#slots
         .use(limit.signal, () => lease.revoke({ signal: limit.signal }))
-        .catch((error: unknown) => context.report(asError(error)));
+        .catch((error: unknown) => context.report(asError(error), limit));
     await Promise.all([...this.#live].filter((credential) => !this.#hasEnded(credential)).map(revoke));
     await Promise.all([...this.#tokens.values()].map(revoke));
     cancel();
@@ -140,13 +140,15 @@ export class Credentials {
     const { context, stopped } = this.#around;
     for (let failures = 0; failures < TRIES && !stopped.aborted; failures++) {
       try {
-        return await this.#slots.use(stopped, request);
+        await this.#slots.use(stopped, request);
+        break;
       } catch (error) {
-        if (!stopped.aborted) context.report(asError(error));
-        if (!isRetryable(error)) return;
+        if (!stopped.aborted) context.report(asError(error), request);
+        if (!isRetryable(error)) break;
         await sleep(context.timers, backoffMs(context, { failures, maxMs: BACKOFF_MS_MAX }), stopped);
       }
     }
+    context.recovered?.(request);
   }
 }
 

@@ -77,6 +77,7 @@ export class Delivery {
         backoff: options.loginBackoff,
         defersLookup: !follows,
         onLogin: ({ token, created }) => this.#loggedIn(token, created),
+        onFailure: options.onLoginFailure,
         onRenewal: () => note("renew", "auth/token"),
       },
       { clock, timers, backgroundTimers: timers, random, entropy, report: (error) => options.onError?.(error) },
@@ -206,8 +207,9 @@ export class Delivery {
   #loggedIn(token: string, created: boolean): void {
     if (this.#stop.signal.aborted) return;
     this.#around.note("login", "auth/token");
-    const { discover = this.#around.follows } = this.#options;
-    if (discover && allowsDiscovery(process.env)) this.#around.session.caller.discover(() => this.token);
+    const { discover = this.#around.follows, onDiscoveryProblem } = this.#options;
+    if (discover && allowsDiscovery(process.env))
+      this.#around.session.caller.discover(() => this.token, onDiscoveryProblem);
     if (created) void this.#credentials.keepToken(token, this.#options.loginNamespace, () => this.#sharesToken);
     void this.#announce(token, this.#saved.setToken(created ? token : undefined));
     this.#around.reports.repeat();
@@ -224,9 +226,10 @@ export class Delivery {
     for (let failures = 0; isCurrent(); failures++) {
       this.#announcing = this.#announcing.then(attempt).catch(asError);
       const error = await this.#announcing;
-      if (error === undefined) return;
-      context.report(error);
+      if (error === undefined) break;
+      context.report(error, attempt);
       await sleep(context.timers, backoffMs(context, { failures, maxMs: BACKOFF_MS_MAX }), stopped);
     }
+    context.recovered?.(attempt);
   }
 }

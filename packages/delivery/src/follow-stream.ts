@@ -22,7 +22,8 @@ export async function followStream({ session, context, outage }: Surroundings, s
   let connected = false;
   let refusals = 0;
   const onDisconnect = (error: unknown): void => {
-    if (connected && isRetryable(error)) context.report(asError(error));
+    // The session reports the later causes of this outage.
+    if (connected && isRetryable(error)) context.report(asError(error), stream);
     connected = false;
     outage.note(stream, error);
     stream.onDisconnect();
@@ -33,6 +34,7 @@ export async function followStream({ session, context, outage }: Surroundings, s
         connected = true;
         refusals = 0;
         outage.note(stream);
+        context.recovered?.(stream);
         stream.onMessage(message);
       }
     } catch (error) {
@@ -40,6 +42,7 @@ export async function followStream({ session, context, outage }: Surroundings, s
       onDisconnect(error);
       const wait = linkedController(signal, session.tokenReplaced);
       if (session.isAuthenticated) {
+        context.recovered?.(stream);
         await stream.onRefusal();
         await sleep(
           context.timers,
@@ -53,4 +56,5 @@ export async function followStream({ session, context, outage }: Surroundings, s
     }
   }
   outage.note(stream);
+  context.recovered?.(stream);
 }

@@ -19,6 +19,7 @@ export class LeaseWatch {
       },
       onMessage: ({ type, lease_id: leaseId }) => {
         this.#connected = true;
+        context.recovered?.(this);
         if (type === "live") listed?.push(String(leaseId));
         if (type === "ended") credentials.ended(String(leaseId));
         if (type !== "bookmark" || listed === undefined) return;
@@ -29,7 +30,11 @@ export class LeaseWatch {
         this.#connected = false;
       },
       // Without the stream, renewals notice a revoked lease, and this notices a revoked token.
-      onRefusal: () => session.verify().catch((error: unknown) => context.report(asError(error))),
+      onRefusal: () =>
+        session.verify().then(
+          () => context.recovered?.(this),
+          (error: unknown) => context.report(asError(error), this),
+        ),
     });
   }
 

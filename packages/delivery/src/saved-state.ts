@@ -118,8 +118,9 @@ export class SavedState {
       await save(text);
       this.#stored = text;
       this.#failures = 0;
+      context.recovered?.(this);
     } catch (error) {
-      context.report(asError(error));
+      context.report(asError(error), this);
       if (!this.#isRetrying) void this.#retry();
     }
   }

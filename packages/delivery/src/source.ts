@@ -129,6 +129,7 @@ export class Source {
   /** Resolves when no request is running. */
   async close(overlapMs: number): Promise<void> {
     this.#closed = true;
+    this.#parts.around.context.recovered?.(this);
     this.#cancelTimer?.();
     this.#unlisten?.();
     await Promise.all([this.#issuer?.close(overlapMs), this.#loading]);
@@ -153,6 +154,7 @@ export class Source {
       while (!this.#isFresh && !this.#closed && this.#issuer === undefined);
       this.#failures = 0;
       this.#readError = undefined;
+      this.#parts.around.context.recovered?.(this);
     } catch (thrown) {
       this.#failed(asError(thrown));
     }
@@ -211,7 +213,7 @@ export class Source {
     this.#failures++;
     this.#readError = error;
     if (this.version === undefined || !isRetryable(error)) this.#refuse(error);
-    else if (this.#failures === 1 && !this.#closed) this.#parts.around.context.report(error);
+    else if (!this.#closed) this.#parts.around.context.report(error, this);
   }
 
   #refuse(error: Error): void {

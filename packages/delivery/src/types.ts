@@ -20,8 +20,12 @@ export interface DeliveryOptions {
   /** Receives the first token and each later one. It is called again, after a pause, if it throws. Other programs may
    * then hold the token, so a replaced one is left to expire. */
   readonly onToken?: ((token: string) => Promise<void> | void) | undefined;
-  /** Receives failures that belong to no subscription: of logins, renewals, watches and `save`. */
+  /** Receives failures that belong to no subscription: of logins, renewals, watches and `save`. Retries repeat no cause. */
   readonly onError?: ((error: Error) => void) | undefined;
+  /** Receives each failure of a login. While a refused credential is held back, that is the same object again. */
+  readonly onLoginFailure?: ((error: Error) => void) | undefined;
+  /** Receives each reason why other members cannot be used, once. */
+  readonly onDiscoveryProblem?: ((problem: Error) => void) | undefined;
   /** Counts what the delivery does, for metrics and logs. */
   readonly onActivity?: ((activity: Activity) => void) | undefined;
   /** How long a replaced credential stays valid after its last consumer has moved on. Default: 30 s. */

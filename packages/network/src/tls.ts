@@ -1,5 +1,6 @@
 /** TLS for protocols other than HTTP. The client library uses it too, so it also runs on Node 20. */
 
+export { followAuthorities } from "./authority-files.ts";
 export { type ClientTls, clientIdentity, secureContextOf, tlsOptions, trustAnchors } from "./client-tls.ts";
 export { connect } from "./connect.ts";
 export { handshake, pinnedCertificate } from "./handshake.ts";

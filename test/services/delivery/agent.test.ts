@@ -110,7 +110,7 @@ describe("templates", OPTIONS, () => {
     const head = `${scene.login()}template_config { exit_on_retry_failure = true }\n`;
     const mistake = '{{ index "a" 5 }}';
     expect(await scene.start(head + template("out", mistake)).exited).toBe(1);
-    const agent = scene.start(head + template("out", mistake, "error_fatal = false"));
+    const agent = scene.start(`log_level = "debug"\n${head}${template("out", mistake, "error_fatal = false")}`);
     await agent.until(() => agent.log.includes("attempt=3"));
     expect(await agent.stop()).toBe(0);
   });

@@ -2,12 +2,13 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { type AddressInfo, connect, createServer } from "node:net";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pipeline } from "node:stream";
-import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
+import { createServer as createTlsServer } from "node:tls";
+import { CHILD_ENVIRONMENT, issue } from "@strongroom/network/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { DevServer } from "../dev-process.ts";
 import { STRONGROOM } from "../guarantees/server-process.ts";
@@ -108,6 +109,28 @@ describe("run -on-change", { timeout: 180_000 }, () => {
     run.child.kill("SIGTERM");
     expect(await run.closed).toEqual([null, "SIGTERM"]);
     await run.prints("started 1", "stopped 1", "started 2", "stopped 2");
+  });
+
+  it("names the certificate of an unknown CA, and catches up when its file has that CA", async () => {
+    const [file, old, next] = [join(home, "ca.pem"), issue("old"), issue("next")];
+    const sockets: Socket[] = [];
+    const front = createTlsServer(issue("node", { issuer: old }), (socket) => {
+      sockets.push(socket);
+      pipeline(socket, connect(Number(new URL(server.address).port), "127.0.0.1"), socket, () => {});
+    });
+    await once(front.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void front.close());
+    writeFileSync(file, old.cert);
+    await put("trust", { v: "1" });
+    const address = `https://127.0.0.1:${(front.address() as AddressInfo).port}`;
+    const run = start([`-ca-cert=${file}`, "-on-change=restart", "secret/trust"], `echo $v; ${IDLE}`, address);
+    await run.prints("1");
+    front.setSecureContext(issue("node", { issuer: next }));
+    for (const socket of sockets) socket.destroy();
+    await run.warns("cannot be trusted");
+    await put("trust", { v: "2" });
+    writeFileSync(file, old.cert + next.cert);
+    await run.prints("1", "2");
   });
 
   it("kills a command that ignores SIGTERM", async () => {

@@ -1,4 +1,5 @@
 /** Connects the `auto_auth` block to a delivery, which logs in and renews, and writes each token to the sinks. */
+import { Causes, Refusals } from "@strongroom/client/http";
 import { type Activity, Delivery, type HttpConnection, isRetryable, type LoginMethod } from "@strongroom/delivery";
 import { HttpClient } from "@strongroom/network/http";
 import { asError, backoffMs, sleep } from "@strongroom/runtime";
@@ -33,6 +34,7 @@ export class AutoAuth {
   readonly #hasNewCredential: (() => boolean) | undefined;
   #hasLoggedIn = false;
   #wrappedLoginError: Error | undefined;
+  #countedError: Error | undefined;
 
   /** Starts to log in, if the configuration has a method. Throws `AgentError` or `ClientOptionsError`. */
   constructor(config: AgentConfig, parts: AutoAuthParts) {
@@ -62,7 +64,9 @@ export class AutoAuth {
         renewalShare: templateSettings.renewalShare,
         follows: !exitAfterAuth,
         onToken: isShared ? (token) => this.#writeSinks(token) : undefined,
-        onError: (error) => this.#failed(error, error === this.delivery.status.loginError),
+        onError: (error) => this.#log(error, error === this.delivery.status.loginError),
+        onLoginFailure: (error) => this.#loginFailed(error),
+        onDiscoveryProblem: (error) => parts.logger.warn("the agent cannot use all members", { error }),
         onActivity: (activity) => this.#note(activity),
       },
       {
@@ -122,21 +126,27 @@ export class AutoAuth {
   /** Logs in once. The receiver of the wrapped token renews it. */
   async #logInWrapped(login: LoginMethod, { backoff }: MethodConfig, ttlSeconds: number): Promise<void> {
     const { signal } = this.#stop;
+    const [refusals, causes] = [new Refusals(this.#parts), new Causes()];
     let wrapped: string | undefined;
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         if (wrapped === undefined) {
           wrapped = await wrappedLogin(this.delivery, login, {
             ttlSeconds,
+            refusals,
             namespace: this.#config.cluster.loginNamespace,
           });
           this.#wrappedLoginError = undefined;
           this.#note({ kind: "login", path: "auth/token" });
         }
         return await this.#writeSinks(wrapped);
-      } catch (error) {
-        if (wrapped === undefined) this.#wrappedLoginError = asError(error);
-        this.#failed(asError(error), wrapped === undefined);
+      } catch (thrown) {
+        const error = asError(thrown);
+        if (wrapped === undefined) {
+          this.#wrappedLoginError = error;
+          this.#loginFailed(error);
+        }
+        if (causes.isNew(error, this)) this.#log(error, wrapped === undefined);
       }
       await sleep(this.#parts.timers, backoffMs(this.#parts, { ...backoff, failures }), signal);
     }
@@ -154,15 +164,21 @@ export class AutoAuth {
     onProgress();
   }
 
-  #failed(error: Error, isLogin: boolean): void {
-    const { logger, metrics, end } = this.#parts;
+  #loginFailed(error: Error): void {
+    const { metrics, end, onOutage } = this.#parts;
+    // The same error again is a refusal that was remembered, without a request.
+    if (this.#stop.signal.aborted || error === this.#countedError) return;
+    this.#countedError = error;
+    metrics.failedLogins.add();
+    if (this.#config.autoAuth?.method.exitsOnError === true) end(new AgentError(`the login failed: ${error.message}`));
+    if (isRetryable(error)) onOutage();
+  }
+
+  #log(error: Error, isLogin: boolean): void {
+    const { logger } = this.#parts;
     if (this.#stop.signal.aborted) return;
-    if (isLogin) metrics.failedLogins.add();
     if (!isLogin) logger.warn("a step failed and will be repeated", { error });
-    else if (this.#config.autoAuth?.method.exitsOnError === true)
-      end(new AgentError(`the login failed: ${error.message}`));
-    else logger.error("error authenticating", { error });
-    if (isLogin && isRetryable(error)) this.#parts.onOutage();
+    else if (this.#config.autoAuth?.method.exitsOnError !== true) logger.error("error authenticating", { error });
   }
 }
 

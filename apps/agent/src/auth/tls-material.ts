@@ -1,56 +1,46 @@
 /** The certificates and keys for connections to the cluster. Their files may be replaced while the agent runs. */
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { renewalProblem } from "@strongroom/network/listener-tls";
-import type { ClientTls } from "@strongroom/network/tls";
+import { type ClientTls, followAuthorities, followKeyPair } from "@strongroom/network/tls";
 import { asError, type Clock } from "@strongroom/runtime";
 import type { ClusterConfig } from "../config/agent-config.ts";
 import { AgentError } from "../errors.ts";
 
 const MAX_AGE_MS = 1000;
 
-/**
- * Returns a function that gives the current settings, read at most a second ago. Throws `AgentError` if a file cannot be
- * read now. A later failure keeps the previous settings, and a certificate outside its dates the previous one.
- */
+/** Returns a function that gives the settings of at most a second ago. Throws `AgentError` if a file cannot be read now. */
 export function followTls(cluster: ClusterConfig, clock: Clock): () => ClientTls {
-  let current = readTls(cluster);
-  let readAtMs = clock.monotonicMs();
+  const look = followFiles(cluster, clock);
+  let current = look();
+  let lookedAtMs = clock.monotonicMs();
   return () => {
-    if (clock.monotonicMs() - readAtMs < MAX_AGE_MS) return current;
-    readAtMs = clock.monotonicMs();
-    try {
-      const read = readTls(cluster);
-      const isRefused =
-        renewalProblem({ current: current.cert ?? "", next: read.cert ?? "" }, clock.wallMs()) !== undefined;
-      current = isRefused ? { ...read, cert: current.cert, key: current.key } : read;
-    } catch {
-      // Another program may be replacing the file.
-    }
+    if (clock.monotonicMs() - lookedAtMs >= MAX_AGE_MS) [current, lookedAtMs] = [look(), clock.monotonicMs()];
     return current;
   };
 }
 
-function readTls({
-  caCert,
-  caCertBytes,
-  caPath,
-  clientCert,
-  clientKey,
-  serverName,
-  skipVerify,
-}: ClusterConfig): ClientTls {
-  if ((clientCert === undefined) !== (clientKey === undefined))
-    throw new AgentError("a client certificate needs its key");
-  const read = (path: string | undefined): string | undefined => path && readFileSync(path, "utf8");
+function followFiles(cluster: ClusterConfig, clock: Clock): () => ClientTls {
+  const { caCert, caPath, clientCert: cert, clientKey: key, serverName, skipVerify } = cluster;
+  if ((cert === undefined) !== (key === undefined)) throw new AgentError("a client certificate needs its key");
   try {
-    const ca = read(caCert) ?? caCertBytes ?? (caPath && filesIn(caPath).map(read).join("\n"));
+    const ca = authoritiesOf(cluster);
     // An empty text would select the system's authorities.
-    if (ca?.trim() === "") throw new Error(`${caCert ?? caPath} holds no certificate`);
-    return { ca, cert: read(clientCert), key: read(clientKey), serverName, insecure: skipVerify };
+    if (ca()?.trim() === "") throw new Error(`${caCert ?? caPath} holds no certificate`);
+    const keyPair = cert && key ? followKeyPair({ cert, key }, read, clock) : undefined;
+    return () => ({ ca: ca(), ...keyPair?.(), serverName, insecure: skipVerify });
   } catch (cause) {
     throw new AgentError(`cannot read the TLS files for the cluster: ${asError(cause).message}`, { cause });
   }
+}
+
+function authoritiesOf({ caCert, caCertBytes, caPath }: ClusterConfig): () => string | undefined {
+  if (caCert !== undefined) return followAuthorities(caCert, read);
+  if (caCertBytes !== undefined || caPath === undefined) return () => caCertBytes;
+  return followAuthorities(caPath, (folder) => filesIn(folder).map(read).join("\n"));
+}
+
+function read(path: string): string {
+  return readFileSync(path, "utf8");
 }
 
 function filesIn(folder: string): readonly string[] {

@@ -1,6 +1,6 @@
 /** Response wrapping for sinks and for methods with `wrap_ttl`. */
 
-import { parseObject, refusalOf } from "@strongroom/client/http";
+import { errorOfReply, parseObject, type Refusals, refusalOf } from "@strongroom/client/http";
 import type { Delivery, JsonObject, LoginMethod, RawReply } from "@strongroom/delivery";
 import { AgentError } from "../errors.ts";
 
@@ -14,7 +14,11 @@ export async function wrapToken(delivery: Delivery, token: string, ttlSeconds: n
 export async function wrappedLogin(
   delivery: Delivery,
   method: LoginMethod,
-  { ttlSeconds, namespace }: { readonly ttlSeconds: number; readonly namespace: string | undefined },
+  {
+    ttlSeconds,
+    namespace,
+    refusals,
+  }: { readonly refusals: Refusals; readonly ttlSeconds: number; readonly namespace: string | undefined },
 ): Promise<string> {
   const headers: Record<string, string> = namespace === undefined ? {} : { "x-vault-namespace": namespace };
   const login = await method({
@@ -31,7 +35,9 @@ export async function wrappedLogin(
   });
   if ("token" in login) throw new AgentError("an existing token cannot be wrapped by its method");
   const wrapping = { ...headers, "x-vault-wrap-ttl": String(ttlSeconds) };
-  return JSON.stringify(await post(delivery, { ...login, headers: wrapping }, "wrap_info"));
+  return JSON.stringify(
+    await refusals.guard(login, () => post(delivery, { ...login, headers: wrapping }, "wrap_info")),
+  );
 }
 
 async function post(
@@ -45,6 +51,7 @@ async function post(
     headers,
     body: JSON.stringify(data),
   });
+  if (reply.status >= 400) throw errorOfReply(reply, path);
   const value = reply.status === 200 ? parseObject(Buffer.from(reply.body).toString())?.[member] : undefined;
   if (typeof value === "object" && value !== null) return value as JsonObject;
   throw new AgentError(`${path} answered ${reply.status}: ${refusalOf(reply).errors.join("; ")}`);

@@ -1,4 +1,5 @@
 /** What files and variables have in common: a subscription whose renderings they write, and a state for health. */
+import { Causes } from "@strongroom/client/http";
 import {
   type Delivery,
   isRetryable,
@@ -115,6 +116,7 @@ export abstract class Target<Value> implements Member {
 
   start(delivery: Delivery, rollout: Rollout): void {
     const { units, metrics, logger, onChange, onOutage } = this.#parts;
+    const causes = new Causes();
     this.#subscription = delivery.subscribe<Value>({
       render: (reader) => this.render(reader),
       deliver: async (value, handover) => {
@@ -126,7 +128,10 @@ export abstract class Target<Value> implements Member {
       startsIn: () => rollout,
       failed: (error) => {
         metrics.failures.add();
-        logger.error("the template failed", { template: this.name, attempt: this.progress.failures, error });
+        const attempt = this.progress.failures;
+        if (attempt === 1) causes.forget(this);
+        const level = causes.isNew(error, this) ? "error" : "debug";
+        logger[level]("the template failed", { template: this.name, attempt, error });
         units.review();
         onChange();
         if (isRetryable(error)) onOutage();

@@ -22,11 +22,11 @@ export function callerSettings(connection: Connection): HttpConnection {
 
 /** A CA that is given by its fingerprint comes from the chain that the server presents on a connection without data. */
 async function tlsOf(connection: Connection, signal: AbortSignal): Promise<ClientTls> {
-  const { address, caCertificates, caFingerprint, serverName, skipVerify, client, proxy } = connection;
+  const { address, caCertificates, currentCa, caFingerprint, serverName, skipVerify, client, proxy } = connection;
   const tls = { ...client?.(), serverName, insecure: skipVerify };
   if (caFingerprint === undefined || address.protocol !== "https:") {
     // An empty file must not stand for the system's authorities.
-    return { ...tls, ca: caCertificates.map((pem) => `${pem}\n`).join("") };
+    return { ...tls, ca: (currentCa ? [currentCa()] : caCertificates).map((pem) => `${pem}\n`).join("") };
   }
   if (proxy !== undefined) {
     throw new LocalError("-ca-fingerprint does not work through a proxy. Give the CA with -ca-cert.");

@@ -5,7 +5,7 @@
 
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { followKeyPair, type KeyPair } from "@strongroom/network/tls";
+import { followAuthorities, followKeyPair, type KeyPair } from "@strongroom/network/tls";
 import { asError, parseDurationMs } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
@@ -115,6 +115,8 @@ export interface Connection {
   readonly fallbacks?: readonly URL[];
   /** PEM texts. Empty for the system's CAs. */
   readonly caCertificates: readonly string[];
+  /** Returns what the files of `caCertificates` hold now. */
+  readonly currentCa?: () => string;
   readonly caFingerprint: string | undefined;
   readonly serverName: string | undefined;
   readonly skipVerify: boolean;
@@ -187,7 +189,7 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
   return {
     address,
     fallbacks: [...fallbacks, ...(flags["fallback-address"] ?? []).map(parseAddress)],
-    caCertificates: caCertificates(files),
+    ...authorities(files),
     caFingerprint: normaliseFingerprint(flags["ca-fingerprint"] ?? fromEnvironment(environment, "CA_FINGERPRINT")),
     serverName: flags["tls-server-name"] ?? fromEnvironment(environment, "TLS_SERVER_NAME"),
     skipVerify,
@@ -229,6 +231,13 @@ interface TlsFiles {
   readonly caDirectory: string | undefined;
   readonly certificate: string | undefined;
   readonly key: string | undefined;
+}
+
+function authorities(files: TlsFiles): Pick<Connection, "caCertificates" | "currentCa"> {
+  const path = files.ca ?? files.caDirectory;
+  if (path === undefined) return { caCertificates: [] };
+  const currentCa = followAuthorities(path, () => caCertificates(files).join("\n"));
+  return { caCertificates: [currentCa()], currentCa };
 }
 
 /** A CA file takes precedence over a directory, as in Vault's tool. */

@@ -1,6 +1,13 @@
 /** Connects a delivery with the settings of the command line, and words its errors like those of other commands. */
 import { refusalOf } from "@strongroom/client/api";
-import { CallError, ClientOptionsError, Delivery, type DeliveryOptions, replyOf } from "@strongroom/delivery";
+import {
+  CallError,
+  ClientOptionsError,
+  Delivery,
+  type DeliveryOptions,
+  type DeliveryParts,
+  replyOf,
+} from "@strongroom/delivery";
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { fromUtf8, StrongroomError } from "@strongroom/runtime";
@@ -11,7 +18,11 @@ import { type Connection, MAX_TIMER_MS } from "../http/connection.ts";
 import { parseBody, ServerApi } from "../http/server-api.ts";
 import { unanswered } from "../http/unanswered.ts";
 
-export function openDelivery(connection: Connection, options: Omit<DeliveryOptions, "connection">): Delivery {
+export function openDelivery(
+  connection: Connection,
+  options: Omit<DeliveryOptions, "connection">,
+  parts?: DeliveryParts,
+): Delivery {
   const { namespace, headers = [], timeoutMs = TIMEOUT_MS, proxy } = connection;
   const settings = {
     ...callerSettings(connection),
@@ -21,7 +32,10 @@ export function openDelivery(connection: Connection, options: Omit<DeliveryOptio
     headers: { "user-agent": "strongroom", ...Object.fromEntries(headers) },
     deadlineMs: timeoutMs || MAX_TIMER_MS,
   };
-  return new Delivery({ ...options, connection: settings }, { http: () => new HttpClient({ proxyFor: () => proxy }) });
+  return new Delivery(
+    { ...options, connection: settings },
+    parts ?? { http: () => new HttpClient({ proxyFor: () => proxy }) },
+  );
 }
 
 /** Returns a `RemoteError` or `LocalError` for an error of a delivery. `path` names the secret that was wanted. */

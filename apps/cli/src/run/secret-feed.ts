@@ -2,20 +2,23 @@
  * The secrets of a program, from its start to its end. After the start, failures are reported and retried; none of them
  * stops the program. The cache covers outages, never refusals.
  */
+
 import type {
   CallError,
   Delivery,
   DeliveryOptions,
+  DeliveryParts,
   Handover,
   LoginMethod,
   Reader,
   Rollout,
   Subscription,
 } from "@strongroom/delivery";
-import { asError, parseExactly } from "@strongroom/runtime";
+import { isRetryable } from "@strongroom/delivery";
+import { asError, parseExactly, sleep } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
-import { pause } from "../wait.ts";
 import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";
 import { type SecretValues, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
@@ -30,8 +33,11 @@ interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "ov
   readonly sharesToken: boolean;
   readonly openRollout: ((feed: SecretFeed) => Rollout) | undefined;
   readonly warn: (text: string) => void;
+  /** Replaces the time and the network in a test. */
+  readonly parts?: DeliveryParts;
 }
 
+const KEEPS_SECRETS = "The command keeps its current secrets. ";
 /** Changes within this time cause one update. */
 const SETTLE_MS = 250;
 /** The secret whose read has failed with an error. */
@@ -46,6 +52,8 @@ export class SecretFeed {
   #subscription: Subscription | undefined;
   #rollout: Rollout | undefined;
   #hasStarted = false;
+  /** True from the warning that the token has ended without a successor, until the next login. */
+  #isLoggedOut = false;
   /** Values that were read before a refusal are not saved after it. */
   #refusals = 0;
   /** The causes of the warnings since the last update. Retries do not repeat them. */
@@ -55,16 +63,27 @@ export class SecretFeed {
   constructor(options: FeedOptions) {
     const { connection, consumer, login, follows, overlapMs, sharesToken } = options;
     this.#options = options;
-    this.delivery = openDelivery(connection, {
-      consumer,
-      login,
-      follows,
-      overlapMs,
-      // Renewals need a node for as long as the program runs.
-      discover: true,
-      onToken: sharesToken ? () => {} : undefined,
-      onError: (error) => void this.#report(error),
-    });
+    this.delivery = openDelivery(
+      connection,
+      {
+        consumer,
+        login,
+        follows,
+        overlapMs,
+        // Renewals need a node for as long as the program runs.
+        discover: true,
+        onToken: sharesToken ? () => {} : undefined,
+        onError: (error) => void this.#report(error),
+        onLoginFailure: (error) => void this.#loginFailed(error),
+        onDiscoveryProblem: (problem) => void this.#reportDiscovery(problem),
+        onActivity: ({ kind }) => {
+          if (kind !== "login" || !this.#isLoggedOut) return;
+          this.#isLoggedOut = false;
+          this.#warned.clear();
+        },
+      },
+      options.parts,
+    );
   }
 
   get token(): string | undefined {
@@ -129,9 +148,14 @@ export class SecretFeed {
     return !this.#options.follows && !this.#options.sharesToken && this.delivery.status.leases === 0;
   }
 
+  /** True if the program runs, and depends on further requests. */
+  get #needsCluster(): boolean {
+    return this.#hasStarted && !(this.#onlyReports && this.hasDelivered);
+  }
+
   async #render(reader: Reader): Promise<Variables> {
     const { connection, sources, names } = this.#options;
-    if (this.#hasStarted) await pause(SETTLE_MS);
+    if (this.#hasStarted) await sleep(this.#options.parts?.timers ?? nodeTimers, SETTLE_MS);
     if (this.token === undefined) {
       await this.delivery.authenticated().catch(async (thrown: unknown) => {
         const error = await commandError(asError(thrown), connection);
@@ -189,25 +213,34 @@ export class SecretFeed {
       this.#updateCache((cache) => cache.remove());
     }
     if (!this.#hasStarted) this.#first.reject(error);
-    else if (!isTemporary(error)) this.#warnOnce(error, "The command keeps its current secrets. ");
+    else if (!isTemporary(error)) this.#warnOnce(error, KEEPS_SECRETS);
     this.#hasStarted = true;
   }
 
   /** Reports a failed login, renewal, watch or revocation. Before the start, `start` throws the reason instead. */
   async #report(thrown: Error): Promise<void> {
-    if (!this.#hasStarted) return;
-    const isLogin = thrown === this.delivery.status.loginError;
+    if (!this.#needsCluster || this.#leavesNoToken(thrown)) return;
+    this.#options.warn((await commandError(thrown, this.#options.connection)).message);
+  }
+
+  async #loginFailed(thrown: Error): Promise<void> {
+    if (!this.#needsCluster || !this.#leavesNoToken(thrown)) return;
+    this.#isLoggedOut = true;
     const error = await commandError(thrown, this.#options.connection);
-    if (this.#onlyReports && this.hasDelivered) {
-      // Further attempts could lock the login out. The report stays, since the program still has its values.
-      if (isLogin && !isTemporary(error)) await this.delivery.close();
-      return;
-    }
-    if (isLogin && !this.delivery.status.authenticated && !isTemporary(error)) {
-      this.#failed(error instanceof RemoteError ? cannotLogIn(error, 403) : error);
-    } else {
-      this.#warnOnce(error);
-    }
+    if (error instanceof RemoteError && !isTemporary(error)) this.#failed(cannotLogIn(error, 403));
+    else this.#warnOnce(error, KEEPS_SECRETS);
+  }
+
+  /** The discovery may be faster than the first read, which shows whether the program depends on the cluster. */
+  async #reportDiscovery({ message }: Error): Promise<void> {
+    await this.#first.promise.catch(() => undefined);
+    if (!this.#onlyReports) this.#options.warn(`${message.charAt(0).toUpperCase()}${message.slice(1)}.`);
+  }
+
+  /** True if `error` is that of a login which no retry will mend, and the previous token has ended. */
+  #leavesNoToken(error: Error): boolean {
+    const { loginError, authenticated } = this.delivery.status;
+    return error === loginError && !authenticated && !isRetryable(error);
   }
 
   #warnOnce(error: Error, introduction = ""): void {

@@ -137,7 +137,6 @@ export class Pod {
 
   #connect({ server, mount, role, audience }: PodLogin, sent: () => string | undefined): Delivery {
     const { metrics, overlapMs } = this.#parts;
-    let reported = "";
     return new Delivery(
       {
         connection: connectionOf(server),
@@ -149,10 +148,8 @@ export class Pod {
         overlapMs,
         pollMs: REREAD_MS,
         onActivity: ({ kind }) => metrics.requests(kind).add(),
-        onError: (error) => {
-          if (error.message !== reported) this.#logger.warn("a pod's login has a problem", { role, error });
-          reported = error.message;
-        },
+        onError: (error) => this.#logger.warn("a pod's login has a problem", { role, error }),
+        onDiscoveryProblem: (error) => this.#logger.info("not all members can be used", { role, error }),
       },
       // The author of a class must not reach the cloud's metadata service through the provider.
       { ...this.#parts, http: () => this.#parts.http?.() ?? new HttpClient({ forbids: isLinkLocal }) },

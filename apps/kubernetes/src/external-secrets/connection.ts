@@ -156,6 +156,8 @@ export class Connection {
         // Each ExternalSecret sets its own pace.
         pollMs: MAX_INTERVAL_MS,
         onError: (error) => this.#report(error),
+        onLoginFailure: () => onLogin(this.#source),
+        onDiscoveryProblem: (error) => this.#logger.info("not all members can be used", { error }),
         onActivity: ({ kind }) => {
           metrics.requests(kind).add();
           if (kind !== "login") return;

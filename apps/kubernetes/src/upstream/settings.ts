@@ -59,18 +59,13 @@ export function connect({ server, login }: UpstreamSettings, logger: Logger): De
   if (server.addresses.length === 0) throw new SetupError("-address must name a node of Strongroom");
   if (login.method === "cert" && server.clientCertFile === undefined) throw needsFlag(login, "client-cert");
   if (server.skipVerify === true) logger.warn("the server's certificate is not verified");
-  let reported = "";
   return new Delivery({
     connection: { ...connectionOf(server), deadlineMs: DEADLINE_MS },
     login: methodOf(login),
-    onError(error) {
-      if (error.message !== reported) logger.warn("the login has a problem", { error });
-      reported = error.message;
-    },
+    onError: (error) => logger.warn("the login has a problem", { error }),
+    onDiscoveryProblem: (error) => logger.info("not all members can be used", { error }),
     onActivity({ kind }) {
-      if (kind !== "login") return;
-      reported = "";
-      logger.info("logged in", { method: login.method });
+      if (kind === "login") logger.info("logged in", { method: login.method });
     },
   });
 }

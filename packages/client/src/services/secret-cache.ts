@@ -144,7 +144,7 @@ export class SecretCache {
   }
 
   async #watch(): Promise<void> {
-    const { clock, report } = this.#context;
+    const { clock, report, recovered } = this.#context;
     this.#nextWatchMs = Number.POSITIVE_INFINITY;
     const disconnect = (): void => {
       this.#connected = false;
@@ -156,6 +156,7 @@ export class SecretCache {
         if (first || event.type === "resync") for (const path of this.#entries.keys()) this.reload(path, "keep");
         if ("path" in event) this.reload(event.path, event.type === "delete" ? "discard" : "keep");
         first = false;
+        recovered?.(this);
         this.#connected = true;
         this.#outage = false;
         this.#lastEventMs = clock.monotonicMs();
@@ -164,7 +165,7 @@ export class SecretCache {
       disconnect();
       this.#nextWatchMs = clock.monotonicMs() + REWATCH_MS;
       for (const path of this.#entries.keys()) this.reload(path, "keep");
-      report(asError(error));
+      report(asError(error), this);
     }
   }
 }

@@ -17,8 +17,10 @@ export interface Context {
   readonly deadlineMs: number;
   /** Aborts when the client is closed. */
   readonly closed: AbortSignal;
-  /** Receives failures that no caller waits for. */
-  readonly report: (error: Error) => void;
+  /** Receives failures that no caller waits for. Work that is retried names its `task`, so that a cause is passed on once. */
+  readonly report: (error: Error, task?: object) => void;
+  /** Notes that a task has succeeded or ended, so that its causes count as new again. */
+  readonly recovered?: (task: object) => void;
 }
 
 export { TIMER_MS_MAX };

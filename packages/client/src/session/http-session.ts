@@ -27,11 +27,12 @@ export interface HttpIdentity {
   /** Called when the session has a new token. */
   readonly onLogin: (login: Login) => void;
   readonly onRenewal: () => void;
+  /** Called after each failed login, also if a refusal was only remembered. */
+  readonly onFailure?: ((error: Error) => void) | undefined;
 }
 
 /** A server that refuses each new token at once must not cause a flood of logins. */
 const LOGIN_INTERVAL_MS = 1000;
-const TOKEN_FILE_POLL_MS = 2000;
 
 export class HttpSession extends TokenSession {
   readonly caller: HttpCaller;
@@ -61,9 +62,13 @@ export class HttpSession extends TokenSession {
     this.#calls = httpTokenCalls(caller, namespace);
     this.#savedToken = savedToken;
     if (method === undefined) return;
-    this.#keeper = new Keeper(this.context, () => this.#acquire(method), backoff);
+    this.#keeper = new Keeper(
+      this.context,
+      () => this.#acquire(method),
+      (error) => (this.refusals.awaitsCredential(error) ? undefined : backoff),
+    );
     this.#keeper.insist();
-    if (method.followsFile === true) void this.#followFile(method);
+    void this.followFile(method, this.#keeper);
   }
 
   /** True while the session has a token that has not ended. */
@@ -183,11 +188,13 @@ export class HttpSession extends TokenSession {
     this.#isLookupDeferred = false;
     const calls = defers ? { ...this.#calls, lookUp: skipLookup } : this.#calls;
     try {
-      const login = (await this.#resume()) ?? (await logIn(calls, method, this.context));
+      const login = (await this.#resume()) ?? (await logIn(calls, method, this.context, this.refusals));
       return this.#grant(login.created ? login : await this.#renewedAtOnce(login), startMs);
     } catch (error) {
-      this.#endAttempt(asError(error));
-      throw error;
+      const failure = asError(error);
+      this.#endAttempt(failure);
+      if (!closed.aborted) this.#identity.onFailure?.(failure);
+      throw failure;
     }
   }
 
@@ -236,15 +243,5 @@ export class HttpSession extends TokenSession {
     this.#loginError = error;
     this.#attempt.resolve();
     this.#attempt = Promise.withResolvers();
-  }
-
-  async #followFile(method: LoginMethod): Promise<void> {
-    const { backgroundTimers, closed } = this.context;
-    while (!closed.aborted) {
-      await sleep(backgroundTimers, TOKEN_FILE_POLL_MS, closed);
-      // The token stays in use while its file is missing.
-      const given = await method().catch(() => undefined);
-      if (given !== undefined && "token" in given && given.token !== this.token) this.logInAgain();
-    }
   }
 }

@@ -46,19 +46,23 @@ export class Keeper {
   readonly #context: Context;
   readonly #acquire: (signal: AbortSignal) => Promise<Grant>;
   readonly #stop: AbortController;
-  readonly #backoff: Backoff;
+  readonly #backoffAfter: (error: unknown) => Backoff | undefined;
   /** Ends the background work for the current credential. */
   #term: AbortController;
   /** The term whose replacement is being retried. */
   #ended: AbortController | undefined;
   #replacing: Promise<void> | undefined;
 
-  constructor(context: Context, acquire: (signal: AbortSignal) => Promise<Grant>, backoff: Backoff = BACKOFF) {
+  constructor(
+    context: Context,
+    acquire: (signal: AbortSignal) => Promise<Grant>,
+    backoffAfter: (error: unknown) => Backoff | undefined = () => undefined,
+  ) {
     this.#context = context;
     this.#acquire = acquire;
     this.#stop = linkedController(context.closed);
     this.#term = linkedController(this.#stop.signal);
-    this.#backoff = backoff;
+    this.#backoffAfter = backoffAfter;
   }
 
   /** Acquires the first credential or the next one. Simultaneous calls share one replacement. */
@@ -90,6 +94,7 @@ export class Keeper {
     // Renewals start first: adopting may take long, for example to drain a pool.
     const current = linkedController(term.signal, grant.superseded).signal;
     const renewing = grant.released === undefined ? current : linkedController(signal, grant.released).signal;
+    onAbort(renewing, () => this.#context.recovered?.(grant));
     const due = Promise.race([
       this.#renewUntilDue(grant, startMs - (grant.ageSeconds ?? 0) * 1000, renewing),
       new Promise((resolve) => onAbort(current, () => resolve(undefined))),
@@ -119,6 +124,7 @@ export class Keeper {
       const untilMs = endMs - Math.min(reserveMs / 2, REPLACEMENT_MS);
       const renewed = renewable ? await this.#renew(grant, untilMs, signal) : undefined;
       if (renewed === undefined) return;
+      this.#context.recovered?.(grant);
       const ttlMs = renewed.ttlSeconds * 1000;
       endMs = renewed.startMs + ttlMs;
       // A shorter TTL than before means that the maximum is reached.
@@ -139,7 +145,7 @@ export class Keeper {
       try {
         return { ...(await grant.renew({ signal, deadlineMs: Math.min(deadlineMs, untilMs - startMs) })), startMs };
       } catch (error) {
-        if (!signal.aborted) report(asError(error));
+        if (!signal.aborted) report(asError(error), grant);
         if (!isRetryable(error)) break;
         await this.#sleepUntil(Math.min(untilMs, this.#nextTryMs(failures, BACKOFF)), signal);
       }
@@ -156,10 +162,11 @@ export class Keeper {
       try {
         await this.replace();
       } catch (error) {
-        if (!term.aborted) this.#context.report(asError(error));
-        await this.#sleepUntil(this.#nextTryMs(failures, this.#backoff), term);
+        if (!term.aborted) this.#context.report(asError(error), term);
+        await this.#sleepUntil(this.#nextTryMs(failures, this.#backoffAfter(error) ?? BACKOFF), term);
       }
     }
+    this.#context.recovered?.(term);
   }
 
   #nextTryMs(failures: number, backoff: Backoff): number {

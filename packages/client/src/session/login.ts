@@ -1,10 +1,12 @@
 /** Obtains the client's own token, over either transport. */
+
 import { ResponseError } from "../errors.ts";
 import { checkToken } from "../settings.ts";
 import { uuidV7 } from "../transport/uuid-v7.ts";
 import type { CallOptions, JsonObject, LoginMethod, LoginTools } from "../types.ts";
 import { type Context, waitFor } from "./context.ts";
 import type { Lifetime } from "./keeper.ts";
+import type { Refusals } from "./refusals.ts";
 
 export interface Login extends Lifetime {
   readonly token: string;
@@ -37,11 +39,18 @@ export interface LoginBody {
   } | null;
 }
 
-export async function logIn(calls: TokenCalls, method: LoginMethod, context: Context): Promise<Login> {
+export async function logIn(
+  calls: TokenCalls,
+  method: LoginMethod,
+  context: Context,
+  refusals: Refusals,
+): Promise<Login> {
   const options = { deadlineMs: context.deadlineMs, signal: context.closed };
   // With the idempotency key, retries use a single-use secret ID only once.
   const post = (path: string, data: JsonObject, token?: string): Promise<LoginBody> =>
-    calls.post({ path, data, token, requestId: uuidV7(context.clock.wallMs(), context.entropy) }, options);
+    refusals.guard({ path, data }, () =>
+      calls.post({ path, data, token, requestId: uuidV7(context.clock.wallMs(), context.entropy) }, options),
+    );
   const tools: LoginTools = {
     async unwrap(token, creationPath) {
       checkToken(token);
@@ -55,7 +64,12 @@ export async function logIn(calls: TokenCalls, method: LoginMethod, context: Con
   const given = await waitFor(context, method(tools), options);
   if ("token" in given) {
     checkToken(given.token);
-    return { ...(await calls.lookUp(given.token, options)), token: given.token, created: false };
+    const lookUp = (): Promise<Lifetime> => calls.lookUp(given.token, options);
+    return {
+      ...(await refusals.guard({ path: "auth/token/lookup-self", data: given }, lookUp)),
+      token: given.token,
+      created: false,
+    };
   }
   const { auth } = await post(given.path, given.data);
   if (!auth?.client_token) {

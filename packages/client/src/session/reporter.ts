@@ -42,7 +42,7 @@ export class Reporter {
   #isPosting = false;
   #refreshMs = REFRESH_MS;
   #failures = 0;
-  /** True after the cluster has refused a call, as one of an earlier release does. Only the refresh tries again. */
+  /** True after the cluster has refused a call, as one of an earlier release does. Only a refresh or a login tries again. */
   #isRefused = false;
   /** A token whose uses a report would spend. */
   #limitedToken: string | undefined;
@@ -84,6 +84,8 @@ export class Reporter {
 
   /** Reports all secrets again. After a login, that tells a cluster of release 0.5.0 that the new token's reads are this consumer's. */
   repeat(): void {
+    // The refusal may have been that of a login.
+    this.#isRefused = false;
     for (const path of this.#held.keys()) this.#due.add(path);
     this.#sendIn(GATHER_MS);
   }
@@ -178,7 +180,6 @@ export class Reporter {
     const { backgroundTimers, random } = this.#session.context;
     const refresh = (): void => {
       this.#cancelRefresh = backgroundTimers.after(this.#refreshMs, refresh);
-      this.#isRefused = false;
       this.repeat();
     };
     if (this.#isClosed) return;

@@ -1,8 +1,8 @@
 /** A stream that continues on another node, or with another token. */
-import { backoffMs, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, sleep } from "@strongroom/runtime";
 import { CallError } from "../errors.ts";
 import type { StreamLimits } from "../transport/failover.ts";
-import { isRetryable } from "../transport/failure.ts";
+import { isRetryable, isUntrusted } from "../transport/failure.ts";
 import { LONGEST_WAIT_MS } from "../transport/patience.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions } from "../types.ts";
@@ -19,6 +19,8 @@ type Open<Message> = (limits: StreamLimits & { readonly token: string | undefine
 
 /** A node sends a message at least every 10 s. Pings prove nothing, because a proxy answers them itself. */
 const SILENCE_MS = 20_000;
+/** A failover takes less time than this, and is not reported. */
+const OUTAGE_MS = 10_000;
 const BACKOFF_MS_MAX = 2000;
 /** An attempt that takes this long to fail has met a node that hangs, or one that a fleet of clients overloads. */
 const SLOW_MS = 5000;
@@ -48,6 +50,13 @@ export async function* resume<Message>(
     return Math.max(0, giveUpMs - clock.monotonicMs());
   };
 
+  /** The time of the first failure since the last message. */
+  let lostMs: number | undefined;
+  const reportOutage = (error: unknown): void => {
+    lostMs ??= clock.monotonicMs();
+    if (isUntrusted(error) || clock.monotonicMs() - lostMs >= OUTAGE_MS) context.report(asError(error), stop);
+  };
+
   /** Streams from one node. Returns if the token was replaced, and throws after any other end. */
   async function* connect(): AsyncGenerator<Message, void> {
     const { token } = session;
@@ -57,7 +66,8 @@ export async function* resume<Message>(
     try {
       for await (const message of open({ token, signal, firstMs, longestMs, silenceMs: SILENCE_MS, inBackground })) {
         [failures, slowFailures, attemptMs] = [0, 0, undefined];
-        giveUpMs = undefined;
+        [giveUpMs, lostMs] = [undefined, undefined];
+        context.recovered?.(stop);
         yield message;
       }
     } catch (error) {
@@ -83,10 +93,12 @@ export async function* resume<Message>(
             : backoffMs(context, { failures: failures++, maxMs: BACKOFF_MS_MAX });
         const pauseMs = ownMs + ((error instanceof CallError && error.retryAfterMs) || 0);
         if (!isRetryable(error) || pauseMs >= leftMs()) throw error;
+        reportOutage(error);
         await sleep(timers, pauseMs, signal);
       }
     }
   } finally {
     stop.abort();
+    context.recovered?.(stop);
   }
 }

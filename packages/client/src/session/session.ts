@@ -1,6 +1,8 @@
 /** Makes gRPC calls with the client's token. With a login method, it keeps that token valid. */
+
 import type { DescMessage, MessageInitShape, MessageShape } from "@strongroom/proto";
 import { AbortedError, ClientOptionsError, OutcomeUnknownError } from "../errors.ts";
+import { checkToken } from "../settings.ts";
 import type { Caller } from "../transport/caller.ts";
 import type { UnaryMethod } from "../transport/channel.ts";
 import { isInvalidToken } from "../transport/failure.ts";
@@ -26,15 +28,24 @@ export class Session extends TokenSession {
    */
   readonly #unsettled = new Map<string, { readonly token: string | undefined; readonly error: Error }>();
   #lastRecovery: { readonly startMs: number; readonly login: Promise<void> } | undefined;
+  readonly #storedToken: (() => string | undefined) | undefined;
 
-  constructor(caller: Caller, identity: LoginMethod | string | undefined, context: Omit<Context, "closed">) {
+  /** `storedToken` reads the file again from which the token in `identity` came. */
+  constructor(
+    caller: Caller,
+    identity: LoginMethod | string | undefined,
+    context: Omit<Context, "closed">,
+    storedToken?: () => string | undefined,
+  ) {
     super(typeof identity === "function" ? undefined : identity, context);
     this.caller = caller;
+    this.#storedToken = storedToken;
     if (typeof identity !== "function") return;
     const calls = grpcTokenCalls(caller);
     this.#keeper = new Keeper(this.context, async () =>
-      this.grantOf(await logIn(calls, identity, this.context), calls),
+      this.grantOf(await logIn(calls, identity, this.context, this.refusals), calls),
     );
+    void this.followFile(identity, this.#keeper);
   }
 
   /** Logs in, if there is a login method. A failure closes the session. */
@@ -75,7 +86,8 @@ export class Session extends TokenSession {
     }
     return this.withToken(options, (token, limits) =>
       send(token, limits).catch((error: unknown) => {
-        if (this.#keeper !== undefined && (error instanceof OutcomeUnknownError || error instanceof AbortedError)) {
+        const mayChangeToken = this.#keeper !== undefined || this.#storedToken !== undefined;
+        if (mayChangeToken && (error instanceof OutcomeUnknownError || error instanceof AbortedError)) {
           this.#unsettled.set(requestId, { token, error });
           this.context.backgroundTimers.after(REQUEST_ID_MS, () => this.#unsettled.delete(requestId));
         }
@@ -92,8 +104,14 @@ export class Session extends TokenSession {
   }
 
   override async recover(error: unknown, token: string | undefined, options: CallOptions): Promise<void> {
-    if (this.#keeper === undefined || !isInvalidToken(error)) throw error;
+    if (!isInvalidToken(error)) throw error;
     if (token !== this.token) return;
+    if (this.#keeper === undefined) {
+      const stored = this.#storedToken?.();
+      if (stored === undefined || stored === token) throw error;
+      checkToken(stored);
+      return this.adopt(stored, { hasLimitedUses: false });
+    }
     const nowMs = this.context.clock.monotonicMs();
     if (this.#lastRecovery === undefined || nowMs - this.#lastRecovery.startMs >= LOGIN_INTERVAL_MS) {
       this.#lastRecovery = { startMs: nowMs, login: this.#keeper.replace() };

@@ -1,19 +1,34 @@
 /** The part of a session that is the same for gRPC and HTTP: its token, and calls that survive the token's end. */
+import { sleep } from "@strongroom/runtime";
 import { linkedController } from "../transport/signals.ts";
-import type { CallOptions } from "../types.ts";
+import type { CallOptions, LoginMethod } from "../types.ts";
+import { Causes } from "./causes.ts";
 import type { Context } from "./context.ts";
-import type { Grant } from "./keeper.ts";
+import type { Grant, Keeper } from "./keeper.ts";
 import type { Login, TokenCalls } from "./login.ts";
+import { Refusals } from "./refusals.ts";
+
+const TOKEN_FILE_POLL_MS = 2000;
 
 export abstract class TokenSession {
   readonly context: Context;
+  protected readonly refusals: Refusals;
   readonly #closed = linkedController();
   #token: string | undefined;
   #hasLimitedUses = false;
   #tokenReplaced = linkedController();
 
   constructor(token: string | undefined, context: Omit<Context, "closed">) {
-    this.context = { ...context, closed: this.#closed.signal };
+    const causes = new Causes();
+    this.context = {
+      ...context,
+      closed: this.#closed.signal,
+      report: (error, task) => {
+        if (causes.isNew(error, task)) context.report(error);
+      },
+      recovered: (task) => causes.forget(task),
+    };
+    this.refusals = new Refusals(context);
     this.#token = token;
   }
 
@@ -58,20 +73,33 @@ export abstract class TokenSession {
     }
   }
 
+  /** Takes each new token from the method's file, if it has one, until the session closes. */
+  protected async followFile(method: LoginMethod, keeper: Keeper): Promise<void> {
+    const { backgroundTimers, closed } = this.context;
+    while (method.followsFile === true && !closed.aborted) {
+      await sleep(backgroundTimers, TOKEN_FILE_POLL_MS, closed);
+      // The token stays in use while its file is missing.
+      const given = await method().catch(() => undefined);
+      if (given !== undefined && "token" in given && given.token !== this.#token) keeper.insist();
+    }
+  }
+
   /** The previous token stays valid: running calls and its leases still depend on it. */
   protected grantOf({ token, ttlSeconds, renewable, hasLimitedUses = false }: Login, calls: TokenCalls): Grant {
     return {
       ttlSeconds,
       renewable,
       renew: (options) => calls.renew(token, options),
-      adopt: () => {
-        this.#hasLimitedUses = hasLimitedUses;
-        if (token === this.#token) return;
-        const replaced = this.#tokenReplaced;
-        this.#token = token;
-        this.#tokenReplaced = linkedController();
-        replaced.abort();
-      },
+      adopt: () => this.adopt(token, { hasLimitedUses }),
     };
+  }
+
+  protected adopt(token: string, { hasLimitedUses }: { readonly hasLimitedUses: boolean }): void {
+    this.#hasLimitedUses = hasLimitedUses;
+    if (token === this.#token) return;
+    const replaced = this.#tokenReplaced;
+    this.#token = token;
+    this.#tokenReplaced = linkedController();
+    replaced.abort();
   }
 }

@@ -10,7 +10,7 @@ import {
 import { fromUtf8, type Timers } from "@strongroom/runtime";
 import type { CallOptions, JsonObject } from "../types.ts";
 import { formatAddress, isLoopback, parseAddress, type TargetAddress } from "./address.ts";
-import type { Channel, StreamMethod, Try, UnaryMethod } from "./channel.ts";
+import type { CallChannel as Channel, StreamMethod, Try, UnaryMethod } from "./channel.ts";
 import { consumerHeader, type ProcessName } from "./consumer-header.ts";
 import { type DiscoveryParts, discover } from "./discovery.ts";
 import { type CallerParts, type CallKind, Failover, type FailoverOptions, type StreamLimits } from "./failover.ts";
@@ -61,7 +61,7 @@ export class Caller {
   }
 
   /** Begins to learn the members. Resolves after the first attempt. */
-  discover(parts: Pick<DiscoveryParts, "token" | "closed">): Promise<void> {
+  discover(parts: Pick<DiscoveryParts, "token" | "closed" | "report">): Promise<void> {
     return discover(this.#members, { ...this.#parts, ...parts });
   }
 
@@ -115,6 +115,7 @@ export class Caller {
       },
       open: (address) => open(parseAddress(address, 0)),
       read: (channel, path, token) => this.#read(channel, path, { token, timeoutMs: PROBE_MS, signal: undefined }),
+      readFailure,
       awaitHealth: (channel, signal) => this.#awaitHealth(channel, signal),
     };
   }

@@ -35,8 +35,8 @@ const BATCHED_BYTES_MAX = 16 * 1024;
 const BATCHED_MS_MAX = 2 ** 31 - 1;
 /** The time without a call after which an unreachable node is no longer dialled. */
 const UNUSED_MS = 2000;
-/** The time between two looks at the files of the client certificate. */
-const IDENTITY_MS = 1000;
+/** The time between two looks at the files of the CAs and of the client certificate. */
+const FILES_MS = 1000;
 
 const OPTIONS: ClientOptions = {
   // `Caller` retries on other nodes with one idempotency key.
@@ -95,16 +95,21 @@ interface Connection {
   readonly batcher: Batcher;
 }
 
+/** The part of a channel that calls use. */
+export type CallChannel = Pick<Channel, keyof Channel>;
+
 export class Channel {
   readonly address: string;
   readonly #target: TargetAddress;
   readonly #securityFor: (keyPair: KeyPair | undefined) => ChannelSecurity;
   readonly #identity: Settings["identity"];
+  readonly #currentCa: () => string | undefined;
   readonly #parts: ChannelParts;
   #connection: Connection | undefined;
   #security: ChannelSecurity;
   #keyPair: KeyPair | undefined;
-  #keyPairDueMs = Number.NEGATIVE_INFINITY;
+  #ca: string | undefined;
+  #filesDueMs = Number.NEGATIVE_INFINITY;
   #cancelDrop: Cancel | undefined;
   #unaryCalls = 0;
   #closed = false;
@@ -120,6 +125,8 @@ export class Channel {
     this.#securityFor = (keyPair) => channelSecurity(trust, serverName ?? address.host, keyPair);
     this.#identity = identity;
     this.#keyPair = identity?.();
+    this.#currentCa = trust.kind === "ca" ? trust.pem : () => undefined;
+    this.#ca = this.#currentCa();
     // Loading the system's authorities must not use up the time of the first call.
     this.#security = this.#securityFor(this.#keyPair);
     this.#parts = parts;
@@ -240,7 +247,7 @@ export class Channel {
     if (this.#closed) throw tryError(status.UNAVAILABLE, "this client is closed", false);
     this.#cancelDrop?.();
     this.#cancelDrop = undefined;
-    if (this.#identity !== undefined) this.#followIdentity(this.#identity);
+    this.#followFiles();
     if (this.#connection === undefined) {
       const client = this.#dial(this.#security);
       this.#connection = { client, batcher: new Batcher({ ...this.#parts, client }) };
@@ -252,14 +259,14 @@ export class Channel {
     return new GrpcClient(this.address, credentials, { ...OPTIONS, ...options });
   }
 
-  /** A connection keeps the certificate of its handshake, so a renewed one needs another. Running calls end on the old one. */
-  #followIdentity(identity: () => KeyPair): void {
+  /** A connection keeps the certificates that it was made with, so new ones need another. Running calls end on the old one. */
+  #followFiles(): void {
     const nowMs = this.#parts.clock.monotonicMs();
-    if (nowMs < this.#keyPairDueMs) return;
-    this.#keyPairDueMs = nowMs + IDENTITY_MS;
-    const keyPair = identity();
-    if (keyPair === this.#keyPair) return;
-    this.#keyPair = keyPair;
+    if (nowMs < this.#filesDueMs) return;
+    this.#filesDueMs = nowMs + FILES_MS;
+    const [keyPair, ca] = [this.#identity?.(), this.#currentCa()];
+    if (keyPair === this.#keyPair && ca === this.#ca) return;
+    [this.#keyPair, this.#ca] = [keyPair, ca];
     this.#security = this.#securityFor(keyPair);
     this.#disconnect();
   }

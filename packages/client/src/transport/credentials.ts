@@ -19,8 +19,8 @@ export interface ChannelSecurity {
   readonly options: ClientOptions;
 }
 
-/** The trusted PEM, fetched first if only its fingerprint is known. */
-export type Trust = { readonly kind: "insecure" } | { readonly kind: "ca"; readonly pem: string | Buffer | undefined };
+/** `pem` returns the CAs that are trusted now, or undefined for those of the system. */
+export type Trust = { readonly kind: "insecure" } | { readonly kind: "ca"; readonly pem: () => string | undefined };
 
 /**
  * Resolves the CA that connections trust, and fetches it if only its fingerprint is known. Throws `ClientOptionsError`
@@ -31,16 +31,18 @@ export async function trustFrom(settings: Settings, timers: Timers, signal?: Abo
   switch (security.kind) {
     case "insecure":
       return security;
-    case "ca":
-      return { kind: "ca", pem: typeof security.pem === "object" ? Buffer.from(security.pem) : security.pem };
+    case "ca": {
+      const { pem } = security;
+      // An empty file must not stand for the system's authorities.
+      const given = typeof pem === "object" ? `${Buffer.from(pem).toString()}\n` : pem;
+      return { kind: "ca", pem: typeof given === "function" ? given : () => given };
+    }
     case "fingerprint": {
       let failure: unknown;
       for (const address of addresses) {
         try {
-          return {
-            kind: "ca",
-            pem: await fetchAuthority(address, security.sha256, { timeoutMs: deadlineMs, timers, signal }),
-          };
+          const pem = await fetchAuthority(address, security.sha256, { timeoutMs: deadlineMs, timers, signal });
+          return { kind: "ca", pem: () => pem };
         } catch (error) {
           throwIfAborted(formatAddress(address), signal);
           if (error instanceof ClientOptionsError) throw error;
@@ -55,12 +57,7 @@ export async function trustFrom(settings: Settings, timers: Timers, signal?: Abo
 /** `host` is the name or address that the certificate must have. */
 export function channelSecurity(trust: Trust, host: string, identity: KeyPair | undefined): ChannelSecurity {
   if (trust.kind === "insecure") return { credentials: credentials.createInsecure(), options: {} };
-  const context = secureContextOf({
-    minVersion: "TLSv1.3",
-    // An empty file must not stand for the system's authorities.
-    ca: typeof trust.pem === "object" ? `${trust.pem.toString()}\n` : trust.pem,
-    ...identity,
-  });
+  const context = secureContextOf({ minVersion: "TLSv1.3", ca: trust.pem(), ...identity });
   return {
     credentials: credentials.createFromSecureContext(context, {
       checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),

@@ -9,7 +9,7 @@ import { type CallKind, Failover } from "./failover.ts";
 import { type Endpoint, Members, PROBE_MS } from "./members.ts";
 
 interface Node {
-  state?: "down" | "hangs" | "sealed";
+  state?: "down" | "hangs" | "sealed" | "untrusted";
   cluster?: string;
   distanceMs?: number;
   /** Its responses take this long, and it answers knocks meanwhile. */
@@ -20,7 +20,7 @@ interface Node {
 
 /** A client that was given the address `a`, and nodes on virtual time. */
 async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes), seed = 1, given = ["a"] } = {}) {
-  const { context, pass } = virtualContext(seed);
+  const { context, pass, reported } = virtualContext(seed);
   const world = { listed, tokens: [] as string[], lists: 0, reached: [] as string[] };
   const reach = async (address: string, limitMs: number): Promise<Node> => {
     const node = nodes[address] ?? { state: "down" };
@@ -29,6 +29,7 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     if (node.busyMs && node.busyMs > limitMs) throw new Error("unreachable");
     if (node.state === "hangs" || node.distanceMs) await sleep(context.timers, node.distanceMs ?? limitMs);
     if (node.state === "down" || node.state === "hangs") throw new Error("unreachable");
+    if (node.state === "untrusted") throw new Error("untrusted");
     return node;
   };
   const open = (address: string): Endpoint => ({
@@ -49,14 +50,14 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     await sleep(context.timers, nodes[address]?.state === "hangs" ? 60_000 : (nodes[address]?.busyMs ?? 0), signal);
     return signal.aborted ? undefined : { sealed: false, cluster_id: "ours" };
   };
-  const access = { open, read, awaitHealth, addressOf: ({ name }: JsonObject) => String(name) };
-  const members = new Members(given.map(open), { access }, context);
   const readFailure = ({ message }: Error, address: string) => {
-    const failure = { code: message, address, grpcStatus: 14 };
+    const failure = { code: message, subcode: message, address, grpcStatus: 14 };
     return message === "sealed"
       ? { kind: "sealed" as const, error: new SealedError(message, failure) }
       : { kind: "clean" as const, error: new UnavailableError(message, failure) };
   };
+  const access = { open, read, readFailure, awaitHealth, addressOf: ({ name }: JsonObject) => String(name) };
+  const members = new Members(given.map(open), { access }, context);
   const failover = new Failover({ members, deadlineMs: 10_000, retry: DEFAULT_RETRY, readFailure }, context);
   /** Returns the address that has answered, or the error's code. */
   const call = async ({ takesMs = 0, ...kind }: Partial<CallKind> & { takesMs?: number } = {}): Promise<string> => {
@@ -87,7 +88,13 @@ async function start(nodes: Record<string, Node>, { listed = Object.keys(nodes),
     );
   void discover(members, { ...context, token: () => "token" });
   await pass(0);
-  return Object.assign(world, { call, watch, pass, order: () => members.usable.map(({ channel }) => channel.address) });
+  return Object.assign(world, {
+    call,
+    watch,
+    pass,
+    reported,
+    order: () => members.usable.map(({ channel }) => channel.address),
+  });
 }
 
 describe("a client that watches", () => {
@@ -237,5 +244,24 @@ describe("a client with one address", () => {
     const { call } = await start({ a, b: { state: "hangs" }, c: { state: "down" } });
     a.state = "sealed";
     expect(await call()).toBe("sealed");
+  });
+});
+
+describe("a client that cannot use the members", () => {
+  it("says once that it has learned none, unless the cluster has only one", async () => {
+    const [many, one] = [await start({ a: {} }, { listed: ["b", "c"] }), await start({ a: {} }, { listed: ["b"] })];
+    await many.pass(200_000);
+    expect(many.reported).toMatchObject([{ code: "discovery", message: expect.stringMatching(/\(a\).*\(b, c\)/) }]);
+    expect(one.reported).toEqual([]);
+  });
+
+  it("names a member with an untrusted certificate once, and uses it after the repair", async () => {
+    const nodes: Record<string, Node> = { a: {}, b: { state: "untrusted" }, c: { state: "down" } };
+    const { pass, reported, order } = await start(nodes);
+    await pass(200_000);
+    expect(reported.map(({ message }) => message)).toEqual(["the member b is not used: untrusted"]);
+    nodes["b"] = {};
+    await pass(100_000);
+    expect(order()).toContain("b");
   });
 });

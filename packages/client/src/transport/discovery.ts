@@ -12,6 +12,8 @@ export interface DiscoveryParts {
   readonly backgroundTimers: Pick<Timers, "after">;
   readonly random: Random;
   readonly closed: AbortSignal;
+  /** Receives each reason why members cannot be used, once. */
+  readonly report: (problem: Error) => void;
 }
 
 const REFRESH_MS = 60_000;
@@ -19,12 +21,13 @@ const RETRY_MS_MIN = 2000;
 /** Failing calls cause a round in this time at most, so that clients add little to an overload. */
 const PAUSE_MS_MAX = 10_000;
 
-/** Resolves after the first attempt to read the list, and goes on until the client closes. No failure is passed on. */
+/** Resolves after the first attempt to read the list, and goes on until the client closes. Never rejects. */
 export async function discover<Channel extends Endpoint>(
   members: Members<Channel>,
   parts: DiscoveryParts,
 ): Promise<void> {
   const { backgroundTimers, closed } = parts;
+  members.onProblem = parts.report;
   let digest: unknown;
   let isBehindProxy = false;
 

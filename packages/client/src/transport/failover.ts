@@ -12,7 +12,7 @@ import {
   UnavailableError,
 } from "../errors.ts";
 import type { CallOptions, RetryOptions } from "../types.ts";
-import { type Failure, isInvalidToken } from "./failure.ts";
+import { type Failure, isInvalidToken, isUntrusted } from "./failure.ts";
 import { status } from "./grpc-status.ts";
 import type { Endpoint, Member, Members } from "./members.ts";
 import { linkedController, TIMER_MS_MAX, throwIfAborted } from "./signals.ts";
@@ -220,6 +220,7 @@ class Tries {
   readonly #sealed = new Set<string>();
   #count = 0;
   #uncertain: Failure | undefined;
+  #untrusted: Failure | undefined;
 
   constructor(kind: CallKind) {
     this.#kind = kind;
@@ -241,6 +242,7 @@ class Tries {
     const { address, retryAfterMs } = failure.error;
     if (retryAfterMs !== undefined) this.#notBeforeMs.set(address, nowMs + retryAfterMs);
     this.#count += 1;
+    if (isUntrusted(failure.error)) this.#untrusted = failure;
     if (failure.kind === "final") throw this.verdict(failure);
     if (failure.kind === "uncertain") this.#uncertain = failure;
     if (failure.kind === "uncertain" && this.#kind.atMostOnce) throw this.verdict(failure);
@@ -253,11 +255,13 @@ class Tries {
   }
 
   /**
-   * The error for the caller if `last` was the final attempt. A refusal with the same idempotency key decides all
+   * The error for the caller if `final` was the last attempt. A refusal with the same idempotency key decides all
    * attempts: one that had taken effect would have been answered equally, and one still in flight was proposed on rows
    * that have changed since, or it would be refused itself.
    */
-  verdict(last: Failure): CallError {
+  verdict(final: Failure): CallError {
+    // A node that is down must not hide the certificate that keeps the client from another.
+    const last = (final.error.code === "unavailable" && this.#untrusted) || final;
     if (!this.#kind.write || isRefusal(last)) return last.error;
     if (this.#uncertain === undefined) return last.kind === "clean" ? notCommitted(last.error) : last.error;
     const { atMostOnce, requestId } = this.#kind;

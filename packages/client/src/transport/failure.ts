@@ -75,6 +75,13 @@ export function isInvalidToken(error: unknown): boolean {
   return error.subcode === undefined ? error.message === "permission denied" : error.subcode === "invalid_token";
 }
 
+/** The subcode of `unavailable` for a handshake that has failed over a certificate. */
+export const UNTRUSTED = "untrusted";
+
+export function isUntrusted(error: unknown): boolean {
+  return error instanceof CallError && error.subcode === UNTRUSTED;
+}
+
 export function isRetryable(error: unknown): boolean {
   return error instanceof CallError && error.retryable;
 }
@@ -99,10 +106,12 @@ function unspoken(thrown: TryError, address: string): Failure {
   const { details } = thrown;
   const grpcStatus: number = thrown.code;
   const kind = thrown.sent ? "uncertain" : "clean";
-  const unavailable = (message: string): CallError =>
-    new UnavailableError(message, { code: "unavailable", address, grpcStatus, cause: thrown });
+  const unavailable = (message: string, subcode?: string): CallError =>
+    new UnavailableError(message, { code: "unavailable", subcode, address, grpcStatus, cause: thrown });
   if (grpcStatus === status.UNAVAILABLE) {
-    return { error: unavailable(`${address} cannot be reached: ${details}`), kind };
+    // grpc-js passes on only the text of the handshake's error.
+    const subcode = /certificate|unknown ca/i.test(details) ? UNTRUSTED : undefined;
+    return { error: unavailable(`${address} cannot be reached: ${details}`, subcode), kind };
   }
   if (grpcStatus === status.DEADLINE_EXCEEDED) {
     return { error: unavailable(`${address} did not answer in time`), kind };

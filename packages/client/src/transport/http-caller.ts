@@ -69,7 +69,7 @@ export class HttpCaller {
   readonly #keys: KeySource;
   readonly #closed = linkedController();
   /** Undefined once the discovery has begun. */
-  #discover: ((token: DiscoveryParts["token"]) => Promise<void>) | undefined;
+  #discover: ((client: Pick<DiscoveryParts, "token" | "report">) => Promise<void>) | undefined;
 
   /** Throws `ClientOptionsError`. */
   constructor(connection: HttpConnection, parts: CallerParts & HttpParts & { readonly entropy: Entropy }) {
@@ -87,7 +87,8 @@ export class HttpCaller {
       parts,
     );
     const { random, timers: backgroundTimers } = parts;
-    this.#discover = (token) => discover(members, { token, random, backgroundTimers, closed: this.#closed.signal });
+    this.#discover = (client) =>
+      discover(members, { ...client, random, backgroundTimers, closed: this.#closed.signal });
     let skewMs = 0;
     this.#keys = {
       create: () => uuidV7(parts.clock.wallMs() + skewMs, parts.entropy),
@@ -100,8 +101,8 @@ export class HttpCaller {
   }
 
   /** Learns the members with the token that `token` returns, until the caller is closed. Idempotent. */
-  discover(token: DiscoveryParts["token"]): void {
-    void this.#discover?.(token);
+  discover(token: DiscoveryParts["token"], report: DiscoveryParts["report"] = () => {}): void {
+    void this.#discover?.({ token, report });
     this.#discover = undefined;
   }
 
@@ -220,6 +221,7 @@ export class HttpCaller {
         return (isPlain ? url?.protocol === "http:" && isLocal : url?.protocol === "https:") ? url?.origin : undefined;
       },
       open: (address) => new HttpChannel(address, connection, parts),
+      readFailure: readHttpFailure,
       read: async (channel, path, token) => {
         // The connection's headers may hold a proxy's credential.
         const isTrusted = token !== undefined || given.some(({ address }) => address === channel.address);

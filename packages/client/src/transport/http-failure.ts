@@ -1,7 +1,7 @@
 /** Classifies the failure of one attempt over HTTP. */
 import { NetworkError, networkFailureOf } from "@strongroom/network";
 import { CallError, UnavailableError } from "../errors.ts";
-import { type Failure, refusal } from "./failure.ts";
+import { type Failure, refusal, UNTRUSTED } from "./failure.ts";
 import { status } from "./grpc-status.ts";
 import { refusalOf } from "./http-refusal.ts";
 import type { RawReply } from "./http-types.ts";
@@ -25,6 +25,7 @@ export class ReplyError extends Error {
 
 const GRPC_STATUS: Readonly<Record<number, number>> = {
   400: status.INVALID_ARGUMENT,
+  401: status.UNAUTHENTICATED,
   403: status.PERMISSION_DENIED,
   404: status.NOT_FOUND,
   405: status.UNIMPLEMENTED,
@@ -42,10 +43,16 @@ export function readHttpFailure(thrown: Error, address: string): Failure {
     const failure = { code: "internal", address, grpcStatus: status.INTERNAL, cause: thrown };
     return { error: new CallError(`the request could not be sent: ${thrown.message}`, failure), kind: "final" };
   }
-  const failure = { code: "unavailable", address, grpcStatus: status.UNAVAILABLE, cause: thrown };
+  const subcode = thrown.unsent && networkFailureOf(thrown.cause) === "untrusted" ? UNTRUSTED : undefined;
+  const failure = { code: "unavailable", subcode, address, grpcStatus: status.UNAVAILABLE, cause: thrown };
   const error = new UnavailableError(`${address} cannot be reached: ${thrown.reason}`, failure);
-  if (thrown.unsent && networkFailureOf(thrown.cause) === "untrusted") return { error, kind: "sealed" };
+  if (subcode === UNTRUSTED) return { error, kind: "sealed" };
   return { error, kind: thrown.unsent ? "clean" : "uncertain" };
+}
+
+/** Returns the error that a call would have thrown for a response. `source` names its origin in the message. */
+export function errorOfReply(reply: RawReply, source: string): CallError {
+  return refused(new ReplyError(reply), source).error;
 }
 
 /** The response that caused an error, if a server sent one. */

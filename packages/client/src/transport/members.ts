@@ -2,8 +2,11 @@
  * The nodes that a client can call, in the order in which it tries them: those that it was given, and the members that it
  * has learned. A learned member gets a token only while it serves, and shows the ID of the cluster that listed it.
  */
-import type { Clock, Random, Timers } from "@strongroom/runtime";
+
+import { asError, type Clock, type Random, type Timers } from "@strongroom/runtime";
+import { DiscoveryError } from "../errors.ts";
 import type { JsonObject } from "../types.ts";
+import { type Failure, isUntrusted } from "./failure.ts";
 import { whileAlive } from "./patience.ts";
 import { linkedController } from "./signals.ts";
 
@@ -22,6 +25,8 @@ export interface MemberAccess<Channel> {
   open(address: string): Channel;
   /** Makes one attempt of at most `PROBE_MS`, and returns the body of the response. */
   read(channel: Channel, path: string, token?: string): Promise<JsonObject>;
+  /** Classifies the error of `read`. */
+  readFailure(thrown: Error, address: string): Failure;
   /** Returns the node's health, or undefined after a failure or once `signal` aborts. Only a transport that knocks has it. */
   readonly awaitHealth?: (channel: Channel, signal: AbortSignal) => Promise<JsonObject | undefined>;
 }
@@ -35,6 +40,8 @@ export interface Member<Channel> {
   provenMs?: number | undefined;
   /** A learned member that has failed a probe gets no call until it passes one. */
   isAside?: boolean;
+  /** True from the report of its certificate until it answers. */
+  isUntrusted?: boolean;
   /** True once it has its random place among the others. */
   isPlaced?: boolean;
   /** The streams that are open or opening there. Each notices by itself if the node hangs. */
@@ -54,6 +61,8 @@ const RESTS = 9;
 export class Members<Channel extends Endpoint> {
   /** Called when a node has failed. */
   onFailure: () => void = () => {};
+  /** Receives each reason why members cannot be used, once. */
+  onProblem: (problem: DiscoveryError) => void = () => {};
   /** True if a call was made since the last measurement. */
   hasCalled = false;
   /** True once a stream was opened. It stays true while that stream is between two nodes. */
@@ -166,7 +175,10 @@ export class Members<Channel extends Endpoint> {
     const listed = new Set(members.flatMap((member) => this.#access.addressOf(member)?.toLowerCase() ?? []));
     const addressOf = (member: Member<Channel>): string => member.channel.address.toLowerCase();
     if (this.#closed) return false;
-    if (this.#clusterId === undefined && !this.#given.some((member) => listed.has(addressOf(member)))) return false;
+    if (this.#clusterId === undefined && !this.#given.some((member) => listed.has(addressOf(member)))) {
+      if (members.length > 1) this.onProblem(noneLearned(this.#given.map(addressOf), listed));
+      return false;
+    }
     const stays = (member: Member<Channel>): boolean =>
       member.isGiven || (clusterId === this.#clusterId && listed.has(addressOf(member)));
     const kept = this.#all.filter(stays);
@@ -232,7 +244,19 @@ export class Members<Channel extends Endpoint> {
   }
 
   async #health(channel: Channel): Promise<JsonObject | undefined> {
-    return this.#closed ? undefined : this.#access.read(channel, "sys/health").catch(() => undefined);
+    if (this.#closed) return undefined;
+    const learned = this.#all.find((member) => !member.isGiven && member.channel.address === channel.address);
+    try {
+      const health = await this.#access.read(channel, "sys/health");
+      if (learned !== undefined) learned.isUntrusted = false;
+      return health;
+    } catch (thrown) {
+      const { error: cause } = this.#access.readFailure(asError(thrown), channel.address);
+      if (learned === undefined || learned.isUntrusted || !isUntrusted(cause)) return undefined;
+      learned.isUntrusted = true;
+      this.onProblem(new DiscoveryError(`the member ${channel.address} is not used: ${cause.message}`, { cause }));
+      return undefined;
+    }
   }
 
   /** True if the client watches, makes no calls, and depends on no learned member. */
@@ -262,4 +286,11 @@ export class Members<Channel extends Endpoint> {
 /** True if a response of `sys/health` is that of a node that serves requests. */
 export function serves(health: JsonObject | undefined): health is JsonObject {
   return health?.["sealed"] === false && health["ha_connection_healthy"] !== false && health["data_damaged"] !== true;
+}
+
+function noneLearned(given: readonly string[], listed: ReadonlySet<string>): DiscoveryError {
+  const announced = [...listed].join(", ") || "none that this client can use";
+  return new DiscoveryError(
+    `no members were learned: none of the given addresses (${given.join(", ")}) is one that the members announce (${announced}). Give one of those, or set STRONGROOM_DISABLE_DISCOVERY=true if this is a load balancer`,
+  );
 }
