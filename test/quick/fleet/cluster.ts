@@ -1,12 +1,14 @@
 /** A real core on virtual time, and connections to it that need no socket and can be cut. */
+
 import type { IncomingMessage } from "node:http";
 import { PassThrough } from "node:stream";
 import { setImmediate as turn } from "node:timers/promises";
 import { wireStatus } from "@strongroom/api";
+import { approleFactory } from "@strongroom/auth";
 import { type CoreResult, envelopeJson } from "@strongroom/core";
 import { encodeMessage, LiveStream } from "@strongroom/core/streams";
 import type { DeliveryParts } from "@strongroom/delivery";
-import { NetworkError } from "@strongroom/network";
+import { describeNetworkFailure, NetworkError } from "@strongroom/network";
 import type { HttpRequest, HttpResponse } from "@strongroom/network/http";
 import { fromUtf8, type Timers, utf8 } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
@@ -14,6 +16,7 @@ import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { kvFactory } from "@strongroom/secrets";
 import { MemoryStore } from "@strongroom/storage/testing";
 import { authOf, bodyOf, leaseEngine, OutsideWorld, setClusterVersion, TestNode } from "@strongroom/system/testing";
+import { awaitFileCalls } from "./file-calls.ts";
 
 /** `lossy`: requests take effect, and their responses are lost. `dead`: the process was killed. */
 export type LinkState = "open" | "cut" | "lossy" | "dead";
@@ -27,10 +30,12 @@ export class Cluster {
   readonly node: TestNode;
   /** The number of requests that are being served. */
   running = 0;
+  /** The clients' timers that have become due during a leap. */
+  #held: (() => void)[] | undefined;
 
   constructor(seed: number) {
     const store = new MemoryStore({ clock: this.time, timers: timersOf(this.time, () => true) });
-    this.node = new TestNode([kvFactory, leaseEngine(new OutsideWorld())], { store, seed });
+    this.node = new TestNode([approleFactory, kvFactory, leaseEngine(new OutsideWorld())], { store, seed });
   }
 
   async start(): Promise<void> {
@@ -66,10 +71,41 @@ export class Cluster {
     }
   }
 
+  /**
+   * Moves the time in one step, in which each timer runs once. Those of the cluster run first, so that its bookmarks keep
+   * the streams open.
+   */
+  async leap(ms: number): Promise<void> {
+    const held: (() => void)[] = [];
+    await this.#settle();
+    this.#held = held;
+    this.time.skip(ms);
+    await this.#settle();
+    this.#held = undefined;
+    for (const callback of held) callback();
+    await this.#settle();
+  }
+
+  /** Returns the timers of a client's process. */
+  timersWhile(isAlive: () => boolean): Timers {
+    const timers = timersOf(this.time, isAlive);
+    const after: Timers["after"] = (delayMs, callback) => {
+      let isCancelled = false;
+      const run = (): void => (isCancelled ? undefined : callback());
+      const cancel = timers.after(delayMs, () => (this.#held === undefined ? run() : void this.#held.push(run)));
+      return () => {
+        isCancelled = true;
+        cancel();
+      };
+    };
+    return { ...timers, after };
+  }
+
   async #settle(): Promise<void> {
     for (let [turns, quiet] = [0, 0]; quiet < 3 && turns < TURNS_MAX; turns++) {
       await turn();
       quiet = this.running === 0 ? quiet + 1 : 0;
+      if (await awaitFileCalls()) quiet = 0;
     }
   }
 }
@@ -79,13 +115,18 @@ export class Link {
   readonly parts: DeliveryParts;
   /** Receives each write that the cluster has served, with the `data` of its response. */
   onWrite: (path: string, body: Record<string, unknown>, data: Record<string, unknown> | undefined) => void = () => {};
+  /** Returns the error of a connection to `host` that trusts the CAs in `ca`, if it fails. */
+  connect: (host: string, ca: string | undefined) => Error | undefined = () => undefined;
+  /** Receives the body of each login that the cluster has refused, and the subcode. */
+  onRefusedLogin: (body: string, subcode: string | undefined) => void = () => {};
+  /** The open streams, which end when the connection is cut. */
+  readonly streams: Set<{ destroy(): void }> = new Set();
   readonly #cluster: Cluster;
-  readonly #streams = new Set<PassThrough>();
   #state: LinkState = "open";
 
   constructor(cluster: Cluster, seed: number) {
     const random = new SeededRandom(seed);
-    const timers = timersOf(cluster.time, () => this.#state !== "dead");
+    const timers = cluster.timersWhile(() => this.#state !== "dead");
     const client = {
       send: async (request: HttpRequest) => replyOf(await this.#serve(request)),
       open: (request: HttpRequest) => this.#open(request),
@@ -101,13 +142,15 @@ export class Link {
 
   set state(state: LinkState) {
     this.#state = state;
-    if (state !== "open") for (const stream of this.#streams) stream.destroy();
+    if (state !== "open") for (const stream of this.streams) stream.destroy();
   }
 
-  async #serve({ method, url, headers, body: text }: HttpRequest): Promise<CoreResult | Error> {
+  async #serve({ method, url, headers, body: text, tls }: HttpRequest): Promise<CoreResult | Error> {
     if (this.#state === "dead") return new Promise(() => {});
     if (this.#state === "cut") throw new NetworkError("the server refuses connections", { unsent: true });
-    const { pathname, search } = new URL(url);
+    const { hostname, pathname, search } = new URL(url);
+    const cause = this.connect(hostname, tls?.ca);
+    if (cause !== undefined) throw new NetworkError(describeNetworkFailure(cause), { unsent: true, cause });
     const [path, token] = [pathname.slice("/v1/".length), headers?.["x-vault-token"] ?? null];
     const body = text === undefined ? undefined : (JSON.parse(String(text)) as Record<string, unknown>);
     this.#cluster.running++;
@@ -115,6 +158,8 @@ export class Link {
       .call(method === "GET" ? "read" : "update", path, { token, body, query: queryOf(search) })
       .catch((error: Error) => error);
     this.#cluster.running--;
+    if (result instanceof Error && path.endsWith("/login"))
+      this.onRefusedLogin(String(text), wireStatus(result).subcode);
     if (body !== undefined && !(result instanceof Error))
       this.onWrite(path, body, bodyOf(result) as Record<string, unknown> | undefined);
     if (this.#state === "open") return result;
@@ -128,9 +173,9 @@ export class Link {
     const { status, headers, body } = live === undefined ? replyOf(result) : { status: 200, headers: {}, body: "" };
     const stream = Object.assign(new PassThrough(), { statusCode: status, headers });
     if (live === undefined) return stream.end(body) as unknown as IncomingMessage;
-    this.#streams.add(stream);
+    this.streams.add(stream);
     stream.on("close", () => {
-      this.#streams.delete(stream);
+      this.streams.delete(stream);
       live.end();
     });
     request.signal.addEventListener("abort", () => stream.destroy());
@@ -153,6 +198,8 @@ function replyOf(result: CoreResult | Error): HttpResponse {
     return { status, headers, body: utf8(JSON.stringify({ errors: [text] })) };
   }
   if (result.kind === "data") return { status: result.status, headers: {}, body: envelopeJson(result, "") };
+  if (result.kind === "plain")
+    return { status: result.status, headers: {}, body: utf8(JSON.stringify(bodyOf(result))) };
   const isMissing = result.kind === "not-found";
   return { status: isMissing ? 404 : 204, headers: {}, body: utf8(isMissing ? '{"errors":[]}' : "") };
 }

@@ -3,8 +3,11 @@
 export { transferApi } from "../commands/common/transfer-api.ts";
 export { COMMANDS } from "../commands.ts";
 export { flagNames } from "../help.ts";
-export { CONNECTION_FLAGS } from "../http/connection.ts";
+export { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 export type { FlagDeclaration } from "../input/flags.ts";
 export { VARIABLES } from "../input/variable-descriptions.ts";
+export { loginFrom } from "../run/run-login.ts";
+export { SecretFeed } from "../run/secret-feed.ts";
+export { sourceOf } from "../run/sources.ts";
 export { NodeProcess } from "../setup/node-process.ts";
 export { type Result, type RunOptions, run, startHarness } from "./harness.ts";

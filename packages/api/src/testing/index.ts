@@ -5,4 +5,5 @@ export { GRPC_REFUSALS } from "../grpc/errors.ts";
 export { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "../http/testing/localhost-certificate.ts";
 export { serveNode, startTestServer, type TestServer } from "../http/testing/test-server.ts";
 export { ERROR_CODES, statusOfCode } from "../status.ts";
+export { DirectGrpc } from "./direct-grpc.ts";
 export { testBodies } from "./test-bodies.ts";
