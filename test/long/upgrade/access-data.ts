@@ -1,10 +1,6 @@
 /** Cluster version 9 and access: approvals, timed memberships, versions and expiry of policies, and ended batch tokens. */
 import { partialDeepStrictEqual, strictEqual } from "node:assert";
-import { readFileSync } from "node:fs";
-import { get } from "node:https";
-import { json } from "node:stream/consumers";
-import type { LocalCluster } from "@strongroom/cli";
-import type { Answer, Api } from "./api.ts";
+import type { Api } from "./api.ts";
 import type { StoredData } from "./stored-data.ts";
 
 const reading = (name: string, more = ""): string =>
@@ -20,7 +16,7 @@ const WRITES: readonly (readonly [string, object])[] = [
   ["auth/token/roles/people", { allowed_policies: "people", allowed_entity_aliases: "*" }],
 ];
 
-export async function storeAccessData({ send, call, readAll }: Api, cluster: LocalCluster): Promise<StoredData> {
+export async function storeAccessData({ send, call, readAll, hold }: Api): Promise<StoredData> {
   for (const [path, body] of WRITES) await call(0, path, body);
   const logIn = async (name: string, type = "service") =>
     (await call(0, "auth/token/create/people", { entity_alias: name, type })).auth;
@@ -35,7 +31,7 @@ export async function storeAccessData({ send, call, readAll }: Api, cluster: Loc
   const membership = `identity/membership/${prod}/${ann.entity_id}`;
   await call(0, membership, { ttl: "8h" });
 
-  const held = await askAtGate(cluster, ann.client_token);
+  const held = await hold("secret/data/gated", ann.client_token);
   const approve = (node: number, accessor: unknown, { client_token }: typeof bob) =>
     call(node, "sys/control-group/authorize", { accessor }, client_token);
   await approve(0, held.accessor, bob);
@@ -77,14 +73,4 @@ export async function storeAccessData({ send, call, readAll }: Api, cluster: Loc
       strictEqual(await statusOf(node, batch), 403);
     },
   };
-}
-
-/** Reads the gated secret as Vault's clients do. The cluster's own client tells a gate to refuse the request instead. */
-function askAtGate({ nodes, caCertificateFile }: LocalCluster, token: string): Promise<Answer["wrap_info"]> {
-  const options = { ca: readFileSync(caCertificateFile), headers: { "X-Vault-Token": token }, agent: false };
-  return new Promise((resolve, reject) => {
-    get(`${nodes[0]?.apiAddress}/v1/secret/data/gated`, options, (response) =>
-      resolve(json(response).then((answer) => (answer as Answer).wrap_info)),
-    ).once("error", reject);
-  });
 }

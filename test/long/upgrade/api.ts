@@ -1,8 +1,15 @@
 /** Requests to the nodes of a cluster that is being upgraded. */
+
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { request as httpsRequest } from "node:https";
+import { json as readJson } from "node:stream/consumers";
 import type { LocalCluster } from "@strongroom/cli";
+import { run } from "../install/command.ts";
 
 export interface Answer {
   readonly status: number;
+  readonly subcode: string | undefined;
   readonly data: Readonly<Record<string, unknown>>;
   readonly auth: { readonly client_token: string; readonly entity_id: string };
   readonly wrap_info: { readonly token: string; readonly accessor: string };
@@ -18,20 +25,27 @@ export interface Api {
   readonly call: Send;
   /** Returns the data of each path. */
   readonly readAll: (node: number, paths: readonly string[]) => Promise<object>;
+  /** Sends a request that a gate holds, as Vault's clients do. The cluster's own client tells a gate to refuse it instead. */
+  readonly hold: (path: string, token: string, body?: object) => Promise<Answer["wrap_info"]>;
+  /** Creates an entity with this name, and logs it in with the default policy. */
+  readonly person: (name: string) => Promise<Answer["auth"]>;
+  /** Runs the command line of the release that nodes start with now, as root. Returns its output. */
+  readonly command: (args: readonly string[]) => Promise<string>;
 }
 
-export function apiOf(cluster: LocalCluster): Api {
+export function apiOf(cluster: LocalCluster, launcher: string): Api {
+  const address = cluster.nodes[0]?.apiAddress ?? "";
   const send: Send = async (node, path, body, token = cluster.rootToken) => {
     const request =
       body === undefined ? { method: "GET" as const } : { method: "POST" as const, body: JSON.stringify(body) };
     const [name = "", query] = path.split("?");
-    const { status, json } = await cluster.request(node, {
+    const { status, json, refusal } = await cluster.request(node, {
       ...request,
       path: name,
       query: Object.fromEntries(new URLSearchParams(query)),
       token,
     });
-    return { ...json, status } as Answer;
+    return { ...json, status, subcode: refusal?.subcode } as Answer;
   };
   const call: Send = async (node, path, ...rest) => {
     const answer = await send(node, path, ...rest);
@@ -40,5 +54,21 @@ export function apiOf(cluster: LocalCluster): Api {
   };
   const readAll = async (node: number, paths: readonly string[]): Promise<object> =>
     Object.fromEntries(await Promise.all(paths.map(async (path) => [path, (await call(node, path)).data])));
-  return { send, call, readAll };
+  const hold: Api["hold"] = async (path, token, body) => {
+    const options = { ca: readFileSync(cluster.caCertificateFile), headers: { "X-Vault-Token": token }, agent: false };
+    const sent = httpsRequest(`${address}/v1/${path}`, { ...options, method: body === undefined ? "GET" : "POST" });
+    const [response] = await once(sent.end(JSON.stringify(body)), "response");
+    return ((await readJson(response)) as Answer).wrap_info;
+  };
+  const person: Api["person"] = async (name) => {
+    await call(0, "auth/token/roles/named", { allowed_policies: "default", allowed_entity_aliases: "*" });
+    const { auth } = await call(0, "auth/token/create/named", { entity_alias: name });
+    await call(0, `identity/entity/id/${auth.entity_id}`, { name });
+    return auth;
+  };
+  const command: Api["command"] = (args) => {
+    const env = { VAULT_ADDR: address, VAULT_CACERT: cluster.caCertificateFile, VAULT_TOKEN: cluster.rootToken };
+    return run(process.execPath, [launcher, ...args], { env });
+  };
+  return { send, call, readAll, hold, person, command };
 }

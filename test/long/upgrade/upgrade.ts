@@ -11,14 +11,16 @@ import { LocalCluster } from "@strongroom/cli";
 import { SUPPORTED_VERSION } from "@strongroom/cluster";
 import { eventually } from "@strongroom/runtime/testing";
 import { STRONGROOM } from "../../services/guarantees/server-process.ts";
-import { run } from "../install/command.ts";
 import { storeAccessData } from "./access-data.ts";
 import { type Api, apiOf } from "./api.ts";
 import { storeBridgeData } from "./bridge-data.ts";
 import { storeCloudData } from "./cloud-data.ts";
 import { storeDeliveryData } from "./delivery-data.ts";
+import { storeOriginData } from "./origin-data.ts";
 import { installRelease, type Release } from "./release.ts";
 import { storeRotationData } from "./rotation-data.ts";
+import { storeSettingsData } from "./settings-data.ts";
+import { storeSharingData } from "./sharing-data.ts";
 import { type StoredData, storeData } from "./stored-data.ts";
 import { storeTenantData } from "./tenant-data.ts";
 
@@ -36,6 +38,9 @@ const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Pro
   [9, storeDeliveryData],
   [9, storeCloudData],
   [9, storeBridgeData],
+  [10, storeOriginData],
+  [10, storeSharingData],
+  [10, storeSettingsData],
 ];
 
 /** Prints each step, and throws at the first that fails. */
@@ -60,12 +65,14 @@ export async function checkUpgrade(release: Release): Promise<void> {
 
 class Upgrade {
   readonly #cluster: LocalCluster;
+  readonly #api: Api;
   readonly #launcher: string;
   readonly #snapshot: string;
   readonly #stored: StoredData[] = [];
 
   constructor(cluster: LocalCluster, { launcher, snapshot }: Record<"launcher" | "snapshot", string>) {
     this.#cluster = cluster;
+    this.#api = apiOf(cluster, launcher);
     this.#launcher = launcher;
     this.#snapshot = snapshot;
   }
@@ -76,14 +83,14 @@ class Upgrade {
     await this.#cluster.up();
     await this.#waitForVersion(version);
     for (const [since, store] of DATA) {
-      if (since <= version) this.#stored.push(await store(apiOf(this.#cluster), this.#cluster));
+      if (since <= version) this.#stored.push(await store(this.#api, this.#cluster));
     }
     await this.#snapshotCommand("save");
     report("data stored, snapshot saved");
   }
 
   async upgradeOneAndRollBack(released: string, version: number): Promise<void> {
-    const { send } = apiOf(this.#cluster);
+    const { send } = this.#api;
     await this.#replace(0, STRONGROOM);
     await this.#verify("one node upgraded");
     const search = await send(0, "sys/audit-search?limit=1");
@@ -153,9 +160,7 @@ class Upgrade {
   }
 
   async #snapshotCommand(...args: readonly string[]): Promise<void> {
-    const { nodes, caCertificateFile, rootToken } = this.#cluster;
-    const env = { VAULT_ADDR: nodes[0]?.apiAddress ?? "", VAULT_CACERT: caCertificateFile, VAULT_TOKEN: rootToken };
-    await run(process.execPath, [this.#launcher, "operator", "raft", "snapshot", ...args, this.#snapshot], { env });
+    await this.#api.command(["operator", "raft", "snapshot", ...args, this.#snapshot]);
   }
 
   /** Fails until the node has signed its stream and committed a head. */

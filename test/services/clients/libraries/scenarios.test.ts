@@ -25,9 +25,9 @@ import { IS_FULL, POLICY, together, World } from "./world.ts";
 
 /** The cluster version of the first release with batch writes. */
 const BATCH_VERSION = 9;
-/** The libraries are tested with the last release that lacks batch writes, and with the newest. */
+/** The libraries are tested with the releases before and after batch writes came, and with the newest. */
 const OLD_SERVERS = RELEASES.filter(
-  (release) => release.clusterVersion === BATCH_VERSION - 1 || release === RELEASES.at(-1),
+  (release) => [BATCH_VERSION - 1, BATCH_VERSION].includes(release.clusterVersion) || release === RELEASES.at(-1),
 );
 
 const world = new World();
@@ -425,7 +425,7 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
     const post = async (path: string, body: object) =>
       (await old.request(0, { method: "POST", path, body: JSON.stringify(body) })).json;
     await post("sys/policies/acl/app", { policy: POLICY });
-    if (release === RELEASES.at(-1)) await mountDatabase({ cluster: old, postgres });
+    if (release.clusterVersion >= BATCH_VERSION) await mountDatabase({ cluster: old, postgres });
     await post("sys/auth/approle", { type: "approle" });
     await post("auth/approle/role/app", { role_id: "app", token_policies: "app" });
     const secret = String((await post("auth/approle/role/app/secret-id", {}))?.data?.["secret_id"]);
@@ -442,7 +442,7 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
       const limited = (await post("auth/token/create", { policies: ["app"], num_uses: 2 }))?.auth?.["client_token"];
       const counted = await world.connect(library, { env: { ...env, VAULT_TOKEN: String(limited) } });
       expect(await counted.read(SELF)).toMatchObject({ num_uses: 1 });
-      if (release === RELEASES.at(-1)) {
+      if (release.clusterVersion >= BATCH_VERSION) {
         await client.keep({ role: "reader", overlapMs: 0 });
         const first = await client.credential();
         await post("sys/leases/revoke", { lease_id: first.lease });
