@@ -59,6 +59,13 @@ describe("the editor of policies", () => {
     expect(await stored("fresh")).toBe(rule("list"));
   });
 
+  it("begins with an example that can be listed, and warns of a rule that can match nothing", async () => {
+    await site.open("access/policies/draft");
+    await sees("secret/metadata/app/*");
+    await fill({ "Policy text": 'path "secret/shop/*" { capabilities = ["read"] }' });
+    await sees('use "secret/data/shop/*" for the secrets');
+  });
+
   it("shows who gains and loses, and does not overwrite another client's text unseen", async () => {
     await site.write("sys/policies/acl/edited", { policy: rule("read") });
     await site.person("tom", ["edited"]);

@@ -195,6 +195,20 @@ describe("a copy or a move", () => {
     expect(await site.read("secret/metadata/whole/db")).toBeUndefined();
   });
 
+  it("says beforehand that the destination keeps a single version for one day", async () => {
+    await site.fill({
+      "sys/mounts/tight": { type: "kv-v2" },
+      "tight/config": { max_versions: 1, delete_version_after: "24h" },
+    });
+    await site.open("secrets/secret/shop/readme");
+    await press("Copy or move");
+    await press("Move");
+    await fill({ "To engine": "tight/" });
+    await expect
+      .poll(text)
+      .toMatch(/automatically after 1 day\..* keeps only 1 version,.* The move leaves no other copy\./);
+  });
+
   it("is only a copy of the newest values for a token that may read and create", async () => {
     const token = await site.tokenWith({ "secret/data/shop/readme": "read", "secret/data/mine/*": "create" });
     await site.open("secrets/secret/shop/readme", token);

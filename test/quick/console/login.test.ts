@@ -287,6 +287,8 @@ describe("the start page and the search", () => {
   it("lead from a bookmark of Vault's console to the page here", async () => {
     await site.open("vault/secrets/secret/show/shop/db?version=1");
     await shows(address, "secrets/secret/shop/db?version=1");
+    await logIn("mia", "vault/secrets/secret/kv/shop%2Fold%2Fdb-backup/details?version=1");
+    await shows(address, "secrets/secret/shop/old/db-backup?version=1");
     await site.open("nowhere");
     await sees("This page does not exist");
   });

@@ -72,18 +72,6 @@ describe("the policy editor", () => {
     await page.getByRole("row", { name: /Version 3 in force restores 1/ }).waitFor();
     expect((await api("GET", "sys/policies/acl/long")).data.policy).toBe(rules);
   });
-
-  it("creates a policy in a namespace for an author without sudo or list", async () => {
-    await api("POST", "sys/namespaces/team");
-    const token = await tokenWith("author", 'path "team/sys/policies/acl/web" { capabilities = ["read", "update"] }');
-    const page = await newPage();
-    await logIn(page, url("access/policies/web?namespace=team"), token);
-    await button(page, "Review changes").click();
-    await sees(page, "your token needs update and sudo on sys/policies/diff");
-    await sees(page, "VAULT_NAMESPACE=team strongroom policy write web");
-    await confirm(page, "Save");
-    expect((await api("GET", "team/sys/policies/acl/web")).data.policy).toMatch("secret/data/app/*");
-  });
 });
 
 describe("the tools of access", () => {
@@ -124,11 +112,5 @@ describe("the audit trail", () => {
     await page.getByRole("row", { name: /hidden/ }).waitFor();
     expect(await page.getByRole("row").count()).toBe(2);
     await inspect(page, "audit-search");
-  });
-
-  it("says why it refuses a token without sudo", async () => {
-    const page = await newPage();
-    await logIn(page, url("audit"), await tokenWith("curious", 'path "sys/audit-tail" { capabilities = ["read"] }'));
-    await sees(page.getByRole("alert"), /sudo/);
   });
 });

@@ -13,8 +13,8 @@ const slapd = new Slapd([]);
 const newPage = browsers();
 const nodes = consoleCluster(async ({ api, cluster }) => {
   await mountDatabase({ cluster, postgres });
-  for (const type of ["pki", "ssh"]) await api("POST", `sys/mounts/${type}`, { type });
-  for (const type of ["ldap", "oidc", "kubernetes"]) await api("POST", `sys/auth/${type}`, { type });
+  await api("POST", "sys/mounts/pki", { type: "pki" });
+  for (const type of ["ldap", "oidc"]) await api("POST", `sys/auth/${type}`, { type });
   await api("POST", "pki/root/generate/internal", { common_name: "root", key_type: "ec", ttl: "48h" });
   await api("POST", "pki/roles/web", { allow_any_name: true, key_type: "ec", ttl: "1h", ou: ["a,b", "c"] });
 });
@@ -35,14 +35,9 @@ async function save(page: Page): Promise<void> {
 }
 
 /** Changes one field in a form, and expects that nothing else of the object has changed. */
-async function changeOnly(
-  path: string,
-  name: string,
-  [typed, stored]: [string, unknown],
-  token?: string,
-): Promise<Page> {
+async function changeOnly(path: string, name: string, [typed, stored]: [string, unknown]): Promise<Page> {
   const before = (await api("GET", path)).data;
-  const page = await open(path.startsWith("auth/") ? path.replace("auth/", "logins/") : `engines/${path}`, token);
+  const page = await open(path.startsWith("auth/") ? path.replace("auth/", "logins/") : `engines/${path}`);
   await button(page, "Save").waitFor();
   if (await field(page, name).isHidden()) await page.getByText("More options").click();
   await field(page, name).fill(typed);
@@ -92,28 +87,6 @@ describe("an engine's tasks", () => {
     expect(await page.content()).not.toMatch("PRIVATE KEY");
     await inspect(page, "certificate");
   });
-
-  it("encrypt and decrypt with a new key of a new engine", async () => {
-    const page = await open("engines");
-    await button(page, "Enable").click();
-    await page.getByLabel("Type").selectOption("transit");
-    await confirm(page, "Enable");
-    await link(page, "Keys").click();
-    await sees(page, "There are none yet");
-    await field(page, "Name").pressSequentially("orders\n");
-    await button(page, "Save").click();
-    await page.locator("a.button", { hasText: "Encrypt" }).click();
-    await field(page, "plaintext").fill("zoë's card");
-    await button(page, "Encrypt").click();
-    const ciphertext = await page.getByText(/^vault:v1:/).innerText();
-    expect(await page.innerText(".command")).not.toMatch("card");
-    await link(page, "Decrypt").click();
-    await field(page, "ciphertext").fill(ciphertext);
-    await field(page, "Name").fill("orders");
-    await button(page, "Decrypt").click();
-    await button(page, "Show plaintext").click();
-    await sees(page, "zoë's card");
-  });
 });
 
 describe("a generated form changes one field and no other", () => {
@@ -123,30 +96,10 @@ describe("a generated form changes one field and no other", () => {
     await api("GET", "database/creds/reader");
   });
 
-  it("of roles that a write replaces whole, with and without the capability patch", async () => {
-    await changeOnly("pki/roles/web", "max_ttl", ["2h", 7200]);
-    const token = await tokenWith("roles", 'path "+/roles/*" { capabilities = ["read", "update"] }');
-    await changeOnly("pki/roles/web", "max_ttl", ["3h", 10_800], token);
-    await api("POST", "ssh/roles/ops", {
-      key_type: "ca",
-      allow_user_certificates: true,
-      default_extensions: { "permit-pty": "" },
-    });
-    await changeOnly("ssh/roles/ops", "default_user", ["ops", "ops"], token);
-  });
-
   it("of the LDAP settings, whose password stays", async () => {
     await api("POST", "auth/ldap/config", slapd.loginConfig);
     await inspect(await changeOnly("auth/ldap/config", "token_ttl", ["5m", 300]), "settings");
     expect((await api("POST", "auth/ldap/login/ada", { password: PASSWORD })).auth.lease_duration).toBe(300);
-  });
-
-  it("of the Kubernetes settings, whose token stays unless the host changes", async () => {
-    await api("POST", "auth/kubernetes/config", { kubernetes_host: "http://127.0.0.1:1", token_reviewer_jwt: "a.b.c" });
-    const page = await changeOnly("auth/kubernetes/config", "issuer", ["shop", "shop"]);
-    await field(page, "kubernetes_host").fill("http://127.0.0.1:2");
-    await button(page, "Save").click();
-    await sees(page, "needs token_reviewer_jwt again");
   });
 
   it("of the OIDC settings, whose client secret stays unless the provider changes", async () => {

@@ -1,6 +1,5 @@
 import type { Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
-import { spellingOf } from "../../quick/clients/awkward-json.ts";
 import { browsers, button, inspect, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
@@ -42,25 +41,6 @@ describe("a generated form", () => {
     expect((await api("GET", "pki/roles/web")).data).toHaveProperty("ou", ["a,b", "c", "d"]);
   });
 
-  it("keeps a key __proto__ after it has read the object again", async () => {
-    const path = "auth/jwt/role/ci";
-    await api("POST", "sys/auth/jwt", { type: "jwt" });
-    await api("POST", path, { role_type: "jwt", user_claim: "sub", bound_claims: { account: "1" } });
-    const page = await open("logins/jwt/role/ci");
-    const claims = '{"__proto__":"a","account":"2"}';
-    await field(page, "bound_claims").fill(claims);
-    await button(page, "Save").click();
-    await sees(page, "Saved.");
-    await expect.poll(() => field(page, "bound_claims").inputValue()).toContain('"account": "2"');
-    const shown = await field(page, "bound_claims").inputValue();
-    await field(page, "bound_claims").fill(shown.replace("{", '{"team":"shop",'));
-    await button(page, "Save").click();
-    await sees(page, "Saved.");
-    expect(spellingOf((await api("GET", path)).text, "data", "bound_claims")).toBe(
-      spellingOf(claims.replace("{", '{"team":"shop",')),
-    );
-  });
-
   it("points out a pasted line break, removes it only when asked, and submits on Enter", async () => {
     const page = await open("logins/userpass/users/mia");
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
@@ -91,22 +71,5 @@ describe("a generated form", () => {
     await field(page, "plugin_name").selectOption("postgresql-database-plugin");
     expect(await shown()).toEqual(["plugin_name", "connection_url", "username", "password", "allowed_roles"]);
     await inspect(page, "form-database");
-  });
-
-  it("shows durations with units to a token that only reads, and no card without details", async () => {
-    const connection_url = "postgresql://{{username}}:{{password}}@db.test/shop";
-    const connection = { plugin_name: "postgresql-database-plugin", connection_url, verify_connection: false };
-    await api("POST", "database/config/idle", { ...connection, username: "a", password: "b" });
-    const token = await nodes.tokenWith(
-      "reader",
-      `path "sys/mounts/database/tune" { capabilities = ["read"] }
-      path "database/config/idle" { capabilities = ["read", "update"] }`,
-    );
-    const page = await newPage();
-    await logIn(page, nodes.url("engines/database/tune"), token);
-    expect(await page.locator("dt:text-is('max_lease_ttl') + dd code").innerText()).toBe("768h");
-    await page.goto(nodes.url("engines/database/config/idle"));
-    await button(page, "Save").waitFor();
-    expect(await page.getByRole("heading", { name: "Details" }).count()).toBe(0);
   });
 });

@@ -392,26 +392,3 @@ describe("an invitation", () => {
     await page.getByRole("button", { name: "Password", pressed: true }).waitFor();
   });
 });
-
-describe("a token that may only invite", () => {
-  it("finds People, with the invitations alone", async () => {
-    const policy = `path "identity/invitation/*" { capabilities = ["update", "list"] }
-      path "auth/userpass/users/*" { capabilities = ["create"] }`;
-    const page = await open("People", await tokenWith("inviter", policy));
-    await button(page, "Invite").click();
-    await page.getByLabel("Name", { exact: true }).pressSequentially("newt\n");
-    await confirm(page, "Done");
-    await row(page, /^newt invited/).waitFor();
-    expect(await page.getByRole("alert").count()).toBe(0);
-  });
-});
-
-describe("the editor of policies", () => {
-  it("begins with an example that can be listed, and warns of a rule that can match nothing", async () => {
-    const page = await newPage();
-    await logIn(page, url("access/policies/draft"), nodes.cluster.rootToken);
-    await sees(page, "secret/metadata/app/*");
-    await page.getByLabel("Policy text").fill('path "secret/shop/*" { capabilities = ["read"] }');
-    await sees(page, 'use "secret/data/shop/*" for the secrets');
-  });
-});

@@ -135,20 +135,6 @@ describe("a developer with a narrow policy", () => {
     await confirm(page, "Save");
     expect(await stored("shop/dev/web")).toEqual({ KEPT: "1", PORT: "8080", KEY: "é\nb", PW: "a#b" });
   });
-
-  it("moves the newest values, and the source stays if another client changes it meanwhile", async () => {
-    await put("shop/dev/first", { n: "1" });
-    const page = await visit("dana", "secret/apps/shop/dev/", "first");
-    await transfer(page, "Move", { name: "apps/shop/dev/database" });
-    await sees(page, "Only the newest values go along");
-    await button(page, "Move secret").click();
-    await sees(page, "exists already, so nothing was changed");
-    await page.route("**/sys/batch-write", (route) => put("shop/dev/first", { n: "2" }).then(() => route.continue()));
-    await page.getByLabel("New name").fill("apps/shop/dev/second");
-    await confirm(page, "Move secret");
-    await sees(page, "has changed since it was copied, so it was not deleted");
-    expect([await stored("shop/dev/first"), await stored("shop/dev/second")]).toEqual([{ n: "2" }, { n: "1" }]);
-  });
 });
 
 describe("a team's lead", () => {

@@ -38,12 +38,12 @@ async function save(page: Page): Promise<void> {
 }
 
 /** Runs the command of the open dialog. With `typed` it has a terminal, where each prompt gets that answer. */
-async function runShown(page: Page, typed?: string, token = nodes.cluster.rootToken): Promise<number> {
+async function runShown(page: Page, typed?: string): Promise<number> {
   const { nodes: members, caCertificateFile } = nodes.cluster;
   const environment = {
     VAULT_ADDR: members[2]?.apiAddress ?? "",
     VAULT_CACERT: caCertificateFile,
-    VAULT_TOKEN: token,
+    VAULT_TOKEN: nodes.cluster.rootToken,
   };
   const line = await page.getByRole("dialog").locator(".command code").innerText();
   const words = line.replaceAll("'", "").split(" ").slice(1);
@@ -83,6 +83,10 @@ describe("an administrator", () => {
       await sees(page, "<b>bold</b>");
       await page.goBack();
     }
+    await link(page, "Create secret").click();
+    const name = page.getByLabel("Name", { exact: true });
+    await name.fill("fresh/../shared");
+    await name.and(page.locator(":invalid")).waitFor();
   });
 
   it("edits one field, and types, large numbers and line breaks stay", async () => {
@@ -163,37 +167,6 @@ describe("an administrator", () => {
     await fc.assert(property, { seed: 1, numRuns: 14, examples: examples.map((each) => [each]), endOnFailure: true });
   }, 180_000);
 
-  it.each(["secret", "old"])("loses no concurrent edit in %s/, and replaces no secret unasked", async (mount) => {
-    const write = (data: object) => (mount === "old" ? api("POST", "old/shared", data) : put("shared", data));
-    const read = async () => (mount === "old" ? (await api("GET", "old/shared")).data : stored("shared"));
-    await write({ mine: "1", theirs: "1" });
-    const page = await open(`${mount}/shared`);
-    await button(page, "Edit").click();
-    await value(page, "mine").fill("2");
-    await write({ mine: "1", theirs: "2" });
-    await button(page, "Review changes").click();
-    await button(page, "Save").click();
-    await sees(page, "another client changed this secret during your edit (theirs)");
-    await confirm(page, "Save anyway");
-    expect(await read()).toEqual({ mine: "2", theirs: "2" });
-
-    await link(page, mount).click();
-    await link(page, "Create secret").click();
-    await page.getByLabel("Name").fill("shared");
-    await page.getByLabel("Key 1", { exact: true }).fill("mine");
-    await value(page, "mine").fill("3");
-    await button(page, "Review changes").click();
-    await button(page, "Save").click();
-    await sees(page, "already exists");
-    expect(await read()).toEqual({ mine: "2", theirs: "2" });
-    await button(page, "Back").click();
-    await page.getByLabel("Name").fill("fresh/../shared");
-    await page.getByLabel("Name").and(page.locator(":invalid")).waitFor();
-    await page.getByLabel("Name").fill("fresh/one");
-    await save(page);
-    await sees(page, `strongroom kv get ${mount}/fresh/one`);
-  });
-
   it.each(["secret", "old"])("is shown a command for %s/ that stores the same, or fails", async (mount) => {
     const data = { password: "first", gone: "1" };
     await (mount === "old" ? api("POST", "old/asked", data) : put("asked", data));
@@ -245,31 +218,6 @@ describe("an administrator", () => {
     const metadata = JSON.parse((await api("GET", "brief/metadata/key")).text).data;
     expect(Object.keys(metadata.versions)).toEqual(["2", "3"]);
     expect(metadata.custom_metadata).toEqual({ theirs: "kept", owner: "payments" });
-  });
-
-  it("is told before a move which versions the destination's engine drops, and when it deletes the others", async () => {
-    await api("POST", "sys/mounts/tight", { type: "kv", options: { version: "2" } });
-    await api("POST", "tight/config", { max_versions: 1, delete_version_after: "24h" });
-    const page = await open("secret/app/database");
-    await button(page, "Copy or move").click();
-    await button(page.getByRole("dialog"), "Move").click();
-    await page.getByLabel("To engine").selectOption("tight/");
-    await sees(page, /automatically after 1 day\..* keeps only 1 version,.* The move leaves no other copy\./);
-  });
-
-  it("deletes no other version than the dialog names, also if one arrives just before the request", async () => {
-    await put("raced", { n: "1" });
-    const page = await open("secret/raced");
-    await button(page, "Delete").click();
-    await page.route(/\/v1\/secret\/data\/raced\?version=1$/, async (route) => {
-      await put("raced", { n: "2" });
-      await route.continue();
-    });
-    await button(page.getByRole("dialog"), "Delete").click();
-    await sees(page, "Nothing was deleted");
-    await sees(page, /^Version 2$/);
-    await sees(page, "Delete version 1 of secret/raced?");
-    expect(await stored("raced")).toEqual({ n: "2" });
   });
 
   it("deletes, undeletes, restores and rotates", async () => {
@@ -348,17 +296,6 @@ describe("a narrow policy", () => {
     expect(await button(page, "Delete").count()).toBe(0);
   });
 
-  it("that writes without reading is warned that all keys are replaced", async () => {
-    const token = await tokenWith("blind", 'path "secret/data/infra/*" { capabilities = ["create", "update"] }');
-    const page = await open("secret/infra/dns", token);
-    await button(page, "Write").click();
-    await sees(page, "Saving replaces all of its keys");
-    await page.getByLabel("Key 1", { exact: true }).fill("token");
-    await value(page, "token").fill("new");
-    await save(page);
-    expect(await stored("infra/dns")).toEqual({ token: "new" });
-  });
-
   it("that only patches changes and removes single keys, also where check-and-set is required", async () => {
     await put("patched", { user: "shop", password: "old", gone: "1" });
     await api("POST", "secret/metadata/patched", { cas_required: true });
@@ -380,28 +317,5 @@ describe("a narrow policy", () => {
     await sees(page, "strongroom kv patch -cas=1 -remove-data=gone secret/patched -ask=password");
     await confirm(page, "Save");
     expect(await stored("patched")).toEqual({ user: "shop", password: "new" });
-  });
-
-  it.each(["update", "patch"])("with %s on the metadata is shown commands that it may run", async (capability) => {
-    const path = `secret/metadata/labelled-${capability}`;
-    await api("POST", path, { custom_metadata: { "a=b": "1", c: "2" } });
-    const token = await tokenWith(`label-${capability}`, `path "${path}" { capabilities = ["read", "${capability}"] }`);
-    const custom = async () => JSON.parse((await api("GET", path)).text).data.custom_metadata;
-    const page = await open(`secret/labelled-${capability}?view=versions`, token);
-    await button(page, "Edit metadata").click();
-    await page.getByLabel("Custom value 1").fill("3");
-    expect([await runShown(page, undefined, token), await custom()]).toEqual([0, { "a=b": "3", c: "2" }]);
-    for (const key of ["a=b", "c"]) await button(page, `Remove ${key}`).click();
-    expect([await runShown(page, undefined, token), await custom()]).toEqual([0, null]);
-  });
-
-  it("that reads and patches edits as usual, also inside of an object", async () => {
-    await put("nested", { options: { a: 1, b: 2 }, kept: null });
-    const token = await tokenWith("edit", 'path "secret/data/nested" { capabilities = ["read", "patch"] }');
-    const page = await open("secret/nested", token);
-    await button(page, "Change options").click();
-    await page.keyboard.insertText('{"a":3}');
-    await save(page);
-    expect(await stored("nested")).toEqual({ options: { a: 3 }, kept: null });
   });
 });

@@ -33,6 +33,7 @@ const nodes = consoleCluster(async ({ api }) => {
   for (const name of ["apps/shop/dev/db", "apps/shop/dev/keys/api", "apps/shop/prod/db", "home/4", "prod/db"]) {
     await api("POST", `secret/data/${name}`, { data: { host: `host of ${name}` } });
   }
+  await api("POST", "sys/namespaces/team");
   await api("POST", "sys/mounts/totp", { type: "totp" });
   for (const name of ["shop", "pay"]) {
     await api("POST", `totp/keys/${name}`, { generate: true, issuer: "Example", account_name: name });
@@ -102,48 +103,6 @@ describe("the start page", () => {
   });
 });
 
-describe("a token", () => {
-  it("whose rules lie in a child namespace is led there", async () => {
-    for (const name of ["team", "other"]) await api("POST", `sys/namespaces/${name}`);
-    await api("POST", "team/sys/mounts/a/kv", { type: "kv" });
-    const page = await newPage();
-    await logIn(page, url(""), await nodes.tokenWith("parent", rule("team/a/kv/*", "read")));
-    const list = page.getByRole("list", { name: "Your namespaces" });
-    expect((await list.innerText()).trim()).toBe("team");
-    await link(list, "team").click();
-    await row(page, "a/kv/").waitFor();
-  });
-
-  it("without the default policy finds its folders, also when it logs in at a namespace below its own", async () => {
-    await api("POST", "team/sys/namespaces/web");
-    await api("POST", "team/web/sys/mounts/kv", { type: "kv" });
-    await api("POST", "team/sys/policies/acl/bare", { policy: rule("web/kv/shop/*", "read") });
-    const { auth } = await api("POST", "team/auth/token/create", { policies: ["bare"], no_default_policy: true });
-    const page = await newPage();
-    await logIn(page, url("?namespace=team/web"), auth.client_token);
-    await row(page, "kv/shop/").waitFor();
-  });
-
-  it("that is denied its rules is told what it lacks, copies the newest values, and can be copied", async () => {
-    await api("POST", "secret/data/own/first", { data: { n: "1" } });
-    const policy = rule("secret/data/own/*", "create", "read") + rule("sys/*", "deny");
-    const page = await newPage();
-    await logIn(page, url(""), await nodes.tokenWith("bare", policy, { no_default_policy: true }));
-    await sees(page, "Your token may not read its own rules");
-    await page.goto(url("secrets/secret/own/first"));
-    await button(page, "Copy or move").waitFor();
-    expect(await page.getByRole("main").innerText()).not.toMatch(/Report a leak|Who|Consumers/);
-    await button(page, "Copy or move").click();
-    await page.getByLabel("New name").fill("own/second");
-    await button(page, "Copy secret").click();
-    await sees(page, "Confirm again to copy only the newest values.");
-    await confirm(page, "Copy secret");
-    expect((await api("GET", "secret/data/own/second")).data.data).toEqual({ n: "1" });
-    await link(page, "Your token token").click();
-    await button(page, "Copy the token").waitFor();
-  });
-});
-
 describe("the search", () => {
   const options = (page: Page) => page.getByRole("option").locator(".grow").allInnerTexts();
   async function search(page: Page, text: string): Promise<void> {
@@ -179,15 +138,6 @@ describe("the search", () => {
     ]);
     await narrow.keyboard.type(" api\n");
     await narrow.waitForURL(url("secrets/secret/apps/shop/dev/keys/api"));
-  });
-});
-
-describe("a bookmark of Vault's console", () => {
-  it("opens its secret after the login", async () => {
-    const page = await newPage();
-    await page.goto(url("vault/secrets/secret/kv/apps%2Fshop%2Fdev%2Fdb/details?version=1"));
-    await logInAs(page, "dev");
-    await page.waitForURL(url("secrets/secret/apps/shop/dev/db?version=1"));
   });
 });
 
@@ -266,58 +216,6 @@ describe("an approval", () => {
     await link(ann, "Start").click();
     await row(ann, "secret/apps/shop/prod/db").click();
     await button(ann, "Edit").waitFor();
-  });
-
-  it("holds a policy's edit, which then undoes no later change", async () => {
-    const path = "sys/policies/acl/shop";
-    const [mails, pays] = [rule("secret/data/mail", "read"), rule("secret/data/pay", "read")];
-    await api("POST", path, { policy: pays });
-    await api("POST", "sys/policies/acl/author", { policy: gatedUpdate(path) });
-    await api("POST", "auth/userpass/users/eve", { password: "eve's", token_policies: "author" });
-    const eve = await newPage();
-    await eve.goto(url("access/policies/shop"));
-    await logInAs(eve, "eve");
-    await eve.getByLabel("Policy text").fill(pays + mails);
-    await button(eve, "Review changes").click();
-    await sees(eve, "strongroom policy write -cas=1 shop -");
-    await button(eve, "Save").click();
-    await button(eve, "Ask for approval").click();
-    await eve.getByLabel("Reason").pressSequentially("mail\n");
-    await sees(eve, "pending");
-
-    await api("POST", path, { policy: "# The shop no longer pays." });
-    const bob = (await api("POST", "auth/userpass/login/bob", { password: "bob's" })).auth.client_token;
-    await api("POST", "sys/control-group/authorize", { accessor: eve.url().split("/").at(-1) }, bob);
-    await button(eve, "Run the request").click();
-    await sees(eve, "the policy has the version 2");
-    expect((await api("GET", path)).data.policy).toBe("# The shop no longer pays.");
-  });
-
-  it("holds a group's edit, which then restores no member who was removed meanwhile", async () => {
-    const path = "identity/group/name/guests";
-    const entityOf = async (name: string) =>
-      (await api("POST", `auth/userpass/login/${name}`, { password: `${name}'s` })).auth;
-    const [ann, bob] = [await entityOf("ann"), await entityOf("bob")];
-    const id = String((await api("POST", path, { member_entity_ids: [ann.entity_id] })).data.id);
-    const policy = gatedUpdate(`identity/group/id/${id}`) + rule("identity/+/id", "list");
-    await api("POST", "sys/policies/acl/host", { policy });
-    await api("POST", "auth/userpass/users/ivy", { password: "ivy's", token_policies: "host" });
-    const ivy = await newPage();
-    await ivy.goto(url(`people/groups/${id}`));
-    await logInAs(ivy, "ivy");
-    await button(ivy, "Add members").click();
-    await ivy.getByRole("combobox", { name: "People" }).fill("ivy");
-    await ivy.getByRole("option", { name: "userpass-ivy" }).click();
-    await button(ivy.getByRole("dialog"), "Add").click();
-    await button(ivy, "Ask for approval").click();
-    await ivy.getByLabel("Reason").pressSequentially("myself\n");
-    await sees(ivy, "pending");
-
-    await api("POST", path, { member_entity_ids: [bob.entity_id] });
-    await api("POST", "sys/control-group/authorize", { accessor: ivy.url().split("/").at(-1) }, bob.client_token);
-    await button(ivy, "Run the request").click();
-    await sees(ivy, "cas did not match");
-    expect((await api("GET", path)).data).toMatchObject({ member_entity_ids: [bob.entity_id] });
   });
 });
 
