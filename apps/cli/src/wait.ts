@@ -6,8 +6,10 @@ import { LocalError } from "./errors.ts";
 
 const INTERVAL_MS = 25;
 
+export class TimeoutError extends LocalError {}
+
 /**
- * Polls `ask` and returns its first result that is not undefined. Throws the errors of `ask`, and `LocalError` after
+ * Polls `ask` and returns its first result that is not undefined. Throws the errors of `ask`, and `TimeoutError` after
  * `timeoutMs`.
  */
 export async function waitFor<T>(
@@ -20,7 +22,7 @@ export async function waitFor<T>(
     const answer = await ask();
     if (answer !== undefined) return answer;
     if (nodeClock.monotonicMs() > endMs)
-      throw new LocalError(`Timed out after ${timeoutMs / 1000} s waiting for ${what}.`);
+      throw new TimeoutError(`Timed out after ${timeoutMs / 1000} s waiting for ${what}.`);
     await pause(INTERVAL_MS);
   }
 }

@@ -272,12 +272,19 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     request_withdrawn: "The requester has withdrawn the request.",
     root_namespace_only: "The endpoint belongs to the whole cluster, and the request names a namespace.",
     too_many_requests: "Too many requests wait for approval.",
+    unknown_issuer: "No issuer of the PKI mount has signed the certificate.",
     unknown_request: "The namespace has no such request for approval. It may have expired.",
+    unknown_snapshot: "No snapshot with this ID is loaded.",
   } satisfies Record<RefusalSubcode, string>,
   permission_denied: {
     approval_required: "The request needs an approval, and was not held for one.",
     denied: "Any other refusal, such as by a policy.",
     hidden_mount: "`sys/internal/ui/mounts` finds no mount that the token may use.",
     invalid_token: "The token is unknown, has ended or is not valid here. A new login may help.",
+  },
+  unsupported_path: {
+    lacking_feature:
+      "The path belongs to a feature of Vault that Strongroom lacks. The message says what to use instead.",
+    no_mount: "The endpoint exists, but no mount has the path that it is asked about.",
   },
 };

@@ -12,7 +12,7 @@ export type RefusalSubcode =
   | `request_${"done" | "refused" | "withdrawn"}`
   | "root_namespace_only"
   | "too_many_requests"
-  | "unknown_request";
+  | `unknown_${"issuer" | "request" | "snapshot"}`;
 
 /** Returns the error for a request that a role or other stored state does not allow. */
 export function refused(message: string, subcode?: RefusalSubcode): LogicalError {

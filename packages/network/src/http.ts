@@ -10,7 +10,7 @@ import { ProxyError, proxyFor, Slots } from "@strongroom/runtime";
 import type { AddressCheck } from "./address-check.ts";
 import { type ClientTls, tlsIdentity } from "./client-tls.ts";
 import { connect, proxyCredentials, type Route } from "./connect.ts";
-import { describeNetworkFailure, NetworkError, networkFailureOf } from "./network-failure.ts";
+import { codeOf, describeNetworkFailure, NetworkError, networkFailureOf } from "./network-failure.ts";
 import { Pool, type PoolOptions } from "./pool.ts";
 
 export interface HttpClientOptions {
@@ -214,5 +214,9 @@ function failure(cause: unknown, call: { url: URL; signal: AbortSignal; unsent: 
   // A call that its signal ended has no cause, so that no library takes it for a failure to retry.
   if (call.signal.aborted) return new NetworkError(describeNetworkFailure(new Error("aborted")), call);
   const reason = describeNetworkFailure(cause);
-  return new NetworkError(reason, { url: call.url, unsent: call.unsent || REFUSED_CERTIFICATE.test(reason), cause });
+  return new NetworkError(reason, {
+    url: call.url,
+    unsent: call.unsent || REFUSED_CERTIFICATE.test(codeOf(cause)),
+    cause,
+  });
 }

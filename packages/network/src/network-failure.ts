@@ -6,6 +6,7 @@ import { StrongroomError } from "@strongroom/runtime";
 
 interface NetworkErrorOptions {
   readonly unsent: boolean;
+  readonly isSilence?: boolean;
   readonly url?: URL | undefined;
   readonly cause?: unknown;
 }
@@ -17,11 +18,14 @@ export class NetworkError extends StrongroomError {
   readonly reason: string;
   /** True if the server certainly has not received the request. */
   readonly unsent: boolean;
+  /** True if the caller gave up because the server sent nothing for too long. */
+  readonly isSilence: boolean;
 
-  constructor(reason: string, { url, unsent, cause }: NetworkErrorOptions) {
+  constructor(reason: string, { url, unsent, isSilence = false, cause }: NetworkErrorOptions) {
     super(url === undefined ? reason : `${url.origin}: ${reason}`, cause === undefined ? undefined : { cause });
     this.reason = reason;
     this.unsent = unsent;
+    this.isSilence = isSilence;
   }
 }
 
@@ -72,7 +76,7 @@ export function describeNetworkFailure(error: unknown): string {
 }
 
 /** The `code` of an error of Node or of a client library, or "". */
-function codeOf(error: unknown): string {
+export function codeOf(error: unknown): string {
   const { code } = (error ?? {}) as { readonly code?: unknown };
   return typeof code === "string" && /^[A-Z][A-Z0-9_]*$/.test(code) ? code : "";
 }

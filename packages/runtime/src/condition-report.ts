@@ -13,7 +13,7 @@ export type ReportedCondition = Pick<ConditionKind, "severity" | "scope" | "summ
   /** The number of subjects, or null if the client may not see them. */
   readonly count: number | null;
   /** The first subjects, oldest first. An unknown condition has one without a name, which gives the reason. */
-  readonly subjects: readonly { readonly name: string; readonly detail: string }[];
+  readonly subjects: readonly { readonly name: string; readonly detail: string; readonly code?: string }[];
 };
 
 export type ConditionReport = {
@@ -87,7 +87,7 @@ function reported({ kind, subjects, doubt }: ConditionState, showsSubjects: bool
   const isOpen = subjects.length > 0;
   const all: readonly ConditionSubject[] = isOpen ? subjects : [{ name: "", detail: doubt }];
   const shown = (showsSubjects ? all : [])
-    .map(({ name, detail = "" }) => ({ name, detail }))
+    .map(({ name, detail = "", code }) => ({ name, detail, ...(code && { code }) }))
     .filter(({ name, detail }) => name !== "" || detail !== "")
     .slice(0, SUBJECTS_SHOWN);
   const first = shown.find(({ name }) => name !== "")?.name;

@@ -27,6 +27,8 @@ export interface ConditionSubject {
   readonly name: string;
   /** The reason, such as the last error. */
   readonly detail?: string | undefined;
+  /** The code of that error, if a program acts on it. */
+  readonly code?: string | undefined;
   /** The start, in milliseconds since 1970, if it is known. */
   readonly sinceMs?: number | undefined;
   /** The number of objects that the subject stands for, such as the leases of a mount (default 1). */

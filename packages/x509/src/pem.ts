@@ -1,6 +1,9 @@
 /** Reads and writes PEM (RFC 7468). The client library uses this file too, so it also runs on Node 20. */
 import { type DerElement, elementsOf, toHex } from "@strongroom/runtime";
-import { invalid } from "./errors.ts";
+import { invalid, X509Error } from "./errors.ts";
+
+/** A block is protected by a passphrase. */
+export class EncryptedPemError extends X509Error {}
 
 export { X509Error } from "./errors.ts";
 
@@ -61,7 +64,8 @@ export function readPem(text: string, used: readonly PemKind[], harmless: readon
   let position = 0;
   for (const { label, body, endLabel } of spansOf(text)) {
     const name = `PEM block ${++position} ${label}`.trimEnd();
-    if (label.startsWith("ENCRYPTED ") || body?.includes(",ENCRYPTED") === true) throw invalid(`${name} is encrypted`);
+    if (label.startsWith("ENCRYPTED ") || body?.includes(",ENCRYPTED") === true)
+      throw new EncryptedPemError(`${name} is encrypted`);
     const base64 = body?.replace(SPACE, "") ?? "";
     if (label === "" || endLabel !== label || base64 === "" || /[^A-Za-z0-9+/=]|=[^=]/.test(base64)) {
       throw invalid(`${name} is damaged or cut off`);

@@ -130,16 +130,15 @@ export function examineAgentConfig(
   context: ConfigContext,
 ): { readonly config: AgentConfig | undefined; readonly mistakes: readonly string[] } {
   try {
-    return interpretSources(sources, (trees, locate) => {
+    return interpretSources(sources, (trees, locate, sourceIndex) => {
       const { config, notes } = readTrees(trees, context);
       const unknown = notes.unknownKeys.map((one) => {
         const hint = hintFor(one, knownKeys());
         return new ConfigError(`${one.where} has no key ${JSON.stringify(one.key)}${hint}`, one.at);
       });
-      const fileOf = (message: string): number => sources.findIndex(({ name }) => message.startsWith(`${name}: `));
       const mistakes = [...notes.mistakes, ...unknown]
-        .map((error) => ({ message: locate(error).message, line: error.at?.line ?? 0 }))
-        .sort((a, b) => fileOf(a.message) - fileOf(b.message) || a.line - b.line);
+        .map((error) => ({ message: locate(error).message, file: sourceIndex(error), line: error.at?.line ?? 0 }))
+        .sort((a, b) => a.file - b.file || a.line - b.line);
       return { config, mistakes: mistakes.map(({ message }) => message) };
     });
   } catch (error) {

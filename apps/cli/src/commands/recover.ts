@@ -149,7 +149,7 @@ async function recoverSecret(recovery: Recovery, below: string, mode: Mode): Pro
   const { status, json, refusal } = response;
   if (status === 400) {
     // The snapshot was listed a moment ago.
-    if (refusal?.errors.join().includes("no snapshot with this id") !== true) throw api.failure(request, response);
+    if (refusal?.subcode !== "unknown_snapshot") throw api.failure(request, response);
     throw new RemoteError("The snapshot was unloaded, or the node is older than 0.4 and cannot compare secrets.", 400);
   }
   if (status === 403 || status === 404) return { ...place, result: status === 404 ? "absent" : "denied" };

@@ -38,11 +38,9 @@ async function atOneNode(given: Connection, failure: CallError): Promise<Error> 
   if (failure.cause instanceof LocalError) return failure.cause;
   if (!(failure.cause instanceof NetworkError)) return new RemoteError(`${origin}: ${failure.message}`, 0);
   // The advice depends on Node's own error.
-  const { cause, reason } = failure.cause;
+  const { cause, reason, isSilence } = failure.cause;
   if (!(cause instanceof Error) || cause.name === "AbortError") {
-    const hint = reason.startsWith("no response")
-      ? "; the cluster may have no leader: run `strongroom status` for each node"
-      : "";
+    const hint = isSilence ? "; the cluster may have no leader: run `strongroom status` for each node" : "";
     return new RemoteError(`Cannot reach ${origin}: ${reason.replace("node's ", "")}${hint}.`, 0);
   }
   const code = "code" in cause ? String(cause.code) : "";

@@ -1,9 +1,15 @@
+import { refusalOf } from "@strongroom/client/api";
 import { describe, expect, it } from "vitest";
 import type { Context } from "../input/context.ts";
 import { listNotFound, notFound } from "./not-found.ts";
 
-const messageFor = (error: string): string =>
-  notFound("sys/x", { status: 404, text: "", json: { errors: [error] } }).message;
+function responseWith(error: string) {
+  const json = { errors: [error] };
+  const text = JSON.stringify(json);
+  return { status: 404, text, json, refusal: refusalOf({ status: 404, headers: {}, body: Buffer.from(text) }) };
+}
+
+const messageFor = (error: string): string => notFound("sys/x", responseWith(error)).message;
 
 describe("notFound", () => {
   it("adds only the server's advice for a path that Vault alone has", () => {
@@ -17,8 +23,8 @@ describe("listNotFound", () => {
   it("prints an empty document for programs, and the server's advice as an error", () => {
     const printed = { out: "", err: "" };
     const terminal = { out: (text: string) => (printed.out += text), error: (text: string) => (printed.err += text) };
-    const json = { errors: ["unsupported path. Strongroom lacks plugins."] };
-    expect(listNotFound({ terminal } as unknown as Context, "json", "sys/x", { status: 404, text: "", json })).toBe(2);
+    const response = responseWith("unsupported path. Strongroom lacks plugins.");
+    expect(listNotFound({ terminal } as unknown as Context, "json", "sys/x", response)).toBe(2);
     expect(printed).toEqual({ out: "{}\n", err: "Strongroom lacks plugins.\n" });
   });
 });

@@ -25,6 +25,8 @@ export function listNotFound(context: Context, format: Format, path: string, res
   return EXIT.remote;
 }
 
-function adviceIn({ json }: ApiResponse): readonly string[] {
-  return json?.errors?.flatMap((error) => /Strongroom lacks .*/.exec(error) ?? []) ?? [];
+function adviceIn({ refusal }: ApiResponse): readonly string[] {
+  if (refusal?.subcode !== "lacking_feature") return [];
+  // The beginning of the message only repeats that the path is unknown.
+  return refusal.errors.map((error) => /Strongroom lacks .*/.exec(error)?.[0] ?? error);
 }

@@ -168,12 +168,12 @@ async function requireAdmission(connection: Connection): Promise<void> {
   for (const { kind, subjects } of (await conditionsOf(connection))?.conditions ?? []) {
     if (kind === "removed")
       throw new LocalError("The cluster has removed this node. Was its join line used on another machine too?");
-    const [, reason] = /was not admitted and tries again: (.*)/s.exec(subjects[0]?.detail ?? "") ?? [];
-    if (reason === undefined) continue;
+    const [subject] = subjects;
+    if (kind !== "not_admitted" || subject?.code === undefined) continue;
     throw new LocalError(
-      reason.includes("unknown, expired or already used")
+      subject.code === "unknown_join_token"
         ? "The join line has expired, or another node has joined with it. An administrator gets a new one with: strongroom setup join-line"
-        : `The cluster has not admitted this node: ${reason}`,
+        : `The join has failed: ${subject.detail}`,
     );
   }
 }

@@ -13,7 +13,7 @@ import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { answerOf } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
-import { pause } from "../wait.ts";
+import { pause, TimeoutError } from "../wait.ts";
 import { patiently, sealStateOf } from "./cluster-calls.ts";
 import { hasHadCluster, type Layout, provideFolder, readPhase } from "./layout.ts";
 import { CONFIG_FILE, configText, type NodeChoices, originOfConfig } from "./node-config.ts";
@@ -194,7 +194,7 @@ export class Machine {
     };
     return patiently(what, attempt, timeoutMs).catch((thrown: unknown) => {
       const error = asError(thrown);
-      if (error.message.startsWith("Timed out"))
+      if (error instanceof TimeoutError)
         error.message += `\nThe end of the server's log:\n${this.service.lastLogLines()}`;
       throw error;
     });

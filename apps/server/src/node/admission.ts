@@ -160,7 +160,7 @@ export class Admission {
       } catch (error) {
         if (!(error instanceof NotAdmittedError)) throw error;
         const pauseMs = backoffMs({ random: nodeRandom }, { ...BACKOFF, failures: failures++ });
-        await this.#wait(`this node was not admitted and tries again: ${error.message}`, pauseMs);
+        await this.#wait(`this node was not admitted and tries again: ${error.message}`, pauseMs, error.code);
       }
     }
     // The condition stays open, so the workers too accept only a forced `init`.
@@ -168,7 +168,7 @@ export class Admission {
   }
 
   /** Answers probes for `pauseMs`, or until the join file changes. */
-  async #wait(reason: string, pauseMs: number): Promise<void> {
+  async #wait(reason: string, pauseMs: number, code?: string): Promise<void> {
     const { logger, timers, waiting } = this.#parts;
     const { joinFile } = this.#settings;
     const before = joinTokenIn(joinFile);
@@ -176,14 +176,14 @@ export class Admission {
       logger.warn("a client forces this node to create a separate cluster", { client });
       this.#isForced = true;
     };
-    this.#report(reason);
+    this.#report(reason, code);
     await waiting.open({ reason, health: WITHOUT_CLUSTER, onForcedInit: this.#isFounder ? onForcedInit : undefined });
     const isUnchanged = (): boolean => !this.#isForced && joinTokenIn(joinFile) === before;
     for (let ms = 0; ms < pauseMs && isUnchanged(); ms += POLL_MS) await sleep(timers, POLL_MS);
   }
 
-  #report(reason: string): void {
-    this.#notAdmitted.raise({ name: "", detail: reason });
+  #report(reason: string, code?: string): void {
+    this.#notAdmitted.raise({ name: "", detail: reason, code });
     if (this.#reason !== reason) this.#parts.logger.warn(reason);
     this.#reason = reason;
   }

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { Barrier, SharedKeys } from "@strongroom/barrier";
 import { createClusterCa } from "@strongroom/cluster";
 import { freePort, serve, temporaryDirectory } from "@strongroom/network/testing";
-import { MetricsRegistry, silentLogger, statesIn, type Timers } from "@strongroom/runtime";
+import { conditionReport, MetricsRegistry, silentLogger, statesIn, type Timers } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { until } from "@strongroom/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
@@ -54,7 +54,17 @@ function surroundings() {
   };
   const conditions = () => statesIn([metrics.snapshot()]).filter(({ subjects }) => subjects.length > 0);
   const runs = (...labels: string[]) => until(() => threads.running.join() === labels.join());
-  return { threads, fatal, logged, waits, state, parts, runs, raised: () => conditions().map(({ kind }) => kind.name) };
+  return {
+    threads,
+    fatal,
+    logged,
+    waits,
+    state,
+    parts,
+    runs,
+    conditions,
+    raised: () => conditions().map(({ kind }) => kind.name),
+  };
 }
 
 async function node(changes: Partial<NodeSettings> = {}) {
@@ -155,7 +165,11 @@ describe("the supervisor", () => {
   it.each([
     ["worker 1", { type: "fatal", message: "the port is taken" }, Error],
     ["replica 1", { type: "fatal", message: "the log is damaged" }, Error],
-    ["replica 1", { type: "not-admitted", message: "the token has expired" }, NotAdmittedError],
+    [
+      "replica 1",
+      { type: "not-admitted", code: "unknown_join_token", message: "the token has expired" },
+      NotAdmittedError,
+    ],
   ] as const)("fails its start, and leaves no thread, if %s says %j", async (label, said, kind) => {
     const { threads, start } = await node();
     threads.scripts[label] = (thread) => thread.say(said);
@@ -272,10 +286,16 @@ describe("the admission of a node without a cluster", () => {
   }
 
   it("waits for a join token in its file, and tries again after a refusal", async () => {
-    const { threads, start, file, waits, logged, raised, state } = await admitting();
+    const { threads, start, file, waits, logged, raised, state, parts, conditions } = await admitting();
+    const codes = new Set<string | undefined>();
+    const open = parts.waiting.open.bind(parts.waiting);
+    parts.waiting.open = (wait) => {
+      codes.add(conditionReport({ states: conditions(), showsSubjects: false }).conditions[0]?.subjects[0]?.code);
+      return open(wait);
+    };
     threads.scripts["replica 1"] = (thread) => {
       writeFileSync(file, "second\n");
-      thread.say({ type: "not-admitted", message: "expired" });
+      thread.say({ type: "not-admitted", code: "unknown_join_token", message: "expired" });
     };
     const started = start();
     await until(() => waits.length > 1);
@@ -287,6 +307,7 @@ describe("the admission of a node without a cluster", () => {
       expect.stringMatching(/waits for a join token in .*join-token -name=data"$/),
       "this node was not admitted and tries again: expired",
     ]);
+    expect([...codes]).toEqual([undefined, "unknown_join_token"]);
     expect([raised(), state.isWaiting]).toEqual([[], false]);
   });
 

@@ -32,7 +32,12 @@ import { ThreadMetrics } from "./thread-metrics.ts";
 
 /** The cluster has not admitted this node with its join token. A later attempt may succeed. */
 export class NotAdmittedError extends StrongroomError {
-  readonly code = "join_refused";
+  readonly code: string;
+
+  constructor({ code, message }: Record<"code" | "message", string>) {
+    super(message);
+    this.code = code;
+  }
 }
 
 class ThreadFailedError extends StrongroomError {
@@ -219,7 +224,7 @@ export class Supervisor {
         else if (message.type === "metrics") this.#metrics.receive(message.id, message.snapshot);
         else if (message.type === "not-admitted") {
           this.#failed = true;
-          reject(new NotAdmittedError(message.message));
+          reject(new NotAdmittedError(message));
         } else if (message.type === "fatal") {
           const error = new ThreadFailedError(message.message);
           reject(error);

@@ -52,7 +52,7 @@ export type FromReplicaThread =
   /** Sent instead of `ready`: a new thread must try again. */
   | { readonly type: "start-again" }
   | { readonly type: "fatal"; readonly message: string }
-  | { readonly type: "not-admitted"; readonly message: string }
+  | { readonly type: "not-admitted"; readonly code: string; readonly message: string }
   | { readonly type: "metrics"; readonly id: number; readonly snapshot: MetricsSnapshot }
   | { readonly type: "closed" };
 

@@ -6,7 +6,7 @@ import { hostname } from "node:os";
 import { createSecureContext, getCACertificates } from "node:tls";
 import { certificateSource, hasSnapshotState, isWildcardHost, readNodeCertificate } from "@strongroom/cluster/node";
 import { asError, type Clock, type Entropy } from "@strongroom/runtime";
-import { type PemKind, plainPem, type ReadBlock, readPem } from "@strongroom/x509/pem";
+import { EncryptedPemError, type PemKind, plainPem, type ReadBlock, readPem } from "@strongroom/x509/pem";
 import type { ListenerConfig, ServerConfig, TlsFilesConfig } from "../config/index.ts";
 import { nodeAddresses } from "./node-addresses.ts";
 import { SettingsError } from "./settings-error.ts";
@@ -133,9 +133,10 @@ function blocksIn(file: string, pem: string, kind: PemKind): readonly ReadBlock[
     return readPem(pem, [kind], ["certificate", "private key", "public key", "request", "crl"]);
   } catch (cause) {
     const { message } = asError(cause);
-    const problem = message.endsWith("is encrypted")
-      ? `${file} is protected by a passphrase, which the server cannot prompt for: store the key without one, as printed by "openssl pkey -in FILE"`
-      : `${file}: ${message}`;
+    const problem =
+      cause instanceof EncryptedPemError
+        ? `${file} is protected by a passphrase, which the server cannot prompt for: store the key without one, as printed by "openssl pkey -in FILE"`
+        : `${file}: ${message}`;
     throw new SettingsError(problem, { cause });
   }
 }

@@ -11,7 +11,7 @@ import { AwaitsMemberError, ReplicaHost } from "../node/replica-host.ts";
 import type { FromReplicaThread, ReplicaThreadData, ToReplicaThread } from "../node/thread-messages.ts";
 import { SharedLog } from "../shared-log.ts";
 
-const JOIN_FAILURES = new Set(["join_refused", "join_unavailable", "bad_join_token"]);
+const JOIN_FAILURES = new Set(["join_refused", "join_unavailable", "bad_join_token", "unknown_join_token"]);
 
 const { settings, keysBuffer, logBuffer, walPort } = workerData as ReplicaThreadData;
 const main = present(parentPort, "this file is run as a thread");
@@ -71,6 +71,6 @@ try {
   logger.error("the replica cannot start", { error: reason });
   if (error instanceof AwaitsMemberError) tell({ type: "start-again" });
   else if (error instanceof StrongroomError && JOIN_FAILURES.has(error.code))
-    tell({ type: "not-admitted", message: error.message });
+    tell({ type: "not-admitted", code: error.code, message: error.message });
   else onFatal(reason);
 }

@@ -137,6 +137,16 @@ describe("the code of an error", () => {
   ])("of an older server comes from %i %j", (status, text, code, subcode) => {
     expect(refusalOf(reply(status, text))).toMatchObject({ code, subcode });
   });
+
+  it.each([
+    [400, "no snapshot with this id is loaded", "invalid_request", "unknown_snapshot"],
+    [400, "no issuer of this mount has signed the certificate", "invalid_request", "unknown_issuer"],
+    [404, 'there is no mount at "x"', "unsupported_path", "no_mount"],
+    [404, "unsupported path. Strongroom lacks plugins.", "unsupported_path", "lacking_feature"],
+  ])("gets the subcode that releases up to 0.5.0 omit from %i %j", (status, text, code, subcode) => {
+    expect(refusalOf(reply(status, text)).subcode).toBe(subcode);
+    expect(refusalOf(reply(status, text, { "strongroom-code": code }))).toMatchObject({ code, subcode });
+  });
 });
 
 describe("a relayed write with a hanging node", () => {

@@ -77,7 +77,10 @@ export class HttpChannel {
       return status < 400 ? { address, status, headers, message } : { address, ...(await readResponse(message, sent)) };
     } catch (error) {
       if (!silence.signal.aborted || !(error instanceof NetworkError)) throw error;
-      throw new NetworkError(`no response within ${Number(silenceMs) / 1000} s`, { unsent: error.unsent });
+      throw new NetworkError(`no response within ${Number(silenceMs) / 1000} s`, {
+        unsent: error.unsent,
+        isSilence: true,
+      });
     } finally {
       cancel?.();
     }

@@ -37,6 +37,13 @@ const OLDER: readonly (readonly [status: number, text: RegExp, code: string, sub
   [503, /namespace has been locked/, "namespace_locked"],
   [503, /namespace.{0,300}sealed/i, "namespace_sealed"],
 ];
+/** Releases up to 0.5.0 send these errors without their subcode. */
+const WITHOUT_SUBCODE: readonly (readonly [status: number, text: RegExp, subcode: string])[] = [
+  [400, /no snapshot with this id/, "unknown_snapshot"],
+  [400, /no issuer of this mount has signed/, "unknown_issuer"],
+  [404, /there is no mount at/, "no_mount"],
+  [404, /Strongroom lacks /, "lacking_feature"],
+];
 /** Releases before 0.4.0 put these codes in front of the message. */
 const NAMED =
   /^(not_committed|disk_full|(?:audit_)?outcome_unknown|data_damaged|audit_unavailable|idempotency_key_[a-z]{1,9}): /;
@@ -49,13 +56,14 @@ export function refusalOf({ status, headers, body }: RawReply): Refusal {
   // The last message of a stream has its codes in the body.
   const isMessage = json?.["type"] === "error";
   const [code, subcode] = ["code", "subcode"].map((name) => (isMessage ? json[name] : headers[`strongroom-${name}`]));
-  if (typeof code === "string") return { ...known, code, subcode: typeof subcode === "string" ? subcode : undefined };
   const [first = ""] = errors;
+  const implied = WITHOUT_SUBCODE.find((row) => row[0] === status && row[1].test(first))?.[2];
+  if (typeof code === "string") return { ...known, code, subcode: typeof subcode === "string" ? subcode : implied };
   const older = OLDER.find((row) => row[0] === status && row[1].test(first));
   return {
     ...known,
     code: older?.[2] ?? NAMED.exec(first)?.[1] ?? BY_STATUS[status] ?? "refused",
-    subcode: older?.[3],
+    subcode: older?.[3] ?? implied,
   };
 }
 

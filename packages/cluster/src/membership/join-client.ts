@@ -23,14 +23,23 @@ import { limitMs, type TimeLimit } from "@strongroom/storage";
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
-import { type JoinedMember, joinProofMessage, TOO_OLD_FOR_NON_VOTERS, WRONG_PROOF } from "./join-service.ts";
+import {
+  type JoinedMember,
+  joinProofMessage,
+  TOO_OLD_FOR_NON_VOTERS,
+  UNKNOWN_TOKEN,
+  WRONG_PROOF,
+} from "./join-service.ts";
 import { decodeJoinToken, type JoinToken } from "./join-token.ts";
 
-/** `join_refused`: the cluster rejected this node or its token. `join_unavailable`: no node could decide in time. */
+/**
+ * `unknown_join_token`: the token has expired, is used or never existed. `join_refused`: the cluster rejected this node for
+ * another reason. `join_unavailable`: no node could decide in time.
+ */
 export class JoinFailedError extends StrongroomError {
-  readonly code: "join_refused" | "join_unavailable";
+  readonly code: "unknown_join_token" | "join_refused" | "join_unavailable";
 
-  constructor(code: "join_refused" | "join_unavailable", message: string, options: { readonly cause?: unknown } = {}) {
+  constructor(code: JoinFailedError["code"], message: string, options: { readonly cause?: unknown } = {}) {
     super(message, options);
     this.code = code;
   }
@@ -111,8 +120,7 @@ export async function joinCluster(options: JoinOptions, dependencies: JoinDepend
         } catch (error) {
           if (!(error instanceof PeerCallError)) throw error;
           const isTooOld = options.nonVoter === true && error.message === WRONG_PROOF;
-          if (!isTooOld && !isTransient(error))
-            throw new JoinFailedError("join_refused", error.message, { cause: error });
+          if (!isTooOld && !isTransient(error)) throw finalRefusal(error);
           // A call that the deadline cut short says less than the refusal before it.
           if (last !== undefined && clock.monotonicMs() + CUT_SHORT_MS >= deadlineMs) break;
           last = isTooOld ? new PeerCallError("peer_refused", TOO_OLD_FOR_NON_VOTERS) : error;
@@ -179,4 +187,10 @@ function resultOf(response: JoinResponse, token: JoinToken, options: JoinOptions
     })),
     open: response.open,
   };
+}
+
+function finalRefusal(error: PeerCallError): JoinFailedError {
+  // Members up to release 0.5.0 send only the text.
+  const isUnknown = error.remoteCode === "unknown_join_token" || error.message === UNKNOWN_TOKEN;
+  return new JoinFailedError(isUnknown ? "unknown_join_token" : "join_refused", error.message, { cause: error });
 }

@@ -31,11 +31,11 @@ import {
   NODE_NAME_RULE,
 } from "./join-token.ts";
 
-/** `sealed`: this node cannot admit nodes now, another one may. `join_refused`: no node will accept this request. */
+/** `sealed`: this node cannot admit nodes now, another one may. Otherwise no node will accept this request. */
 export class JoinRefusedError extends StrongroomError {
-  readonly code: "sealed" | "join_refused";
+  readonly code: "sealed" | "join_refused" | "unknown_join_token";
 
-  constructor(code: "sealed" | "join_refused", message: string) {
+  constructor(code: JoinRefusedError["code"], message: string) {
     super(message);
     this.code = code;
   }
@@ -89,7 +89,7 @@ export function joinProofMessage(tokenId: Uint8Array, publicKeySpki: Uint8Array,
 export const WRONG_PROOF = "the request to join is not signed with its own key";
 export const TOO_OLD_FOR_NON_VOTERS = "a non-voter can join when all members run release 0.3 or later";
 
-const UNKNOWN_TOKEN =
+export const UNKNOWN_TOKEN =
   "the join token is unknown, expired or already used; create a new one with `operator raft join-token`";
 /** Repeated conflicts mean that another node uses the token, or that the membership keeps changing. */
 const MAX_TRIES = 3;
@@ -143,17 +143,17 @@ export class JoinService {
     let replaced: number | undefined;
     for (let tries = 1; ; tries++) {
       const found = await this.#authority.readTokenRow(key);
-      if (found === undefined || found.row.expiresAtMs <= this.#authority.logTimeMs()) throw refused(UNKNOWN_TOKEN);
+      if (found === undefined || found.row.expiresAtMs <= this.#authority.logTimeMs()) throw unknownToken();
       const { row, revision } = found;
       if (row.used !== undefined && equalBytes(row.used.publicKeySpki, request.publicKey))
         return { nodeId: row.used.nodeId, row };
       if (row.used !== undefined) {
-        if (!row.open || replaced !== undefined) throw refused(UNKNOWN_TOKEN);
+        if (!row.open || replaced !== undefined) throw unknownToken();
         replaced = row.used.nodeId;
         await this.#checkTerms(row, request, { remoteAddress, replaced });
         const unspent = { kind: "put", key, term: 0, value: encodeJoinTokenRow({ ...row, used: undefined }) } as const;
         const draft = { guards: [{ kind: "point", key, revision }], mutations: [unspent] } as const;
-        if (!(await this.#authority.removeUnreached(replaced, draft))) throw refused(UNKNOWN_TOKEN);
+        if (!(await this.#authority.removeUnreached(replaced, draft))) throw unknownToken();
         this.#logger.info("removed a node that never finished its join", { nodeId: replaced });
         continue;
       }
@@ -215,7 +215,7 @@ function parseRequest(payload: Uint8Array): JoinRequest {
     throw refused("the request to join cannot be read");
   }
   const { tokenId, tokenSecret, publicKey, proof, name, clusterAddress, apiAddress, grpcAddress } = request;
-  if (tokenId.length !== 16 || tokenSecret.length !== 32) throw refused(UNKNOWN_TOKEN);
+  if (tokenId.length !== 16 || tokenSecret.length !== 32) throw unknownToken();
   if (
     publicKey.length > 256 ||
     !verifyIdentitySignature(publicKey, joinProofMessage(tokenId, publicKey, request.nonVoter), proof)
@@ -234,4 +234,8 @@ function parseRequest(payload: Uint8Array): JoinRequest {
 
 function refused(message: string): JoinRefusedError {
   return new JoinRefusedError("join_refused", message);
+}
+
+function unknownToken(): JoinRefusedError {
+  return new JoinRefusedError("unknown_join_token", UNKNOWN_TOKEN);
 }

@@ -273,7 +273,10 @@ describe("JoinService", () => {
   it("accepts one key for each token", async () => {
     const token = authority.token(["a:1"]);
     const first = await ask(token);
-    await expect(ask(token, newcomer("n3"))).rejects.toThrow("unknown, expired or already used");
+    await expect(ask(token, newcomer("n3"))).rejects.toMatchObject({
+      code: "unknown_join_token",
+      message: expect.stringContaining("unknown, expired or already used"),
+    });
     expect((await ask(token)).membership.nodeId).toBe(first.membership.nodeId);
   });
 

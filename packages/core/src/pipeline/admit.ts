@@ -50,7 +50,7 @@ function refuseMissing({ kind, backend, below, match }: Target, operation: Opera
   if (match !== undefined)
     throw new LogicalError("unsupported_operation", `unsupported operation: ${operation} of "${path}". ${advice}`);
   const usual = kind === "system" ? noHandler(path).message : `unsupported path "${path}".`;
-  throw new LogicalError("unsupported_path", `${usual} ${advice}`, { fromState: true });
+  throw new LogicalError("unsupported_path", `${usual} ${advice}`, { fromState: true, subcode: "lacking_feature" });
 }
 
 /** Runs before the handler, whose writes could not be taken back afterwards. */

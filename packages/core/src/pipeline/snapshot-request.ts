@@ -90,7 +90,7 @@ export async function serveFromSnapshot(
   const source = use.sourcePath === undefined ? call : sourceCall(services, tx, asked, use.sourcePath);
   const snapshot = loadedSnapshots.current(tx);
   if (snapshot?.id !== use.id) {
-    throw refused("no snapshot with this id is loaded: see sys/storage/raft/snapshot-load");
+    throw refused("no snapshot with this id is loaded: see sys/storage/raft/snapshot-load", "unknown_snapshot");
   }
   const entry = mountInSnapshot(services, tx, await loadedSnapshots.layoutOf(snapshot), { ...asked, target });
   const mount = { ...target.mount, options: mounts.retuned(entry, target.mount.options) };

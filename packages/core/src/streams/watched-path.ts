@@ -73,6 +73,6 @@ function unwatchable(acl: CompiledAcl, path: string, mount: Mount | undefined): 
   if (path === "") return new LogicalError("invalid_request", "name the mount to watch, as in sys/watch/secret");
   if (!acl.reaches(path.replace(/\/?$/, "/"))) return deniedByPolicy();
   return mount === undefined
-    ? new LogicalError("unsupported_path", `there is no mount at "${path}"`)
+    ? new LogicalError("unsupported_path", `there is no mount at "${path}"`, { subcode: "no_mount" })
     : new LogicalError("invalid_request", `a mount of the type ${mount.info.type} cannot be watched`);
 }

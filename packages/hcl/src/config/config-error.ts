@@ -30,7 +30,11 @@ export function parseConfigSource(source: string): HclObject {
  */
 export function interpretSources<Config>(
   sources: readonly { readonly name: string; readonly source: string }[],
-  interpret: (trees: readonly HclObject[], locate: (error: ConfigError) => ConfigError) => Config,
+  interpret: (
+    trees: readonly HclObject[],
+    locate: (error: ConfigError) => ConfigError,
+    sourceIndex: (error: ConfigError) => number,
+  ) => Config,
 ): Config {
   const trees = sources.map(({ name, source }) => {
     try {
@@ -40,13 +44,14 @@ export function interpretSources<Config>(
       throw new ConfigError(`${name}: ${error.message}`);
     }
   });
+  const sourceIndex = (error: ConfigError): number =>
+    sources.length === 1 ? 0 : trees.findIndex((tree) => error.at !== undefined && holds(tree, error.at));
   const locate = (error: ConfigError): ConfigError => {
-    const at = sources.length === 1 ? 0 : trees.findIndex((tree) => error.at !== undefined && holds(tree, error.at));
-    const name = sources[at]?.name;
+    const name = sources[sourceIndex(error)]?.name;
     return name === undefined ? error : new ConfigError(`${name}: ${error.message}`);
   };
   try {
-    return interpret(trees, locate);
+    return interpret(trees, locate, sourceIndex);
   } catch (error) {
     throw error instanceof ConfigError ? locate(error) : error;
   }

@@ -57,7 +57,8 @@ export function secretReadAt({ mounts, namespaces }: Services, tx: Transaction, 
  */
 export function consumedAt(services: Services, tx: Transaction, path: string, nowMs: number): Consumed {
   const mount = findMount(services.mounts.table(tx, "read"), path);
-  if (mount === undefined) throw new LogicalError("unsupported_path", `there is no mount at ${JSON.stringify(path)}`);
+  if (mount === undefined)
+    throw new LogicalError("unsupported_path", `there is no mount at ${JSON.stringify(path)}`, { subcode: "no_mount" });
   const dataPrefix = dataPrefixOf(mount);
   if (dataPrefix === undefined) throw refused(`consumers do not report the secrets of a ${mount.info.type} mount`);
   const written = path.slice(mount.info.path.length);

@@ -35,7 +35,11 @@ function offboardPath(services: Services): SystemPath {
         default: "",
       },
       rotate: { type: "bool", description: "Rotate the known secrets that have a rotation.", default: false },
-      self: { type: "bool", description: "Go on although the client has the token of this request.", default: false },
+      self: {
+        type: "bool",
+        description: 'Go on although the client has the token of this request. The plan then has "needs_self".',
+        default: false,
+      },
       destroy_secret_ids: {
         type: "bool",
         description: "Destroy the secret IDs that the client has made, and revoke the tokens of their logins.",

@@ -84,7 +84,10 @@ export class Report {
     this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, path, state, via });
   }
 
-  response({ client, label }: Target, { isPlan }: { readonly isPlan: boolean }): LogicalResponse {
+  response(
+    { client, label }: Target,
+    { isPlan, isSelf }: { readonly isPlan: boolean; readonly isSelf?: boolean },
+  ): LogicalResponse {
     const lists = Object.entries(this.#lists);
     const verdict = verdictOf({ against: [...this.problems], doubts: [...this.doubts] });
     const data = {
@@ -95,6 +98,7 @@ export class Report {
       },
       ...(!isPlan && { clean: verdict.answer === "yes" }),
       ...Object.fromEntries(lists.map(([name, items]) => [name, [...items.values()].slice(0, ITEMS_MAX)])),
+      ...(isSelf && { needs_self: true }),
       problems: [...this.problems, ...this.doubts],
       verdict,
     };

@@ -56,7 +56,7 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
-  return report.response(target, { isPlan: true });
+  return report.response(target, { isPlan: true, isSelf });
 }
 
 /** Throws `LogicalError` before it changes anything if the client is unknown, or is the caller. */

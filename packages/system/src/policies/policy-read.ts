@@ -34,7 +34,8 @@ export function readPolicy(
   const number = fields.get("version") ?? 0;
   if (number === 0 && fields.get("history") !== true) return responseOf(shownPolicy(services, context, name, textName));
   const policy = new VersionedPolicy(services, context.transaction, name, context.nowMs);
-  if (!policy.hasVersions) throw refused("versions of policies need cluster version 9: upgrade all members first");
+  if (!policy.hasVersions)
+    throw refused("versions of policies need cluster version 9: upgrade all members first", "older_cluster");
   if (number !== 0) {
     const found = policy.textOf(number);
     return responseOf(found && { name, [textName]: found.text, ...shownVersion(found.version) });

@@ -45,7 +45,10 @@ export function recordWrite(
   const [cas, restoredFrom] = [fields.get("cas"), fields.get("restored_from")];
   if (!policy.hasVersions) {
     if ((expiresMs ?? cas ?? restoredFrom) === undefined && !casRequired) return { expiresMs, warnings: [] };
-    throw refused("ttl, expiration, cas and cas_required need cluster version 9: upgrade all members first");
+    throw refused(
+      "ttl, expiration, cas and cas_required need cluster version 9: upgrade all members first",
+      "older_cluster",
+    );
   }
   if (name === DEFAULT_POLICY && expiresMs !== undefined) throw refused("the policy default cannot expire");
   checkCas(cas, current, casRequired);

@@ -124,7 +124,10 @@ describe("sys/watch", () => {
     for (const path of ["secret/hr", "secret/hr/", "secret/hr/pay", "missing"]) {
       await expect(world.stream(`sys/watch/${path}`, { token })).rejects.toMatchObject(DENIED);
     }
-    await expect(world.stream("sys/watch/missing")).rejects.toThrow("there is no mount");
+    await expect(world.stream("sys/watch/missing")).rejects.toMatchObject({
+      subcode: "no_mount",
+      message: expect.stringContaining("there is no mount"),
+    });
     await expect(
       world.stream("sys/watch/secret", { token: await clientToken(world, { num_uses: 5 }) }),
     ).rejects.toThrow("number of uses");

@@ -116,7 +116,7 @@ async function copyOne(
     await put(target, `${mount}certs/import`, { certificate, ...revocation });
     return "copied";
   } catch (error) {
-    if (error instanceof RefusedError && error.reason.startsWith("no issuer of this mount")) return "no issuer";
+    if (error instanceof RefusedError && error.refusal?.subcode === "unknown_issuer") return "no issuer";
     throw error;
   }
 }

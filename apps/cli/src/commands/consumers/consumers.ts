@@ -142,7 +142,7 @@ async function list(api: ServerApi, path: string, query: Readonly<Record<string,
   const request = { method: "GET", path: `sys/consumers/${path}`, query } as const;
   const response = await api.call(request, [404]);
   if (response.json?.data?.["counts"] !== undefined) return response.json;
-  if (response.json?.errors?.[0]?.includes("no mount")) throw api.failure(request, response);
+  if (response.refusal?.subcode === "no_mount") throw api.failure(request, response);
   throw new RemoteError("The server keeps no reports of consumers. They need release 0.4.0 or later.", response.status);
 }
 

@@ -202,7 +202,7 @@ async function replace(path: string, current: StoredPolicy | null, text: string)
   } catch (error) {
     // A rule with `allowed_parameters` may allow only the text, and a cluster before version 9 knows no `cas`.
     const isNarrow = hasStatus(error, 403) && !(error instanceof GatedError);
-    const isOlder = hasStatus(error, 400) && error.message.includes("need cluster version");
+    const isOlder = hasStatus(error, 400) && error.subcode === "older_cluster";
     if (cas === undefined || !(isNarrow || isOlder)) throw error;
     await write(path, body);
   }

@@ -23,9 +23,6 @@ interface OffboardingProps {
   readonly crumbs: readonly Place[];
 }
 
-/** The problem with which a plan says that the caller would offboard itself. */
-const SELF = "the client has the token of this request";
-
 export function Offboarding({ client, crumbs }: OffboardingProps): ReactNode {
   const [since, setSince] = useState("");
   const [result, setResult] = useState<Envelope<Report>>();
@@ -116,7 +113,7 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
   const rotatable = report.secrets.filter(
     ({ can_rotate: canRotate, state }) => canRotate && state !== "rotated",
   ).length;
-  const isSelf = report.problems.includes(SELF);
+  const isSelf = report.needs_self === true;
   if (!useRules().may(path, "update")) return null;
   const flags = [since && `-since=${since}`, rotate ? "-rotate" : "", self ? "-self" : ""].filter(Boolean);
   return (

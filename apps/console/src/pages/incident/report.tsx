@@ -33,6 +33,7 @@ export interface Report {
     detail: string;
     via?: string[];
   }>;
+  readonly needs_self?: boolean;
   readonly problems: readonly string[];
   /** Missing in the response of release 0.4.0. */
   readonly verdict?: Verdict;

@@ -69,7 +69,7 @@ export class Pkcs11KeyService implements KeyService {
       return await answer.promise;
     } catch (error) {
       this.#hasFailed = true;
-      if (error instanceof KeyServiceError && error.message.includes("CKR_PIN")) this.#rejectedPin = settings.pin;
+      if (error instanceof KeyServiceError && error.problem === "denied") this.#rejectedPin = settings.pin;
       throw error;
     } finally {
       signal.removeEventListener("abort", abort);

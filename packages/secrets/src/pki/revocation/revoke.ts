@@ -67,6 +67,6 @@ export async function identify(storage: RowReader, der: Uint8Array): Promise<Sto
     throw refused("a different certificate with this serial number is stored");
   }
   const issuer = allIssuers(storage).find(({ parts }) => isIssuedBy(der, parts));
-  if (issuer === undefined) throw refused("no issuer of this mount has signed the certificate");
+  if (issuer === undefined) throw refused("no issuer of this mount has signed the certificate", "unknown_issuer");
   return { serial, notAfterMs, der, authority: issuer.authority };
 }
