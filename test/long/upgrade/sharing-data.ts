@@ -3,6 +3,7 @@
  * ask only who can read and write.
  */
 import { deepStrictEqual, partialDeepStrictEqual } from "node:assert";
+import { eventually } from "@strongroom/runtime/testing";
 import type { Api } from "./api.ts";
 import type { StoredData } from "./stored-data.ts";
 
@@ -66,9 +67,14 @@ export async function storeSharingData({ send, call, hold, person, command }: Ap
       await call(node, "sys/control-group/authorize", { accessor: held.accessor }, pia.client_token);
       await call(node, "sys/wrapping/unwrap", {}, held.token);
       partialDeepStrictEqual((await call(node, HELD)).data, { data: { password: "approved" } });
-      // These commands are the checkout's.
-      for (const name of ["vera", "web"]) await run(`kv unshare secret/shop ${name}`);
-      await run("kv unprotect secret/shop/prod");
+      // The checkout's commands find a share only once the leader has converted it.
+      for (const line of [
+        "kv unshare secret/shop vera",
+        "kv unshare secret/shop web",
+        "kv unprotect secret/shop/prod",
+      ]) {
+        await eventually(() => run(line), { timeoutMs: 60_000 });
+      }
       deepStrictEqual(await accessAt(node), {
         ...ACCESS,
         vera: ["", "", "", "read write"],

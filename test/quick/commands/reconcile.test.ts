@@ -187,7 +187,8 @@ describe("operator raft hold reconcile", () => {
     for (const type of ["pki", "transit"]) await old.write(`sys/mounts/${type}`, { type });
     await old.write("pki/root/generate/internal", { common_name: "Root", key_type: "ec", ttl: "100h" });
     await old.write("pki/roles/web", { allow_any_name: true, key_type: "ec", ttl: "9h" });
-    const issue = async () => (await old.write("pki/issue/web", { common_name: "example.com" }))["serial_number"] ?? "";
+    const issue = async () =>
+      (await old.write<Record<string, string>>("pki/issue/web", { common_name: "example.com" }))["serial_number"] ?? "";
     const serials = [await issue()];
     for (const name of ["cards", "same", "reused"]) await old.write(`transit/keys/${name}`);
     const encrypt = (at: Site, key: string) => at.write(`transit/encrypt/${key}`, { plaintext: "AAAA" });
