@@ -274,6 +274,7 @@ export class Core {
     quotas.onInvalidation(event);
     mounts.onInvalidation(event);
     policies.onInvalidation(event);
+    this.#services.shares.onInvalidation(event);
     auditTable.onInvalidation(event);
     this.#services.clusterVersion.onInvalidation(event);
     this.#services.feed.onInvalidation(event);

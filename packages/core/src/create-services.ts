@@ -56,6 +56,8 @@ import { PolicyStore } from "./policies/policy-store.ts";
 import { LeaseQuotas } from "./quotas/lease-quotas.ts";
 import { QuotaStore } from "./quotas/quota-store.ts";
 import { RateLimiter } from "./quotas/rate-limiter.ts";
+import { SHARE_JOBS } from "./shares/share-rows.ts";
+import { ShareStore } from "./shares/share-store.ts";
 import { StandingService } from "./standing/standing-service.ts";
 import { OpenStreams } from "./streams/open-streams.ts";
 import { Tickets } from "./streams/tickets.ts";
@@ -94,10 +96,17 @@ export function createServices(
     cutoffJobs(identities.rows, (leader) => standing.stopEnded(leader)),
     BATCH_LOGIN_JOBS,
     TIMED_CHANGE_JOBS,
+    SHARE_JOBS,
     ...endpoints.identityJobs(() => services),
   ];
   const schedules = new Schedules({ barrier, jobs, planner });
-  const policies = new PolicyStore(keys, identities, () => store.logTimeMs());
+  const shares = new ShareStore({
+    rows: identityRows,
+    mounts,
+    hasPolicy: (tx, name) => policies.exists(tx, name),
+    nowMs: () => store.logTimeMs(),
+  });
+  const policies: PolicyStore = new PolicyStore(keys, identities, () => store.logTimeMs(), shares);
   const passwordPolicies = new PasswordPolicyStore(keys);
   const auditTable = new AuditTable(barrier);
   const leaseQuotas = new LeaseQuotas(dependencies);
@@ -201,7 +210,7 @@ export function createServices(
   }
   const onKeysWiped = (): void => {
     // No row has changed, so the caches may be filled again from any snapshot.
-    for (const cache of [mounts, identities, policies]) cache.onInvalidation({ type: "all", index: 0 });
+    for (const cache of [mounts, identities, policies, shares]) cache.onInvalidation({ type: "all", index: 0 });
     mounts.release((entry) => {
       const owner = namespaces.latest.ownerOf(entry);
       return owner === undefined || !keys.isOpen(owner);
@@ -226,6 +235,7 @@ export function createServices(
     tokens,
     roles,
     policies,
+    shares,
     passwordPolicies,
     leases,
     jobs,
@@ -242,5 +252,6 @@ export function createServices(
     expiring,
     handle,
   };
+  for (const task of endpoints.background(services)) background.register(task);
   return services;
 }

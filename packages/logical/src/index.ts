@@ -163,6 +163,7 @@ export { unusedSettings } from "./read-back.ts";
 export type {
   Caller,
   Ended,
+  FolderMove,
   JsonObject,
   LogicalRequest,
   MountConfig,

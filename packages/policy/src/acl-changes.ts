@@ -47,7 +47,7 @@ export async function aclChanges(
     new Map(rules.map((rule) => [rule.pattern.key, `${rule.mask}${conditions.of(rule)}`]));
   const [old, current] = [summaries(before), summaries(after)];
   const patterns = [
-    ...new Map([...before.rules, ...after.rules].map(({ pattern }) => [pattern.key, pattern])).values(),
+    ...new Map([...before.allRules, ...after.allRules].map(({ pattern }) => [pattern.key, pattern])).values(),
   ];
   const changed = patterns.filter(({ key }) => old.get(key) !== current.get(key));
   await pacer.step(patterns.length);

@@ -2,6 +2,9 @@
  * A compiled set of policies: finds the one rule that applies to a path, and what it grants. The default is deny. Only
  * the winning pattern applies, never a union over patterns. Immutable, so it can be shared and cached as long as its
  * policies are unchanged.
+ *
+ * The rules of shares are a second set. They decide only what the policies do not grant, and under the denies, gates and limits
+ * of the policies' rule for the path (ADR 93).
  */
 
 import { respelled, type Spelling, spellingBelow } from "@strongroom/logical";
@@ -41,13 +44,15 @@ export function compileAcl(policies: readonly Policy[], identity: TemplateContex
   }
   const plain: (readonly [string, PathRule])[] = [];
   const unsafe: PathRule[] = [];
+  const shared: (readonly [string, PathRule])[] = [];
   for (const rule of policies.flatMap(({ rules }) => rules)) {
     const key = renderTemplate(rule.template, identity);
-    if (key !== undefined) plain.push([key, rule]);
+    if (key !== undefined) (rule.share === undefined ? plain : shared).push([key, rule]);
     else if (renderLiterally(rule.template, identity) !== undefined) unsafe.push(rule);
   }
   const narrowing = unsafe.length === 0 ? undefined : new NarrowingRules(policies, unsafe, identity);
-  return new CompiledAcl(mergeRules(plain), prefix, narrowing);
+  const acl = new CompiledAcl(mergeRules(plain), prefix, narrowing);
+  return shared.length === 0 ? acl : acl.withShares(new RuleSet(mergeRules(shared)));
 }
 
 /** The capability that each operation needs. */
@@ -64,6 +69,9 @@ export const NEEDED: Readonly<Record<Exclude<AclOperation, "help">, Capability>>
   revoke: "update",
   rollback: "update",
 };
+
+/** The operations that a share can grant. */
+export const SHARED_OPERATIONS = ["read", "list", "scan", "create", "update", "patch", "delete"] as const;
 
 /** Operations whose parameters can be restricted by rules. */
 const WITH_PARAMETERS: ReadonlySet<AclOperation> = new Set(["read", "create", "update", "patch"]);
@@ -92,36 +100,69 @@ interface Paths {
 
 export class CompiledAcl implements Acl {
   readonly root: boolean;
-  /** All rules, one per pattern. */
+  /** The rules of the policies, one per pattern. */
   readonly rules: readonly MergedRule[];
-  /** The rules that have a gate, with those of `withGatesOf`. */
+  /** The rules that have a gate, with those of `withGatesOf` and `withShares`. */
   readonly gated: readonly MergedRule[];
   readonly #rules: RuleSet;
+  readonly #shares: RuleSet | undefined;
   readonly #narrowing: NarrowingRules | undefined;
   readonly #prefix: string;
   /** Cached decisions that depend only on the rule and the capability, which is nearly all of them. */
   readonly #granted = new Map<MergedRule, Map<Capability, Decision>>();
   /** The ACLs whose gates apply too. */
   readonly #creators: readonly CompiledAcl[];
-  readonly #derived = new WeakMap<CompiledAcl, CompiledAcl>();
+  readonly #derived = new WeakMap<CompiledAcl | RuleSet, CompiledAcl>();
 
-  /** `base` is for `withGatesOf`: an ACL with the same rules, and the one whose gates are added. */
+  /** `base` is for `withGatesOf` and `withShares`: an ACL with the same rules, and what is added to it. */
   constructor(
     rules: readonly MergedRule[] | "root",
     prefix = "",
     narrowing?: NarrowingRules,
-    base?: { readonly acl: CompiledAcl; readonly creator: CompiledAcl },
+    base?: { readonly acl: CompiledAcl; readonly creator?: CompiledAcl; readonly shares?: RuleSet },
   ) {
     this.#prefix = prefix;
     this.root = rules === "root";
     this.rules = rules === "root" ? [] : rules;
     this.#rules = base === undefined ? new RuleSet(this.rules) : base.acl.#rules;
     this.#narrowing = narrowing;
-    this.#creators = base === undefined ? [] : [...base.acl.#creators, base.creator];
-    this.gated =
-      base === undefined
-        ? [...this.rules, ...(narrowing?.rules ?? [])].filter(({ gates }) => gates !== undefined)
-        : [...base.acl.gated, ...base.creator.gated];
+    this.#shares = base && (base.shares ?? base.acl.#shares);
+    this.#creators = base === undefined ? [] : base.acl.#creators.concat(base.creator ?? []);
+    const added = base === undefined ? [...this.rules, ...(narrowing?.rules ?? [])] : (base.shares?.rules ?? []);
+    const gated = added.filter(({ gates }) => gates !== undefined);
+    this.gated = [...(base?.acl.gated ?? []), ...(base?.creator?.gated ?? []), ...gated];
+  }
+
+  /** Returns an ACL that also grants what `shares` do. This one must have none. */
+  withShares(shares: RuleSet): CompiledAcl {
+    if (this.root) return this;
+    let derived = this.#derived.get(shares);
+    if (derived === undefined) {
+      derived = new CompiledAcl(this.rules, this.#prefix, this.#narrowing, { acl: this, shares });
+      this.#derived.set(shares, derived);
+    }
+    return derived;
+  }
+
+  /** Leads from the namespace of the policies to that of the request. */
+  get prefix(): string {
+    return this.#prefix;
+  }
+
+  /** The rules of the policies and those of the shares. A pattern can occur in both. */
+  get allRules(): readonly MergedRule[] {
+    return this.#shares === undefined ? this.rules : [...this.rules, ...this.#shares.rules];
+  }
+
+  /** Returns one rule for each pattern, with what policies and shares grant there together. It is only for display. */
+  flattened(): readonly MergedRule[] {
+    const keyed = [...Map.groupBy(this.allRules, ({ pattern }) => pattern.key)].flatMap(([path, own]) => {
+      const rules = this.#shares?.deciding(path, "read").length
+        ? SHARED_OPERATIONS.flatMap((operation) => this.deciding({ path, operation }, ""))
+        : own;
+      return [...new Set(rules.flatMap(({ sources }) => sources))].map((source) => [path, source] as const);
+    });
+    return mergeRules(keyed);
   }
 
   /** Returns an ACL that grants the same, and needs an approval also where `creator` needs one. No own rule lifts that. */
@@ -157,10 +198,18 @@ export class CompiledAcl implements Acl {
     if (this.root) return ["root"];
     const listing = CAPABILITY_BIT.list | CAPABILITY_BIT.scan;
     const maskFor = (operation: AclOperation): CapabilityMask => {
-      const masks = this.deciding({ path, canonicalPath, spelling, operation }).map(({ mask }) => mask);
+      const masks = this.deciding({ path, canonicalPath, spelling, operation }, this.#prefix, "policies").map(
+        ({ mask }) => mask,
+      );
       return masks.reduce((common, mask) => common & mask, masks[0] ?? 0);
     };
-    const granted = capabilitiesOf(((maskFor("read") & ~listing) | (maskFor("list") & listing)) & ~CAPABILITY_BIT.deny);
+    let mask = (maskFor("read") & ~listing) | (maskFor("list") & listing);
+    if (this.#shares !== undefined) {
+      for (const operation of SHARED_OPERATIONS)
+        if (allGrant(this.deciding({ path, canonicalPath, spelling, operation }), operation))
+          mask |= CAPABILITY_BIT[operation];
+    }
+    const granted = capabilitiesOf(mask & ~CAPABILITY_BIT.deny);
     return granted.length === 0 ? ["deny"] : granted;
   }
 
@@ -173,13 +222,14 @@ export class CompiledAcl implements Acl {
         )
         .sort();
     const creators = this.#creators.map((creator) => creator.describe());
-    return JSON.stringify([this.root, lines(this.rules), lines(this.narrowingRules), ...creators]);
+    const shares = lines(this.#shares?.rules ?? []);
+    return JSON.stringify([this.root, lines(this.rules), lines(this.narrowingRules), ...creators, ...shares]);
   }
 
   reaches(mountPath: string): boolean {
     const granted = this.capabilities(mountPath);
     if (granted[0] !== "deny") return true;
-    return this.rules.some((rule) => rule.grantsSomething && liesBelow(rule, this.#prefix + mountPath));
+    return this.allRules.some((rule) => rule.grantsSomething && liesBelow(rule, this.#prefix + mountPath));
   }
 
   /**
@@ -196,7 +246,7 @@ export class CompiledAcl implements Acl {
     const below = this.#prefix + folder;
     const mayGrant = (rule: MergedRule): boolean =>
       rule.grants("read") && (liesBelow(rule, below) || rule.matches(`${below}*`));
-    return this.root || this.rules.filter(mayGrant).slice(0, SUGGESTIONS_MAX).some(suggestsReadable);
+    return this.root || this.allRules.filter(mayGrant).slice(0, SUGGESTIONS_MAX).some(suggestsReadable);
   }
 
   /** The filters of a list or a scan. A key must pass all of them. */
@@ -206,7 +256,7 @@ export class CompiledAcl implements Acl {
   }
 
   /** The rules that decide. All of them must grant the request. `prefix` leads from the policies to the path. */
-  deciding(asked: AskedPath, prefix: string = this.#prefix): readonly MergedRule[] {
+  deciding(asked: AskedPath, prefix: string = this.#prefix, only?: "policies"): readonly MergedRule[] {
     const { operation } = asked;
     const { spelling, written, canonical } = this.#pathsOf(asked, prefix);
     const rules = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
@@ -216,19 +266,30 @@ export class CompiledAcl implements Acl {
       const others = rules.deciding(canonical, operation);
       if (others.length > 0 && !found.some((rule) => rule.denies)) found = others;
     }
-    if (this.#narrowing === undefined || found.length === 0) return found;
-    return [...this.#narrowing.deciding([written, canonical], operation, spelling), ...found];
+    const narrowing = this.#narrowing?.deciding([written, canonical], operation, spelling);
+    const own = narrowing === undefined || found.length === 0 ? found : [...narrowing, ...found];
+    if (this.#shares === undefined || only !== undefined || allGrant(own, operation)) return own;
+    const shared = this.#shares.deciding(canonical, operation);
+    if (!allGrant(shared, operation)) return own;
+    // A path with a slash at its end may be served like the one without it.
+    if (found.length === 0 && canonical.endsWith("/")) found = rules.deciding(canonical.slice(0, -1), operation);
+    return [...[...(narrowing ?? []), ...found].map((rule) => rule.asLimit()), ...shared];
   }
 
   /** Joins the gates on the paths of an effect. A rule that does not grant the operation there has no say. */
   gateOn(effect: readonly EffectPath[]): Gate | undefined {
     const gates = effect.flatMap(({ exemptAt, ...asked }) => {
       const needed = NEEDED[asked.operation];
-      const narrower = exemptAt === undefined ? [] : this.deciding(exemptAt, "").map(({ pattern }) => pattern.key);
+      const own = exemptAt === undefined ? [] : this.deciding(exemptAt, "", "policies");
+      const narrower = own.map(({ pattern }) => pattern.key);
+      // A share brings no gate to a request that needs no share, and takes none from one that does.
+      const needsShare = this.#shares !== undefined && !(exemptAt && allGrant(own, exemptAt.operation));
       const isExempt = (rule: MergedRule): boolean =>
-        !narrower.includes(rule.pattern.key) && narrower.some((key) => rule.matches(key));
+        !needsShare && !narrower.includes(rule.pattern.key) && narrower.some((key) => rule.matches(key));
       return this.#pathsWithin(asked).map((each) => {
-        const rules = this.deciding(each, "").filter((rule) => rule.gates && rule.grants(needed) && !isExempt(rule));
+        const rules = this.deciding(each, "", needsShare ? undefined : "policies").filter(
+          (rule) => rule.gates && rule.grants(needed) && !isExempt(rule),
+        );
         return gateOf(rules, needed);
       });
     });
@@ -240,7 +301,7 @@ export class CompiledAcl implements Acl {
     const { spelling, written, canonical } = this.#pathsOf(asked, this.#prefix);
     const { rules } = spelling === undefined ? this.#rules : this.#rules.spelledAs(spelling);
     const paths = [written, canonical].flatMap((each) => (each.endsWith("/") ? [each, each.slice(0, -1)] : each));
-    return rules.filter((rule) => paths.some((each) => rule.matches(each)));
+    return rules.concat(this.#shares?.rules ?? []).filter((rule) => paths.some((each) => rule.matches(each)));
   }
 
   /** Returns a path, and if it has wildcards, what it has in common with each gate. */
@@ -295,7 +356,11 @@ export class CompiledAcl implements Acl {
     if (decision.outcome !== "denied" && query.pastGates !== true) {
       for (const rule of rules) {
         const gate = rule.gates && gateOf(rules, needed);
-        if (gate) return denied(decision, { type: "approval", gate: this.#withShared(gate, query, needed) });
+        if (gate)
+          return denied(
+            { ...decision, rules: rule.origins },
+            { type: "approval", gate: this.#withShared(gate, query, needed) },
+          );
       }
       const inherited = this.#creators.length > 0 && this.#gateOfCreators(query, needed);
       if (inherited) return denied(decision, { type: "approval", gate: this.#withShared(inherited, query, needed) });
@@ -327,6 +392,11 @@ export class CompiledAcl implements Acl {
     const fits = wrap !== undefined && wrap >= min && (max === 0 || wrap <= max);
     return fits ? decision : denied(decision, { type: "wrapping", minTtlSeconds: min, maxTtlSeconds: max });
   }
+}
+
+/** True if the rules that decide about a path grant the operation, perhaps under conditions. */
+export function allGrant(rules: readonly MergedRule[], operation: AclOperation): boolean {
+  return operation !== "help" && rules.length > 0 && rules.every((rule) => rule.grants(NEEDED[operation]));
 }
 
 function decisionOf(rule: MergedRule, needed: Capability): Decision {

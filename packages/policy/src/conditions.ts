@@ -22,7 +22,7 @@ interface Condition {
 }
 
 /** The members of a rule that say where it applies and what it grants, or that have no effect. */
-type Unconditional = "at" | "capabilities" | "pattern" | "policy" | "subscribeEventTypes" | "template";
+type Unconditional = "at" | "capabilities" | "pattern" | "policy" | "share" | "subscribeEventTypes" | "template";
 
 const WITH_PARAMETERS: readonly Capability[] = ["create", "patch", "read", "update"];
 
@@ -150,6 +150,7 @@ function implies(factor: Factor, other: Factor): boolean {
   return (
     factor.approvals >= other.approvals &&
     factor.groupNames.every((name) => other.groupNames.includes(name)) &&
+    (factor.entityIds ?? []).every((id) => other.entityIds?.includes(id)) &&
     factor.groupIds.every((id) => other.groupIds.includes(id))
   );
 }

@@ -127,9 +127,8 @@ function describe(what: string, rule: string, reason: DecisionReason): string {
 /** For example `policy "app", line 3 (path "secret/*")`. */
 function placesOf(rules: readonly RuleOrigin[]): string {
   return rules
-    .map(
-      ({ policy, pattern, at }) =>
-        `policy ${JSON.stringify(policy)}, line ${at.line} (path ${JSON.stringify(pattern)})`,
+    .map(({ policy, pattern, at, share }) =>
+      share ? `the ${policy}` : `policy ${JSON.stringify(policy)}, line ${at.line} (path ${JSON.stringify(pattern)})`,
     )
     .join(" with ");
 }
@@ -144,11 +143,11 @@ const BECAUSE: Readonly<Record<Precedence, string>> = {
 };
 
 function overruled(acl: CompiledAcl, query: AclQuery): Explanation["overruled"] {
-  const deciding = acl.deciding(query);
+  const deciding = acl.deciding(query, undefined, "policies");
   const [winner] = deciding;
   if (winner === undefined) return [];
   return acl.matching(query).flatMap((rule) => {
-    if (deciding.includes(rule)) return [];
+    if (deciding.includes(rule) || rule.sources[0]?.share) return [];
     const because = reasonOf(winner, rule);
     return rule.origins.map((origin) => ({ ...origin, because }));
   });

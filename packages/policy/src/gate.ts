@@ -31,9 +31,10 @@ export function includesGate(gate: Gate | undefined, other: Gate): boolean {
 /** Returns a text such as `2 approvals from the group "security" and 1 approval from the group "dba" or "ops"`. */
 export function describeFactors(factors: readonly Factor[]): string {
   return factors
-    .map(({ approvals, groupNames, groupIds }) => {
+    .map(({ approvals, groupNames, groupIds, entityIds = [] }) => {
       const groups = [...groupNames, ...groupIds].map((group) => JSON.stringify(group)).join(" or ");
-      return `${approvals} approval${approvals === 1 ? "" : "s"} from the group ${groups}`;
+      const all = [...entityIds.map((entity) => JSON.stringify(entity)), ...(groups ? [`the group ${groups}`] : [])];
+      return `${approvals} approval${approvals === 1 ? "" : "s"} from ${all.join(" or ")}`;
     })
     .join(" and ");
 }

@@ -6,6 +6,7 @@ export { CompiledAcl, compileAcl, NEEDED, ROOT_POLICY } from "./acl.ts";
 export { type AclChange, aclChanges } from "./acl-changes.ts";
 export { BUILT_IN_POLICIES, DEFAULT_POLICY, isImmutablePolicy } from "./built-in-policies.ts";
 export { commonPath, Patterns, widestPattern } from "./common-paths.ts";
+export { conditionsOf } from "./conditions.ts";
 export { deadRuleWarnings, isDeadRule } from "./dead-rules.ts";
 export type {
   Acl,
@@ -20,13 +21,15 @@ export { MixedRootPolicyError, PolicyParseError } from "./errors.ts";
 export type { Explanation } from "./explain.ts";
 export { explain, explainOpen } from "./explain.ts";
 export { formatPolicy } from "./format-policy.ts";
+export { type Gain, gainsWithin, type SharedOperation } from "./gains.ts";
 export { describeFactors, gateOf, includesGate, joinedGate } from "./gate.ts";
 export { grantsNoMore, replacementGrantsNoMore } from "./grants-no-more.ts";
+export { ListFilter } from "./list-filter.ts";
 export { LIST_FILTER_KEY } from "./list-filter-key.ts";
 export { capabilitiesOf, MergedRule } from "./merged-rule.ts";
 export { parsePolicy } from "./parse-policy.ts";
 export { generatePassword, parsePasswordPolicy } from "./password-policy.ts";
-export { comparePatterns, matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
+export { matchesPattern, type PathPattern, parsePattern } from "./path-pattern.ts";
 export type {
   Capability,
   Factor,
@@ -36,8 +39,10 @@ export type {
   PathRule,
   Policy,
   RuleOrigin,
+  ShareHolder,
 } from "./policy.ts";
 export { isPlainPolicyName, requirePlainPolicyName, requirePolicyName } from "./policy-name.ts";
+export { mergeRules, RuleSet } from "./rule-set.ts";
 export type { TemplateSelector } from "./template.ts";
 export { parseTemplate, renderLiterally, renderTemplate, resolveSelector } from "./template.ts";
 export type { TemplateAlias, TemplateContext, TemplateEntity, TemplateGroup } from "./template-context.ts";

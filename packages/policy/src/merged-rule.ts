@@ -40,6 +40,7 @@ export class MergedRule {
   #minWrappingTtlSeconds = 0;
   #maxWrappingTtlSeconds = 0;
   #rules: PathRule[] = [];
+  #limit: MergedRule | undefined;
 
   /** `key`: the pattern after its templates were replaced. */
   constructor(key: string) {
@@ -75,6 +76,15 @@ export class MergedRule {
     this.#allowed = mergeParameters(this.#allowed, rule.allowedParameters);
     this.#denied = mergeParameters(this.#denied, rule.deniedParameters);
     for (const name of rule.requiredParameters) this.#required.add(name);
+  }
+
+  /** Returns a rule with the same conditions that withholds no capability. A rule that grants nothing stays as it is. */
+  asLimit(): MergedRule {
+    if (this.#limit !== undefined) return this.#limit;
+    this.#limit = new MergedRule(this.pattern.key);
+    for (const rule of this.#rules) this.#limit.add(rule);
+    if (this.grantsSomething) this.#limit.#mask = ~CAPABILITY_BIT.deny;
+    return this.#limit;
   }
 
   get mask(): CapabilityMask {
@@ -123,7 +133,7 @@ export class MergedRule {
 
   /** The places of the `sources` in their policies. */
   get origins(): readonly RuleOrigin[] {
-    return this.#rules.map(({ policy, pattern, at }) => ({ policy, pattern, at }));
+    return this.#rules.map(({ policy, pattern, at, share }) => ({ policy, pattern, at, ...(share && { share }) }));
   }
 
   /** Names of the policies that grant `capability`, without duplicates. */

@@ -41,6 +41,17 @@ export interface RuleOrigin {
   /** The rule's pattern as written. */
   readonly pattern: string;
   readonly at: Position;
+  /** Set for a rule of a share, which only adds to the others. `policy` then describes the share. */
+  readonly share?: ShareHolder;
+}
+
+/** An entity, a group, or all that hold a policy. */
+export interface ShareHolder {
+  readonly kind: "entity" | "group" | "policy";
+  /** The ID of a policy is its name. */
+  readonly id: string;
+  /** Only for display. */
+  readonly name: string;
 }
 
 /** A number of approvals by different members of some groups. */
@@ -48,6 +59,8 @@ export interface Factor {
   readonly name: string;
   readonly groupNames: readonly string[];
   readonly groupIds: readonly string[];
+  /** Only the factor of a protected folder has it. */
+  readonly entityIds?: readonly string[];
   readonly approvals: number;
   /** The capabilities that it applies to. Missing: all. */
   readonly capabilities?: readonly Capability[];

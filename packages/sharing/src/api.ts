@@ -53,3 +53,8 @@ export async function remove(api: Api, path: string): Promise<void> {
 export function hasStatus(error: unknown, status: number): boolean {
   return error instanceof Error && "status" in error && error.status === status;
 }
+
+/** For `catch`: turns a refusal by the policies into undefined. */
+export function orDenied(error: unknown): undefined {
+  if (!hasStatus(error, 403)) throw error;
+}

@@ -1,16 +1,24 @@
 /** Gives an application a credential with exactly one folder: a token, or a role of an auth method. */
 import { shellQuoted } from "@strongroom/runtime/shell-quote";
-import { type Api, hasStatus, list, read, remove, SharingError, write } from "./api.ts";
-import { type Folder, listPath, requirePlainName } from "./folder.ts";
-import { type Outcome, planOf, run } from "./plan.ts";
+import { type Api, list, orDenied, read, remove, SharingError, write } from "./api.ts";
+import { holdersOf, policyPath, roleAmong } from "./credentials.ts";
+import { type Folder, listPath } from "./folder.ts";
 import { loginMounts } from "./recipients.ts";
-import { NAME_PREFIX, type NamedShare } from "./share.ts";
+import {
+  listShares,
+  NAME_PREFIX,
+  type Outcome,
+  run,
+  type Share,
+  type StoredShare,
+  sharesAround,
+  writing,
+} from "./share.ts";
 import { emptiness, type Wish } from "./share-folder.ts";
-import { policyPath, State } from "./state.ts";
 
 export type Method = "token" | "approle" | "kubernetes" | "github" | "gitlab";
 
-export interface ApplicationWish extends Omit<Wish, "copiesRights"> {
+export interface ApplicationWish extends Wish {
   readonly method: Method;
   /** The path of the auth method below `auth/`. Default: the name of the method. */
   readonly mount?: string | undefined;
@@ -87,25 +95,33 @@ const TOKEN_TTL_SECONDS = 366 * 86_400;
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
 const CLOCK_SKEW_MS = 300_000;
 const SECRETS_MAX = 100;
+/** An application has no other policy, not even `default`. */
+const POLICY = `# An application holds this policy, and a folder is shared with it.
+path "auth/token/lookup-self" { capabilities = ["read"] }
+path "auth/token/renew-self" { capabilities = ["update"] }
+path "auth/token/revoke-self" { capabilities = ["update"] }
+`;
 
 /** A repeated call issues a further credential, and the earlier ones stay valid. Throws `SharingError`. */
 export async function shareWithApplication(api: Api, wish: ApplicationWish): Promise<Application> {
   const { folder, name, method } = wish;
-  requirePlainName(folder);
+  const shares = await sharesAround(api, folder.path);
   if (!NAME.test(name))
     throw new SharingError("The name of an application has small letters, digits and hyphens, such as shop-web.");
   const settings = settingsOf(wish);
   const mount = `auth/${(wish.mount ?? method).replace(/^auth\/|\/$/g, "")}/`;
   const rolePath = settings && `${mount}role/${name}`;
-  const share = await shareOf(api, wish, rolePath);
+  const share = await shareOf(api, wish, shares, rolePath);
+  const policy = share.to.id;
   const isEnabled = rolePath === undefined || (await hasMount(api, method, mount));
-  const isStray = rolePath !== undefined && isEnabled && (await isStrayRole(api, rolePath, share));
-  const store = (ttlSeconds: number): Promise<Outcome> =>
-    run(
-      api,
-      (state, done) => planOf(state, done, { store: folder, folders: [], wanted: [{ ...share, ttlSeconds }] }),
-      wish,
-    );
+  const isStray = rolePath !== undefined && isEnabled && (await isStrayRole(api, rolePath, policy));
+  const store = (ttl: number): Promise<Outcome> => {
+    const writePolicy = async (): Promise<void> => {
+      const stored = await read<{ policy: string }>(api, policyPath(policy));
+      await write(api, policyPath(policy), { policy: stored?.policy ?? POLICY, ttl });
+    };
+    return run([{ text: `Write the policy ${policy}`, run: writePolicy }, writing(api, share, { ttl })], wish);
+  };
   const asked = wish.ttlSeconds ?? 0;
   const stored = await store(asked);
   const steps = [
@@ -114,6 +130,8 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
     rolePath === undefined ? `Create the token ${tokenName(name)}` : `Write the role ${rolePath}`,
   ];
   const notes = [...stored.notes, ...(await emptiness(api, folder))];
+  const gated = wish.role === "editor" ? shares.find(({ role }) => role === "approver") : undefined;
+  if (gated) notes.push(`An application cannot ask for approval, so it cannot write in ${gated.folder}.`);
   if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds: wish.ttlSeconds };
   const { sources, notes: more } = await sourcesIn(api, folder);
   const result = (credential: Application["credential"], ttlSeconds: number | undefined): Application => {
@@ -122,7 +140,7 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   };
   if (rolePath === undefined) {
     const body = {
-      policies: [share.name],
+      policies: [policy],
       no_default_policy: true,
       display_name: name,
       ttl: asked || TOKEN_TTL_SECONDS,
@@ -137,7 +155,7 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   }
   if (!isEnabled) await write(api, `sys/${mount.slice(0, -1)}`, { type: METHODS[method].type });
   if (isStray) await remove(api, rolePath);
-  await write(api, rolePath, { ...settings, token_policies: [share.name], token_no_default_policy: true });
+  await write(api, rolePath, { ...settings, token_policies: [policy], token_no_default_policy: true });
   if (method !== "approle") return result({}, wish.ttlSeconds);
   const ids = await read<{ role_id: string }>(api, `${rolePath}/role-id`);
   const { data } = await write<{ secret_id: string }>(api, `${rolePath}/secret-id`, { ttl: asked });
@@ -166,30 +184,37 @@ function settingsOf({ method, subject = "", mount }: ApplicationWish): object | 
 
 async function shareOf(
   api: Api,
-  { folder, name, role, method, ttlSeconds }: ApplicationWish,
+  { folder, name, role, ttlSeconds }: ApplicationWish,
+  shares: readonly StoredShare[],
   rolePath: string | undefined,
-): Promise<NamedShare> {
-  const state = await State.read(api);
-  const known = state.shares.find(
-    (each) => each.folder === folder.path && each.to.kind === "application" && each.to.name === name,
+): Promise<Share> {
+  const known = shares.find(
+    (each) =>
+      each.folder === folder.path &&
+      each.to.kind === "application" &&
+      each.to.name === name &&
+      each.state !== "deleted",
   );
-  if (known !== undefined && (known.role !== role || known.login?.method !== method || known.login.role !== rolePath)) {
+  const holders = known === undefined ? [] : await holdersOf(api, known.to.id);
+  if (known !== undefined && (known.role !== role || (holders.length > 0 && roleAmong(holders) !== rolePath))) {
     throw new SharingError(
       `The application ${name} has another role or login for ${folder.path}. End that access first, or choose another name.`,
     );
   }
-  const { expiration } = known?.stored ?? {};
   const endMs = api.nowMs() + 1000 * (ttlSeconds ?? 0) + CLOCK_SKEW_MS;
-  if (known !== undefined && ttlSeconds && (expiration === undefined || Date.parse(expiration) > endMs)) {
+  if (known !== undefined && ttlSeconds && (known.expiration === "" || Date.parse(known.expiration) > endMs)) {
     throw new SharingError(`That time would also end the earlier credentials of ${name}. Choose another name.`);
   }
-  const login = { method, ...(rolePath !== undefined && { role: rolePath }) };
-  return state.named({
-    folder: folder.path,
-    role,
-    to: known?.to ?? { kind: "application", id: api.randomId(), name },
-    login,
-  });
+  if (
+    known !== undefined &&
+    (await listShares(api, folder.path, { find: `policy:${known.to.id}` })).found?.shares !== 1
+  )
+    throw new SharingError(
+      `The application ${name} has further shares, which a new credential would get too. Choose another name.`,
+    );
+  // The name is random, so that no later share revives the credentials of an earlier one.
+  const id = `${NAME_PREFIX}${name}-${role}-${api.randomId().slice(-8).toLowerCase()}`;
+  return known ?? { folder: folder.path, role, to: { kind: "application", id, name } };
 }
 
 /** Only AppRole works without settings, so no other method is enabled here. */
@@ -203,7 +228,7 @@ async function hasMount(api: Api, method: Method, mount: string): Promise<boolea
 }
 
 /** True for the role of a share that has expired. Its secret IDs must not come back. Throws for any other role of that name. */
-async function isStrayRole(api: Api, path: string, { name }: NamedShare): Promise<boolean> {
+async function isStrayRole(api: Api, path: string, name: string): Promise<boolean> {
   const { token_policies: policies } = (await read<{ token_policies: string[] }>(api, path)) ?? {};
   if (policies === undefined) return false;
   const [policy = ""] = policies;
@@ -215,16 +240,13 @@ async function isStrayRole(api: Api, path: string, { name }: NamedShare): Promis
 
 /** Returns the arguments of `run` for the secrets in the folder itself. Subfolders are often alternatives, such as dev and prod. */
 async function sourcesIn(api: Api, folder: Folder): Promise<{ sources: readonly string[]; notes: readonly string[] }> {
-  const orHidden = (error: unknown): undefined => {
-    if (!hasStatus(error, 403)) throw error;
-  };
-  const names = [...((await list(api, listPath(folder)).catch(orHidden))?.keys() ?? [])];
+  const names = [...((await list(api, listPath(folder)).catch(orDenied))?.keys() ?? [])];
   const secrets = names.filter((name) => !name.endsWith("/")).slice(0, SECRETS_MAX);
   const sources: string[] = [];
   for (const name of secrets) {
     const outline = `${folder.mount}subkeys/${folder.path.slice(folder.mount.length)}${name}`;
     const found = folder.hasVersions
-      ? await read<{ subkeys: object }>(api, outline).catch((error: unknown) => orHidden(error) ?? { subkeys: {} })
+      ? await read<{ subkeys: object }>(api, outline).catch((error: unknown) => orDenied(error) ?? { subkeys: {} })
       : { subkeys: {} };
     // The newest version is deleted.
     if (!found?.subkeys) continue;

@@ -1,11 +1,19 @@
 /** The switch that makes the changes of a folder need approval. It is on while the folder has an approver. */
-import { type Api, SharingError } from "./api.ts";
-import { type Folder, requirePlainName } from "./folder.ts";
-import { editedText, type Outcome, planOf, type RunOptions, run } from "./plan.ts";
-import { findCaller, findRecipient } from "./recipients.ts";
-import type { Recipient } from "./share.ts";
-import { State, type StoredShare } from "./state.ts";
-import { deletionText } from "./steps.ts";
+import { type Api, read, SharingError } from "./api.ts";
+import type { Folder } from "./folder.ts";
+import { requireHolder } from "./recipients.ts";
+import {
+  listShares,
+  type Outcome,
+  type Recipient,
+  type RunOptions,
+  recipientOf,
+  removal,
+  run,
+  type Share,
+  sharesAround,
+  writing,
+} from "./share.ts";
 
 interface Wish extends RunOptions {
   readonly folder: Folder;
@@ -19,64 +27,49 @@ export async function requireApproval(
   api: Api,
   wish: Wish & { readonly approvers: readonly string[] },
 ): Promise<Outcome> {
-  const { folder } = wish;
-  requirePlainName(folder);
+  const folder = wish.folder.path;
+  const shares = await sharesAround(api, folder);
+  const present = approversAt(shares, folder);
   const given: Recipient[] = [];
-  for (const name of wish.approvers) given.push(await findRecipient(api, name, { createsEntity: !wish.plans }));
-  const approvers = new Map((given.length > 0 ? given : await defaultApprovers(api, folder)).map((to) => [to.id, to]));
+  for (const name of wish.approvers) given.push(recipientOf(await requireHolder(api, folder, name, wish)));
+  if (given.length === 0)
+    given.push(...(present.length > 0 ? present.map(({ to }) => to) : [await caller(api, folder)]));
+  const approvers = [...new Map(given.map((to) => [to.id, to])).values()];
+  // The new ones come first, so that the folder is protected at every moment.
+  const steps = [
+    ...approvers
+      .filter(({ id }) => !present.some(({ to }) => to.id === id))
+      .map((to) => writing(api, { folder, role: "approver", to })),
+    ...present.filter(({ to }) => !approvers.some(({ id }) => to.id === id)).map((each) => removal(api, each)),
+  ];
+  const outcome = await run(steps, wish, stuckEditors(shares, folder, approvers));
+  if (wish.plans || approversAt(await sharesAround(api, folder), folder).length > 0) return outcome;
+  throw new SharingError(`Another administrator has removed the approvers of ${folder} meanwhile. Repeat the command.`);
+}
+
+export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
+  const { path } = wish.folder;
+  const present = approversAt((await listShares(api, path)).shares, path);
   return run(
-    api,
-    async (state, done) => {
-      const wanted = [...approvers.values()].map((to) => ({
-        ...state.named({ folder: folder.path, role: "approver", to }),
-        ttlSeconds: 0,
-      }));
-      const removed = removable(
-        approversAt(state, folder).filter((each) => !approvers.has(each.to.id) && !done.has(deletionText(each))),
-      );
-      const plan = await planOf(state, done, { store: folder, folders: [folder.path], wanted, removed });
-      return { ...plan, notes: [...plan.notes, ...stuckEditors(state, folder, [...approvers.values()])] };
-    },
+    present.map((each) => removal(api, each)),
     wish,
   );
 }
 
-export function endApproval(api: Api, wish: Wish): Promise<Outcome> {
-  const { folder } = wish;
-  return run(
-    api,
-    async (state, done) => {
-      const removed = removable(approversAt(state, folder));
-      return planOf(state, done, { store: folder, folders: [folder.path], removed });
-    },
-    wish,
-  );
+function approversAt(shares: readonly Share[], path: string): readonly Share[] {
+  return shares.filter(({ folder, role }) => folder === path && role === "approver");
 }
 
-function approversAt(state: State, { path }: Folder): readonly StoredShare[] {
-  return state.shares.filter(({ folder, role }) => folder === path && role === "approver");
-}
-
-async function defaultApprovers(api: Api, folder: Folder): Promise<readonly Recipient[]> {
-  const present = approversAt(await State.read(api), folder).map(({ to }) => to);
-  if (present.length > 0) return present;
-  const caller = await findCaller(api);
-  if (caller !== undefined) return [caller];
+async function caller(api: Api, folder: string): Promise<Recipient> {
+  const { entity_id: id = "" } = (await read<{ entity_id?: string }>(api, "auth/token/lookup-self")) ?? {};
+  const { found } = await listShares(api, folder, { find: id });
+  if (found !== undefined) return recipientOf(found);
   throw new SharingError("This token belongs to no person of the namespace, so it cannot approve. Name an approver.");
 }
 
-/** An edited policy is never deleted, and would keep the switch on. */
-function removable(approvers: readonly StoredShare[]): readonly StoredShare[] {
-  const edited = approvers.find(({ isEdited }) => isEdited);
-  if (edited !== undefined) throw new SharingError(editedText(edited));
-  return approvers;
-}
-
 /** Names the editors whose changes nobody can approve. */
-function stuckEditors(state: State, { path }: Folder, approvers: readonly Recipient[]): readonly string[] {
-  const editors = state.shares.filter(
-    ({ role, folder }) => role === "editor" && (folder.startsWith(path) || path.startsWith(folder)),
-  );
+function stuckEditors(shares: readonly Share[], path: string, approvers: readonly Recipient[]): readonly string[] {
+  const editors = shares.filter(({ role }) => role === "editor");
   return editors.flatMap(({ to }) => {
     if (to.kind === "application")
       return `The application ${to.name} cannot ask for approval, so it can no longer write in ${path}.`;

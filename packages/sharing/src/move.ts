@@ -1,10 +1,17 @@
-/** Takes the shares and approvers of a folder along when it moves. Each keeps its policy and group, and so its credentials and its end. */
-import { type Api, hasStatus, list, SharingError } from "./api.ts";
-import { type Folder, listPath, requirePlainName } from "./folder.ts";
-import { type Outcome, type Plan, planOf, run } from "./plan.ts";
-import { liftedBy } from "./restrictions.ts";
-import { givesAccess, named } from "./share.ts";
-import { State, type StoredShare } from "./state.ts";
+/** What a move does to shares. The server takes them along where that is safe, and the operator decides about the rest. */
+import { type Api, list, orDenied, SharingError } from "./api.ts";
+import { type Folder, listPath } from "./folder.ts";
+import {
+  described,
+  givesAccess,
+  listShares,
+  named,
+  type Outcome,
+  removal,
+  run,
+  type StoredShare,
+  writing,
+} from "./share.ts";
 
 export interface Move {
   /** A folder, or one secret if its path does not end with a slash. */
@@ -18,28 +25,38 @@ export interface MovePlan {
   /** The reasons for which the move would shed a gate or a share. It then needs the operator's consent. */
   readonly obstacles: readonly string[];
   readonly notes: readonly string[];
+  /** Set if the token may not list the shares. */
+  readonly isUnknown?: true;
 }
 
 /** Looks at a move before the secrets go. It changes nothing. */
 export async function planMove(api: Api, move: Move): Promise<MovePlan> {
   const { from, to } = move;
-  const state = await State.read(api).catch((error: unknown) => {
-    if (!hasStatus(error, 403)) throw error;
+  const parent = ({ path }: Folder): string => path.slice(0, path.lastIndexOf("/") + 1);
+  const look = (at: Folder, query = {}) => listShares(api, parent(at), query).catch(orDenied);
+  const isFolder = from.path.endsWith("/");
+  const source = await look(from, isFolder ? { destination: to.path } : {}).catch((error: unknown) => {
+    if (error instanceof SharingError) return "too old" as const;
+    throw error;
   });
-  if (state === undefined) {
-    const unknown = `This token may not read policies. If ${from.path} is shared or needs approval, that does not move along.`;
-    return { carried: [], obstacles: [], notes: from.path.endsWith("/") ? [unknown] : [] };
+  if (source === undefined) return { carried: [], obstacles: [], notes: [], isUnknown: true };
+  if (source === "too old") {
+    const note = `If ${from.path} is shared or needs approval, that does not move along until all members are upgraded.`;
+    return { carried: [], obstacles: [], notes: isFolder ? [note] : [] };
   }
-  const moving = sharesWithin(state, from);
-  const around = (path: string): readonly StoredShare[] =>
-    state.shares.filter((each) => !moving.includes(each) && path.startsWith(each.folder));
-  const [before, after] = [around(from.path), around(to.path)];
-  const [left, entered] = [
-    before.filter((each) => !after.includes(each)),
-    after.filter((each) => !before.includes(each)),
-  ];
+  const target = await look(to);
+  const moving = sharesWithin(source.shares, from);
+  const around = (shares: readonly StoredShare[], { path }: Folder) =>
+    shares.filter((each) => !moving.includes(each) && path.startsWith(each.folder));
+  const after = around(target?.shares ?? source.shares, to);
+  const left = around(source.shares, from).filter(({ folder }) => !to.path.startsWith(folder));
+  const entered = after.filter(({ folder }) => !from.path.startsWith(folder));
   const obstacles = shedGates(left, [...after, ...moving.filter(({ folder }) => folder === from.path)], to);
-  if (moving.length > 0) obstacles.push(...(await obstaclesAt(state, move)));
+  if (moving.length > 0 && target?.refusal) obstacles.push(`${to.path} cannot be shared: ${target.refusal}.`);
+  if (moving.length > 0 && (await list(api, listPath(to), { limit: "1" }).catch(orDenied))?.size)
+    obstacles.push(`${to.path} has other secrets, which the shares of ${from.path} would open too.`);
+  for (const policy of source.escaped_policies ?? [])
+    obstacles.push(`The policy ${policy} restricts the shares of ${from.path}, and has no such rule for ${to.path}.`);
   const notes = [
     ...left
       .filter(givesAccess)
@@ -48,52 +65,32 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
       .filter(givesAccess)
       .map((each) => `The share of ${each.folder} gives ${named(each.to)} access to ${to.path}.`),
   ];
-  return { carried: moving.map((each) => `${named(each.to)} as ${each.role} of ${each.folder}`), obstacles, notes };
+  return { carried: moving.map(described), obstacles, notes };
 }
 
-/** Names the denies, gates and narrower rules that limit a share now, and would not once it has moved. */
-export async function liftedRestrictions(api: Api, move: Move): Promise<readonly string[]> {
-  return liftedIn(await State.read(api), move);
-}
-
-/** Rewrites the shares of a folder and its subfolders for the new path. With equal paths it follows a change of the engine. */
-export async function moveShares(api: Api, move: Move): Promise<Outcome> {
-  const there = await run(api, (state, done) => planCarrying(state, done, move));
-  if (move.from.path === move.to.path) return there;
-  const here = await run(api, (state, done) => planOf(state, done, { store: move.from, folders: [move.from.path] }));
-  return { steps: [...there.steps, ...here.steps], notes: [...new Set([...there.notes, ...here.notes])] };
-}
-
-async function planCarrying(state: State, done: ReadonlySet<string>, { from, to }: Move): Promise<Plan> {
-  const wanted = sharesWithin(state, from).map((each) => ({
-    ...each,
-    folder: to.path + each.folder.slice(from.path.length),
-  }));
-  for (const { folder } of wanted) requirePlainName({ ...to, path: folder });
-  return planOf(state, done, { store: to, formerStore: from, folders: [to.path], wanted });
-}
-
-async function obstaclesAt(state: State, move: Move): Promise<readonly string[]> {
-  const { path } = move.to;
-  try {
-    const names = await list(state.api, listPath(move.to), { limit: "1" });
-    await planCarrying(state, new Set(), move);
-    const opened = `${path} has other secrets, which the shares of ${move.from.path} would open too.`;
-    return [...(names.size > 0 ? [opened] : []), ...(await liftedIn(state, move))];
-  } catch (error) {
-    if (hasStatus(error, 403)) return [`This token may not move the shares of ${move.from.path}.`];
-    if (error instanceof SharingError) return [error.message];
-    throw error;
-  }
-}
-
-async function liftedIn(state: State, { from, to }: Move): Promise<readonly string[]> {
-  const lifted: string[] = [];
-  for (const share of sharesWithin(state, from).filter(givesAccess)) {
-    const moved = { ...to, path: to.path + share.folder.slice(from.path.length) };
-    lifted.push(...(await liftedBy(state, share, { from: { ...from, path: share.folder }, to: moved })));
-  }
-  return [...new Set(lifted)];
+/** Moves the shares that are still at the old path, with the right to share both folders. No editor is ever without its gate. */
+export async function moveShares(api: Api, { from, to }: Move): Promise<Outcome> {
+  const within = sharesWithin((await listShares(api, from.path)).shares, from);
+  const moving = within.toSorted((a, b) => Number(givesAccess(a)) - Number(givesAccess(b)));
+  const there = moving.length === 0 ? [] : (await listShares(api, to.path)).shares;
+  const endOf = ({ expiration }: StoredShare): number => (expiration === "" ? Infinity : Date.parse(expiration));
+  const arriving = moving
+    .filter((each) => each.state !== "deleted" || !givesAccess(each))
+    .map((each) => ({ ...each, folder: to.path + each.folder.slice(from.path.length) }));
+  const isSame = (a: StoredShare, b: StoredShare): boolean =>
+    a.folder === b.folder && a.role === b.role && a.to.id === b.to.id;
+  const gone = arriving.find(({ state }) => state === "deleted");
+  if (gone)
+    throw new SharingError(`The approver ${gone.to.name} is deleted. Name another one, and move the shares again.`);
+  const missing = arriving.filter((each) => !there.some((old) => isSame(old, each) && endOf(old) >= endOf(each)));
+  const leaving = moving.filter((each) => !arriving.some((other) => isSame(other, each))).reverse();
+  return run(
+    [
+      ...missing.map((each) => writing(api, each, { expiration: each.expiration })),
+      ...leaving.map((each) => removal(api, each)),
+    ],
+    {},
+  );
 }
 
 /** A gate that the move leaves is made up for only by one at the destination that has no further approver. */
@@ -112,7 +109,6 @@ function shedGates(left: readonly StoredShare[], there: readonly StoredShare[], 
   });
 }
 
-/** A `kept` share follows the one that it belongs to. */
-function sharesWithin(state: State, { path }: Folder): readonly StoredShare[] {
-  return state.shares.filter(({ folder, role }) => path.endsWith("/") && folder.startsWith(path) && role !== "kept");
+function sharesWithin(shares: readonly StoredShare[], { path }: Folder): readonly StoredShare[] {
+  return shares.filter(({ folder }) => path.endsWith("/") && folder.startsWith(path));
 }

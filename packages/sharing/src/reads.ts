@@ -1,8 +1,8 @@
 /** Finds the secrets of a folder that a former recipient has read, and says what the audit trail cannot show. */
 import { type Verdict, verdictOf } from "@strongroom/runtime/verdict";
-import { type Api, hasStatus, read } from "./api.ts";
+import { type Api, orDenied, read } from "./api.ts";
 import { tokenName } from "./applications.ts";
-import { Directory } from "./directory.ts";
+import { membersOf } from "./directory.ts";
 import { type Folder, valuesPath } from "./folder.ts";
 import type { Recipient } from "./share.ts";
 
@@ -34,7 +34,13 @@ const NAMES_MAX = 20;
 export async function readsBy(api: Api, folder: Folder, recipient: Recipient): Promise<Reads> {
   const doubts = new Set<string>();
   const search: Search = (query) => searchTrail(api, query, doubts);
-  const { people } = await new Directory(api).membersOf(recipient);
+  const members = await membersOf(api, recipient).catch(orDenied);
+  if (members === undefined || recipient.kind === "policy") doubts.add("this token cannot tell who has had the share");
+  const entity =
+    recipient.kind === "person"
+      ? await read<{ merged_entity_ids: string[] | null }>(api, `identity/entity/id/${recipient.id}`).catch(orDenied)
+      : undefined;
+  const people = new Set([...(members?.people ?? []), ...(entity?.merged_entity_ids ?? [])]);
   const isTheirs = ({ client, entity_id, person_id, role }: Request): boolean =>
     recipient.kind === "application"
       ? client === tokenName(recipient.name) || role.endsWith(`/role/${recipient.name}`)
@@ -82,9 +88,7 @@ async function searchTrail(
   const found = await read<{ requests: Request[]; next: string; verdict: Verdict }>(api, "sys/audit-search", {
     ...query,
     limit: REQUESTS_MAX,
-  }).catch((error: unknown) => {
-    if (!hasStatus(error, 403)) throw error;
-  });
+  }).catch(orDenied);
   if (found === undefined) {
     doubts.add("this token needs read and sudo on sys/audit-tail");
     return [];

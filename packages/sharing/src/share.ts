@@ -1,84 +1,137 @@
-/** A share, and the policy that stores it. The first line of the policy describes the share, and the last has a checksum. */
-import { type Capability, type Gate, LIST_FILTER_KEY } from "@strongroom/policy/rules";
+/** The shares that the server keeps, and the steps that change them. */
+import { type Api, remove, SharingError, write } from "./api.ts";
 
 export type Role = "viewer" | "editor";
 
 export interface Recipient {
-  readonly kind: "person" | "group" | "application";
-  /** The ID of an entity or a group. That of an application is random, so no later share revives its credentials. */
+  readonly kind: "person" | "group" | "application" | "policy";
+  /** The ID of an entity or a group, or else the name of a policy. */
   readonly id: string;
   readonly name: string;
 }
 
 export interface Share {
   readonly folder: string;
-  /** The changes of a folder with an approver need approval. `kept` restores rights that another share would override. */
-  readonly role: Role | "approver" | "kept";
+  /** The changes of a folder with an approver need approval. */
+  readonly role: Role | "approver";
   readonly to: Recipient;
-  /** How an application logs in, and the path of its role if it has one. */
-  readonly login?: { readonly method: string; readonly role?: string };
-  /** The policy of the share that a `kept` one belongs to. */
-  readonly of?: string;
-  /** A digest of what the rules took from other shares. The policy is written again when that changes. */
-  readonly layout?: string;
 }
 
-/** A share with the name of its policy, which is also that of its group. */
-export interface NamedShare extends Share {
+export interface StoredShare extends Share {
+  /** A time in RFC 3339, or empty. */
+  readonly expiration: string;
+  readonly state: HolderBody["state"];
+}
+
+export interface HolderBody {
+  readonly kind: "entity" | "group" | "policy";
+  readonly id: string;
   readonly name: string;
+  readonly state: "enabled" | "disabled" | "deleted";
 }
 
-export interface Rule {
-  readonly pattern: string;
-  readonly capabilities: readonly Capability[];
-  readonly gates?: readonly Gate[];
-  /** Lists show only the names that the token may open. */
-  readonly isFiltered?: boolean;
+type ShareBody = Pick<StoredShare, "folder" | "role" | "expiration"> & { readonly holder: HolderBody };
+
+export interface Listing {
+  /** Those of the folder, and of the folders above and below it. */
+  readonly shares: readonly StoredShare[];
+  /** Says why the folder cannot be shared, or is empty. */
+  readonly refusal: string;
+  /** `shares` counts those of all folders. */
+  readonly found?: HolderBody & { readonly shares: number };
+  readonly escaped_policies?: readonly string[];
 }
 
+export interface Step {
+  readonly text: string;
+  /** Returns the server's warnings. */
+  run(): Promise<readonly string[] | null | undefined> | Promise<void>;
+}
+
+/** What a run has done, or with `plans` what it would do. */
+export interface Outcome {
+  readonly steps: readonly string[];
+  readonly notes: readonly string[];
+}
+
+export interface RunOptions {
+  /** Changes nothing. */
+  readonly plans?: boolean | undefined;
+}
+
+/** Begins the names of the policies of applications, and of the shares of release 0.5.0. */
 export const NAME_PREFIX = "share/";
 
-const HEADER = "# Share: ";
-const ADVICE =
-  "# Change it with `strongroom kv share`, or with Share in the console. They leave an edited policy alone.";
-const CHECKSUM = "# Checksum: ";
-const ROLES: readonly unknown[] = ["viewer", "editor", "approver", "kept"];
+const APPLICATION = /^share\/([a-z0-9-]{1,64})-(?:viewer|editor)-[0-9a-z]{1,32}$/;
 
-/** Returns the first name that `isFree` accepts. It leaves out the folder, because tokens keep the name when that moves. */
-export function nameFor({ folder, role, to, of }: Share, isFree: (name: string) => boolean): string {
-  const words = to.name.toLowerCase().match(/[a-z0-9]+/g) ?? [to.kind];
-  for (let attempt = 0; ; attempt++) {
-    const name = `${NAME_PREFIX}${words.join("-").slice(0, 40)}-${role}-${digestOf([of ?? folder, to.id, attempt])}`;
-    if (isFree(name)) return name;
+/** Throws `SharingError` if the cluster keeps no shares. */
+export async function listShares(
+  api: Api,
+  folder: string,
+  query: { readonly find?: string; readonly destination?: string } = {},
+): Promise<Listing> {
+  const { data } = (await api.send({ operation: "list", path: `sys/shares/${folder}`, query })) ?? {};
+  if (data === undefined) {
+    throw new SharingError(
+      "Shares need cluster version 11: upgrade all members first. Earlier shares keep working until then. " +
+        "To end one now, find it with `strongroom policy list`, and run `strongroom policy delete share/NAME`.",
+    );
   }
+  const {
+    key_info: below = {},
+    enclosing = [],
+    ...rest
+  } = data as Listing & { key_info?: Record<string, ShareBody>; enclosing?: ShareBody[] };
+  const shares = [...enclosing, ...Object.values(below)].map(({ folder: at, role, expiration, holder }) => ({
+    folder: at,
+    role,
+    expiration,
+    to: recipientOf(holder),
+    state: holder.state,
+  }));
+  const keyOf = ({ folder: at, to, role }: Share): string => [at, to.name, role].join("\0");
+  return { ...rest, shares: shares.sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1)) };
 }
 
-export function policyText({ folder, role, to, login, of, layout }: Share, rules: readonly Rule[]): string {
-  const header = HEADER + JSON.stringify({ folder, role, to, login, of, layout });
-  const text = [header, ADVICE, ...rules.map(ruleText), "\n"].join("\n");
-  return `${text}${CHECKSUM}${checksumOf(text)}\n`;
+/** Works like `listShares`, and also throws if the folder cannot be shared. */
+export async function sharesAround(api: Api, folder: string): Promise<readonly StoredShare[]> {
+  const { shares, refusal } = await listShares(api, folder);
+  if (refusal) throw new SharingError(`${JSON.stringify(folder)} cannot be shared: ${refusal}.`);
+  return shares;
 }
 
-/** Returns undefined if the text has no valid header. */
-export function shareIn(text: string): Share | undefined {
-  const header = text.split("\n").find((line) => line.startsWith(HEADER));
-  try {
-    const share = JSON.parse(header?.slice(HEADER.length) ?? "") as Share;
-    const texts: readonly unknown[] = [share.folder, share.to.kind, share.to.id, share.to.name];
-    return ROLES.includes(share.role) && texts.every((each) => typeof each === "string") ? share : undefined;
-  } catch {
-    return undefined;
-  }
+export function recipientOf({ kind, id, name }: Omit<HolderBody, "state">): Recipient {
+  const application = kind === "policy" ? APPLICATION.exec(id)?.[1] : undefined;
+  return application
+    ? { kind: "application", id, name: application }
+    : { kind: kind === "entity" ? "person" : kind, id, name };
 }
 
-export function isEdited(text: string): boolean {
-  const at = text.lastIndexOf(CHECKSUM);
-  return at < 0 || text.slice(at + CHECKSUM.length).trim() !== checksumOf(text.slice(0, at));
+export function writing(
+  api: Api,
+  share: Share,
+  end: { readonly ttl?: number; readonly expiration?: string } = {},
+): Step {
+  return { text: `Add ${described(share)}`, run: async () => (await write(api, pathOf(share), end)).warnings };
+}
+
+export function removal(api: Api, share: Share): Step {
+  return { text: `Remove ${described(share)}`, run: () => remove(api, pathOf(share)) };
+}
+
+export async function run(
+  steps: readonly Step[],
+  { plans }: RunOptions,
+  notes: readonly string[] = [],
+): Promise<Outcome> {
+  const warnings: string[] = [];
+  for (const step of plans ? [] : steps) warnings.push(...((await step.run()) ?? []));
+  return { steps: steps.map(({ text }) => text), notes: [...new Set([...warnings, ...notes])] };
 }
 
 /** True for a viewer's or an editor's share. */
 export function givesAccess<T extends Share>(share: T): share is T & { readonly role: Role } {
-  return share.role === "viewer" || share.role === "editor";
+  return share.role !== "approver";
 }
 
 /** Names a recipient in a sentence. */
@@ -86,49 +139,10 @@ export function named({ kind, name }: Recipient): string {
   return kind === "person" ? name : `the ${kind} ${name}`;
 }
 
-/** FNV-1a of the value's JSON. It notices accidents; a client that may write policies needs no forgery. */
-export function digestOf(value: unknown): string {
-  let hash = 0x81_1c_9d_c5;
-  for (const byte of new TextEncoder().encode(JSON.stringify(value))) hash = Math.imul(hash ^ byte, 0x01_00_01_93);
-  return (hash >>> 0).toString(16).padStart(8, "0");
+export function described({ folder, role, to }: Share): string {
+  return `${named(to)} as ${role} of ${folder}`;
 }
 
-/** Ignores the layout, which `policy fmt` and editors may change. */
-function checksumOf(text: string): string {
-  return digestOf(text.match(/\S+/g));
-}
-
-function ruleText({ pattern, capabilities, gates = [], isFiltered }: Rule): string {
-  const lines = [
-    `capabilities = ${listText(capabilities)}`,
-    ...(isFiltered ? [`${LIST_FILTER_KEY} = "{{ .path }}{{ .key }}"`] : []),
-    ...(gates.length > 0 ? gateLines(gates) : []),
-  ];
-  return ["", ...block(`path ${JSON.stringify(pattern)}`, lines)].join("\n");
-}
-
-function gateLines(gates: readonly Gate[]): readonly string[] {
-  const factors = new Map(gates.flatMap((gate) => gate.factors).map((factor) => [JSON.stringify(factor), factor]));
-  const blocks = [...factors.values()].flatMap(({ name, groupNames, groupIds, approvals, capabilities }) => {
-    const identity = [
-      ...member("group_names", groupNames),
-      ...member("group_ids", groupIds),
-      `approvals = ${approvals}`,
-    ];
-    const lines = [...member("controlled_capabilities", capabilities), ...block("identity", identity)];
-    return block(`factor ${JSON.stringify(name)}`, lines);
-  });
-  return block("control_group =", [`ttl = "${Math.min(...gates.map(({ ttlSeconds }) => ttlSeconds))}s"`, ...blocks]);
-}
-
-function block(head: string, lines: readonly string[]): readonly string[] {
-  return [`${head} {`, ...lines.map((line) => `  ${line}`), "}"];
-}
-
-function member(key: string, values: readonly string[] = []): readonly string[] {
-  return values.length === 0 ? [] : [`${key} = ${listText(values)}`];
-}
-
-function listText(values: readonly string[]): string {
-  return `[${values.map((value) => JSON.stringify(value)).join(", ")}]`;
+function pathOf({ folder, role, to: { kind, id } }: Share): string {
+  return `sys/shares/${folder}${role}:${{ person: "entity", group: "group", application: "policy", policy: "policy" }[kind]}:${id}`;
 }

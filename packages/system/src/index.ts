@@ -1,4 +1,5 @@
 /** The endpoints of `sys/`, `auth/token/` and `identity/`. `Core.open` takes them. */
+
 import type { Endpoints } from "@strongroom/core/endpoint";
 import { GATEKEEPER } from "./approvals/gatekeeper.ts";
 import { noticeJobs, WEBHOOK_STANDING } from "./approvals/notices.ts";
@@ -8,6 +9,7 @@ import { membershipJobs } from "./identity/membership-end.ts";
 import { expiringPolicySource, policyEndJobs } from "./policies/policy-ends.ts";
 import { ROLLOUT_JOBS } from "./rollouts/groups.ts";
 import { stoppedRolloutSource } from "./rollouts/stopped-source.ts";
+import { ShareConversion } from "./shares/conversion.ts";
 import { systemBackends } from "./system-backend.ts";
 
 export const ENDPOINTS: Endpoints = {
@@ -19,6 +21,7 @@ export const ENDPOINTS: Endpoints = {
     membershipJobs(services),
     policyEndJobs(services),
   ],
+  background: (services) => [new ShareConversion(services)],
   gatekeeper: GATEKEEPER,
   standing: WEBHOOK_STANDING,
   expiring: (services) => [stoppedRolloutSource(services), expiringPolicySource(services)],

@@ -112,6 +112,8 @@ import { sealPath } from "./seal/seal.ts";
 import { sealStatusPath } from "./seal/seal-status.ts";
 import { setupStatusPath } from "./seal/setup-status.ts";
 import { unsealPath } from "./seal/unseal.ts";
+import { formerSharesPath } from "./shares/former-shares.ts";
+import { sharesPath } from "./shares/shares.ts";
 import { standingPaths } from "./standing.ts";
 import { auditTailPath } from "./streams/audit-tail.ts";
 import { eventsSubscribePath } from "./streams/events-subscribe.ts";
@@ -273,6 +275,8 @@ const NAMESPACE_PATHS = [
   remountStatusPath,
   rewrapPath,
   rolloutPaths,
+  sharesPath,
+  formerSharesPath,
   standingPaths,
   unlockUserPath,
   unreportedReadersPath,

@@ -6,12 +6,14 @@ import { ENGINE_DRILLS } from "./engine-drills.ts";
 import { MEMBER_DRILLS } from "./member-drills.ts";
 import { MOVE_DRILLS } from "./move-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
+import { SHARE_DRILLS } from "./share-drills.ts";
 
 export const DRILLS: readonly Drill[] = [
   ...MEMBER_DRILLS,
   ...DISTANCE_DRILLS,
   ...DISK_DRILLS,
   ...ENGINE_DRILLS,
+  ...SHARE_DRILLS,
   ...MOVE_DRILLS,
   ...SET_UP_DRILLS,
   ...BACKUP_DRILLS,

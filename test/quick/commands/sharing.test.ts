@@ -17,8 +17,7 @@ describe("kv share", () => {
     await site.token("backup", { "secret/data/*": "read" });
     expect(await site.session("kv share -plan secret/shop ann editor")).toMatchInlineSnapshot(`
       "$ kv share -plan secret/shop ann editor
-      Write the policy share/ann-editor-<id>
-      Write the group share/ann-editor-<id> with ann as its member
+      Add ann as editor of secret/shop/
       This is the plan. Nothing was changed."
     `);
     expect(await may(ann.token)).toBe("deny");
@@ -29,12 +28,10 @@ describe("kv share", () => {
     );
     expect(shown.replace(/\d{4}-\d\d-\d\dT[\d:]{8}Z/g, "<time>")).toMatchInlineSnapshot(`
       "$ kv share secret/shop ann editor
-      Write the policy share/ann-editor-<id>
-      Write the group share/ann-editor-<id> with ann as its member
+      Add ann as editor of secret/shop/
       Success! Shared secret/shop/ with ann as editor.
       $ kv share -for=8h -mount=secret shop support viewer
-      Write the policy share/support-viewer-<id>
-      Write the group share/support-viewer-<id> with the group support as its member
+      Add the group support as viewer of secret/shop/
       Success! Shared secret/shop/ with the group support as viewer for 8h.
       $ kv share secret/shop
       Name | Kind | Access | Through | Until
@@ -58,11 +55,13 @@ describe("kv share", () => {
     ).toMatchInlineSnapshot(`
       "$ kv share -app=token -plan secret/shop web viewer
       Write the policy share/web-viewer-<id>
+      Add the application web as viewer of secret/shop/
       Create the token token-web
       This is the plan. Nothing was changed.
       $ kv share -app=token -for=1h secret/shop web viewer
       ! WARNING! The line does not name every secret below the folder. Add those that the program needs.
       Write the policy share/web-viewer-<id>
+      Add the application web as viewer of secret/shop/
       Create the token token-web
       Success! Shared secret/shop/ with the application web as viewer for 1h.
 
@@ -142,8 +141,7 @@ describe("kv unshare", () => {
     site.time.jumpWall(1000);
     expect(await site.session({ line: "kv unshare -plan secret/shop ann", answer: "y" })).toMatchInlineSnapshot(`
       "$ kv unshare -plan secret/shop ann
-      Delete the group share/ann-viewer-<id>
-      Delete the policy share/ann-viewer-<id>
+      Remove ann as viewer of secret/shop/
       This is the plan. Nothing was changed.
       Read by ann:
         secret/data/shop/db
@@ -153,8 +151,7 @@ describe("kv unshare", () => {
     const declined = { line: "kv unshare secret/shop ann", answer: "no" };
     expect(await site.session("kv unshare secret/shop ann", declined)).toMatchInlineSnapshot(`
       "$ kv unshare secret/shop ann
-      Delete the group share/ann-viewer-<id>
-      Delete the policy share/ann-viewer-<id>
+      Remove ann as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with ann.
       No other way to the folder remains.
       Read by ann:
@@ -202,8 +199,7 @@ describe("kv unshare", () => {
     site.time.jumpWall(1000);
     expect(await site.session("kv unshare secret/shop cy", "kv unshare secret/shop web")).toMatchInlineSnapshot(`
       "$ kv unshare secret/shop cy
-      Delete the group share/cy-viewer-<id>
-      Delete the policy share/cy-viewer-<id>
+      Remove cy as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with cy.
       Another way remains:
         the token userpass-cy can still read through the policy wide
@@ -213,6 +209,7 @@ describe("kv unshare", () => {
       $ kv unshare secret/shop web
       Revoke the tokens with the policy share/web-viewer-<id>
       Delete the policy share/web-viewer-<id>
+      Remove the application web as viewer of secret/shop/
       Success! Took back the share of secret/shop/ with the application web.
       No other way to the folder remains.
       Read by the application web:
@@ -234,17 +231,13 @@ describe("kv protect", () => {
     const put = async () => (await site.run({ line: "kv put secret/shop/prod/db a=b", token: ann.token })).code;
     expect(await site.session("kv protect -plan secret/shop/prod bob")).toMatchInlineSnapshot(`
       "$ kv protect -plan secret/shop/prod bob
-      Write the policy share/bob-approver-<id>
-      Write the policy share/ann-editor-<id>
-      Write the group share/bob-approver-<id> with bob as its member
+      Add bob as approver of secret/shop/prod/
       This is the plan. Nothing was changed."
     `);
     expect(await put()).toBe(0);
     expect(await site.session("kv protect secret/shop/prod bob")).toMatchInlineSnapshot(`
       "$ kv protect secret/shop/prod bob
-      Write the policy share/bob-approver-<id>
-      Write the policy share/ann-editor-<id>
-      Write the group share/bob-approver-<id> with bob as its member
+      Add bob as approver of secret/shop/prod/
       Success! secret/shop/prod/ requires approval for changes.
       Changes in secret/shop/prod/ need the approval of bob.
       These can still write without it:
@@ -254,9 +247,7 @@ describe("kv protect", () => {
     expect(await put()).toBe(2);
     expect(await site.session("kv unprotect secret/shop/prod")).toMatchInlineSnapshot(`
       "$ kv unprotect secret/shop/prod
-      Delete the group share/bob-approver-<id>
-      Delete the policy share/bob-approver-<id>
-      Write the policy share/ann-editor-<id>
+      Remove bob as approver of secret/shop/prod/
       Success! secret/shop/prod/ itself does not require approval for changes."
     `);
     expect(await put()).toBe(0);
@@ -315,9 +306,8 @@ describe("the shares of a folder", () => {
       ! Nothing was moved. To move anyway, give -shares=take or -shares=leave.
       exit 1
       $ secrets move secret/ kv/
-      ! The rule "secret/data/shop/db" of the policy closed restricts ann in secret/shop/, and has no counterpart for kv/data/shop/.
-      ! Nothing was changed. Add rules for the new paths, or take these shares back, and repeat the command.
-      exit 1"
+      ! POST sys/remount: 400 * these policies restrict shared folders of secret/, and would no longer: closed. Add their rules for the new paths first, or end these shares
+      exit 2"
     `);
     expect(await site.get("shop/prod/db")).toEqual({ password: "first" });
   });

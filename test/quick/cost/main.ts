@@ -4,11 +4,13 @@ import { OPERATIONS, readLimits, writeLimits } from "./counts.ts";
 import { measure } from "./measure.ts";
 import { excesses, grownFunctions, table } from "./report.ts";
 
-const { values } = parseArgs({ options: { write: { type: "boolean" }, functions: { type: "boolean" } } });
+const { values } = parseArgs({
+  options: { write: { type: "boolean" }, functions: { type: "boolean" }, shares: { type: "boolean" } },
+});
 const print = (lines: readonly string[]): void => void process.stdout.write(`${lines.join("\n")}\n\n`);
 
 const limits = readLimits();
-const counts = await measure();
+const counts = await measure(values.shares);
 print(table(counts, limits));
 if (values.functions) for (const one of OPERATIONS) print([`${one}:`, ...grownFunctions(counts, limits, one)]);
 const found = excesses(counts, limits);

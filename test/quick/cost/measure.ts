@@ -8,12 +8,12 @@ import type { Reading } from "./meter.ts";
 import type { Samples } from "./workload.ts";
 
 /** Runs the workload in a process of its own, and returns the mean counts of each operation. */
-export async function measure(): Promise<Counts> {
+export async function measure(hasShares = false): Promise<Counts> {
   const directory = await mkdtemp(join(tmpdir(), "strongroom-cost-"));
   try {
     const { stdout } = await promisify(execFile)(
       process.execPath,
-      ["--conditions=source", join(import.meta.dirname, "counted-process.ts"), directory],
+      ["--conditions=source", join(import.meta.dirname, "counted-process.ts"), directory, String(hasShares)],
       { env: { UV_THREADPOOL_SIZE: "1" }, maxBuffer: 2 ** 24, timeout: 900_000 },
     );
     return means(JSON.parse(stdout) as Samples);

@@ -21,7 +21,8 @@ const SECRET = { username: "app", password: "x".repeat(100) };
 
 export type Samples = Readonly<Record<Operation, Reading & { readonly repetitions: number }>>;
 
-export async function runWorkload(meter: Meter, directory: string): Promise<Samples> {
+/** With `hasShares`, the read is allowed by one of many shares in place of a policy. */
+export async function runWorkload(meter: Meter, directory: string, hasShares: boolean): Promise<Samples> {
   const loop = new EventLoop();
   const { time } = loop;
   const network = new MemoryNetwork({}, { clock: time, timers: time, random: new SeededRandom(0) });
@@ -56,12 +57,26 @@ export async function runWorkload(meter: Meter, directory: string): Promise<Samp
     await loop.runTo(startMs + IDLE_SECONDS * 1000);
     return { ...meter.read(), repetitions: IDLE_SECONDS };
   };
-  return {
+  const samples = {
     write: await sample(SETTLED_MS + 2000, write, (body) => assert.ok(body.data?.["version"])),
     read: await sample(SETTLED_MS + 5000, read, (body) => assert.deepEqual(body.data?.["data"], SECRET)),
     login: await sample(SETTLED_MS + 7000, login, (body) => assert.ok(body.auth?.client_token)),
     "idle second": await idle(SETTLED_MS + 20_000),
   };
+  if (!hasShares) return samples;
+  for (const [path, body] of sharingWrites()) await loop.finish(connectionOf(0).request(path, rootToken, body));
+  const startMs = SETTLED_MS + 5000 + 60_000 * Math.ceil(time.monotonicMs() / 60_000);
+  return { ...samples, read: await sample(startMs, read, (body) => assert.deepEqual(body.data?.["data"], SECRET)) };
+}
+
+/** Makes 10,000 shares, of which the reader has 200. */
+function* sharingWrites(): Generator<readonly [string, object]> {
+  for (let holder = 0; holder < 981; holder++) {
+    const name = holder === 0 ? "app" : `other-${holder}`;
+    yield [`sys/policies/acl/${name}`, { policy: "# It only holds shares." }];
+    for (let folder = 0; folder < (holder === 0 ? 200 : 10); folder++)
+      yield [`sys/shares/secret/${name}${folder || ""}/editor:policy:${name}`, {}];
+  }
 }
 
 async function startCluster(loop: EventLoop, world: World): Promise<{ nodes: Node[]; rootToken: string | undefined }> {

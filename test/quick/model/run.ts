@@ -6,6 +6,7 @@ import type { Layout } from "./rules/state.ts";
 import { Cluster } from "./server/cluster.ts";
 import { mixOf } from "./steps/mix.ts";
 import { setUp } from "./steps/set-up.ts";
+import { SHARING_STEPS } from "./steps/sharing.ts";
 import type { Step } from "./steps/step.ts";
 import type { Tally } from "./tally.ts";
 import { Violation } from "./violation.ts";
@@ -43,7 +44,9 @@ export async function runSeed(seed: number, { tally, shrinks }: RunOptions): Pro
     fc.commands([command], { maxCommands: STEPS_OF_A_LIST, size: "max" }),
   );
   let report: string | undefined;
-  const property = fc.asyncProperty(fc.constantFrom(...LAYOUTS), fc.tuple(...lists), async (layout, drawn) => {
+  // A share and its holder belong to one namespace.
+  const layouts = LAYOUTS.filter(({ home, place }) => home === place || !mix.theme.includes(SHARING_STEPS));
+  const property = fc.asyncProperty(fc.constantFrom(...layouts), fc.tuple(...lists), async (layout, drawn) => {
     const world = new World(await Cluster.start(), layout, tally);
     const done: string[] = [];
     try {

@@ -21,7 +21,7 @@ const CASES = [
   "an invitation is accepted",
   "an invitation ends with its inviter's authority",
   "a share gives access",
-  "a share is refused under a deny",
+  "a deny holds against a share",
   "a share ends by itself",
   "a folder's switch gates a write",
 ] as const;

@@ -19,6 +19,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "pki/acme/new-eab",
     "sys/storage/raft/join-token",
   ],
+  "It converts what release 0.5.0 has stored, and the model begins with an empty cluster.": ["sys/former-shares/*name"],
   "The pipeline grants its lease as it does the model's.": ["ldap/library/*name/check-out"],
   "It hands on only what the client has sent, or the client's own token.": [
     "sys/websocket-ticket",

@@ -34,6 +34,8 @@ const WITHOUT_OBJECT: readonly RegExp[] = [
   /^sys\/namespaces\//,
   // The sample's name is taken by an entity.
   /^identity\/invitation\//,
+  // The name has a mount, a role and a holder. `sharing/lead.test.ts` tries its spellings.
+  /^sys\/shares\//,
   // This route only explains the paths of version 2.
   /^kv2\/\*path$/,
 ];

@@ -2,7 +2,6 @@
 import { readFileSync } from "node:fs";
 import {
   accessTo,
-  liftedRestrictions,
   markDue,
   nobodyUngatedText,
   planMove,
@@ -34,14 +33,13 @@ describe("a move", () => {
     const move = { from: SHOP, to: folder("secret/store") };
     for (const ruleAt of [
       (at: string) => rule(`secret/data/${at}/prod/*`, ["deny"]),
-      (at: string) => rule(`secret/data/${at}/db`, ["read"]),
       (at: string) => rule(`secret/destroy/${at}/+/db`, ["deny"]),
       (at: string) => rule(`secret/data/${at}*`, ["read", "update"], GATE),
       (at: string) => rule(`secret/data/${at}/db`, ALL, 'min_wrapping_ttl = "1s"'),
     ]) {
       await office.policy("own", ruleAt("shop"));
       expect((await planMove(office.api, move)).obstacles, ruleAt("shop")).toEqual([
-        expect.stringContaining("of the policy own restricts userpass-ann in secret/shop/"),
+        expect.stringContaining("The policy own restricts the shares of secret/shop/"),
       ]);
       await office.policy("own", ruleAt("shop"), ruleAt("store"));
       expect((await planMove(office.api, move)).obstacles, ruleAt("store")).toEqual([]);
@@ -50,15 +48,44 @@ describe("a move", () => {
     expect((await planMove(office.api, move)).obstacles).toEqual([]);
   });
 
-  it("names the deny that versions would lift", async () => {
+  it.each([
+    ["sys/mounts/old/tune", { options: { version: "2" } }, "old/+/", "old/data/"],
+    ["sys/remount", { from: "old", to: "new" }, "new/", "new/"],
+  ])(
+    "by %s is refused until a deny has its counterpart, and then takes the shares along",
+    async (path, body, ruled, values) => {
+      const office = await sharedWithAnn();
+      await share(office.api, { ...ANN, folder: folder("old/shop") });
+      await office.policy("elsewhere", rule("old/team/*", ["deny"]));
+      await office.policy("own", rule("old/shop/prod/*", ["deny"]));
+      await expect(office.write(path, body)).rejects.toThrow("would no longer: own.");
+      await office.policy("own", rule("old/shop/prod/*", ["deny"]), rule(`${ruled}shop/prod/*`, ["deny"]));
+      expect(await office.tries("ann", "read", "old/shop/db")).toBe("allowed");
+      await office.write(path, body);
+      expect([
+        await office.tries("ann", "read", `${values}shop/db`),
+        await office.tries("ann", "read", `${values}shop/prod/db`),
+      ]).toEqual(["allowed", "denied"]);
+    },
+  );
+
+  it.each([
+    ["has other secrets", "team", rule("secret/*", ALL)],
+    ["a policy restricts them", "store", rule("secret/*", ALL) + rule("secret/data/shop/later", ["deny"])],
+    [
+      "more at the destination than this token has",
+      "store",
+      rule("secret/*", ALL) + rule("secret/data/store/*", ["create"]),
+    ],
+  ])("by a plain request leaves the shares, and says why: %s", async (reason, to, policy) => {
     const office = await sharedWithAnn();
-    const from = folder("old/");
-    const versioning = { from, to: { ...from, hasVersions: true } };
-    await share(office.api, { ...ANN, folder: folder("old/shop") });
-    await office.policy("own", rule("old/shop/prod/*", ["deny"]));
-    expect(await liftedRestrictions(office.api, versioning)).toEqual([expect.stringContaining('"old/shop/prod/*"')]);
-    await office.policy("own", rule("old/shop/prod/*", ["deny"]), rule("old/data/shop/prod/*", ["deny"]));
-    expect(await liftedRestrictions(office.api, versioning)).toEqual([]);
+    await office.policy("mover", policy);
+    await office.person("max", "mover");
+    const body = { destination: `secret/${to}`, recursive: true };
+    expect(await office.as("max").send({ operation: "update", path: "secret/move/shop", body })).toMatchObject({
+      warnings: [expect.stringContaining(reason)],
+    });
+    expect(await office.tries("ann", "read", `secret/data/${to}/db`)).toBe("denied");
   });
 
   it("names an enclosing gate that it leaves, although the folder takes its own along", async () => {
@@ -126,7 +153,7 @@ describe("the rights in the guide", () => {
   it("are enough to share, list, take back and mark", async () => {
     const office = await sharedWithAnn();
     const guide = readFileSync(new URL("../../../docs/guides/access/sharing.md", import.meta.url), "utf8");
-    const rights = /```hcl\n([^`]+)```/.exec(guide)?.[1] ?? "";
+    const rights = [...guide.matchAll(/```hcl\n(path[^`]+)```/g)].map(([, rules]) => rules).join("");
     await office.policy("sharer", rights);
     await office.person("sam", "sharer");
     await office.group("support", [], "ann");

@@ -1,16 +1,8 @@
 /** The gate of a shared folder and its move, against a whole core. */
-import {
-  accessTo,
-  endApproval,
-  moveShares,
-  planMove,
-  requireApproval,
-  share,
-  shareWithApplication,
-} from "@strongroom/sharing";
+import { accessTo, endApproval, planMove, requireApproval, share, shareWithApplication } from "@strongroom/sharing";
 import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
-import { ALL, folder, rule } from "./office.ts";
+import { ALL, folder, GATE, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, withAnn } from "./shop.ts";
 
 describe("requiring approval", () => {
@@ -39,6 +31,38 @@ describe("requiring approval", () => {
     for (const who of ["ann", "bob", "carl"]) expect(await office.tries(who, "update", PROD_DB), who).toBe("allowed");
   });
 
+  it("names a folder whose last approver leaves, and keeps it protected", async () => {
+    const office = await withAnn();
+    await office.person("bob");
+    await share(office.api, editor("ann"));
+    await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] });
+    expect(await office.condition("approver_missing")).toBe("");
+    const { warnings } = await office.cluster.sweepDuring(office.write("sys/offboard/userpass-bob", {}));
+    expect(warnings).toEqual([expect.stringContaining("secret/shop/ is left without an approver")]);
+    expect(await office.condition("approver_missing")).toContain("secret/shop/");
+    await office.api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("bob")}` });
+    expect(await office.tries("ann", "update", DB)).toBe("gated");
+    expect((await accessTo(office.api, SHOP)).notes).toEqual([expect.stringContaining("userpass-bob is deleted")]);
+    await office.group("security", []);
+    await requireApproval(office.api, { folder: SHOP, approvers: ["security"] });
+    expect(await office.condition("approver_missing")).toContain("secret/shop/");
+    await office.group("security", [], "ann");
+    expect([await office.condition("approver_missing"), (await office.objects()).length]).toEqual(["", 2]);
+  });
+
+  it("names a writer whose policy gates only a part, and gives an approver no say at that gate", async () => {
+    const office = await withAnn();
+    await office.policy("own", rule("secret/data/*", ["update"]), rule(PROD_DB, ["update"], GATE));
+    await office.person("bob", "own");
+    await office.group("security", [], "ann");
+    await requireApproval(office.api, { folder: SHOP, approvers: ["ann"] });
+    expect((await accessTo(office.api, SHOP)).ungated?.map(({ name }) => name)).toContain("userpass-bob");
+    const { accessor } = wrapOf(
+      await office.cluster.nodes[0].call("update", PROD_DB, { token: office.tokenOf("bob"), body: { data: {} } }),
+    );
+    expect(await office.tries("ann", "update", "sys/control-group/authorize", { accessor })).toBe("denied");
+  });
+
   it("lets an approver without other rights approve a change", async () => {
     const office = await withAnn();
     await office.person("bob");
@@ -51,6 +75,9 @@ describe("requiring approval", () => {
     expect(await office.tries("ann", "update", "sys/control-group/authorize", { accessor: held.accessor })).toBe(
       "denied",
     );
+    const queue = JSON.stringify(await office.as("bob").send({ operation: "read", path: "sys/approvals" }));
+    expect(queue).toContain(held.accessor);
+    expect(queue).toContain('"entity_names":["userpass-bob"]');
     expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor: held.accessor })).toBe(
       "allowed",
     );
@@ -70,7 +97,6 @@ describe("a moved folder", () => {
     const { token = "" } = (await shareWithApplication(office.api, application("web"))).credential;
     expect(await planMove(office.api, move)).toMatchObject({ obstacles: [], carried: { length: 3 } });
     await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
-    await moveShares(office.api, move);
     expect(await office.tries(token, "read", "secret/data/store/db")).toBe("allowed");
     expect(await office.tries("ann", "update", "secret/data/store/db")).toBe("allowed");
     expect(await office.tries("ann", "update", "secret/data/store/prod/db")).toBe("gated");
@@ -98,6 +124,6 @@ describe("a moved folder", () => {
     expect((await planMove(office.api, { from: SHOP, to: folder("secret/a*") })).obstacles).toEqual([
       expect.stringContaining("wildcards"),
     ]);
-    expect((await planMove(office.as("ann"), move)).notes).toEqual([expect.stringContaining("may not read policies")]);
+    expect((await planMove(office.as("ann"), move)).isUnknown).toBe(true);
   });
 });

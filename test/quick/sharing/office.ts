@@ -1,7 +1,10 @@
 /** A core in this process with people and two KV engines, for the tests of sharing. */
 
+import { enterNamespace, ROOT_NAMESPACE } from "@strongroom/core/common";
+import type { CompiledAcl } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { type Api, type Call, type Folder, folderOf, type Reply } from "@strongroom/sharing";
+import { runTransaction } from "@strongroom/storage";
 import { onTestFinished } from "vitest";
 import { Cluster } from "../model/server/cluster.ts";
 import { sharingApi } from "../model/server/sharing-api.ts";
@@ -35,8 +38,8 @@ export class Office {
   }
 
   /** The caller closes `cluster`. */
-  static async start(namespace = ""): Promise<Office> {
-    const office = new Office(await Cluster.start(), namespace);
+  static async start(namespace = "", clusterVersion?: number): Promise<Office> {
+    const office = new Office(await Cluster.start(clusterVersion), namespace);
     if (namespace !== "") await office.cluster.send("update", `sys/namespaces/${namespace.slice(0, -1)}`, { body: {} });
     await office.write("sys/mounts/secret", { type: "kv-v2" });
     await office.write("sys/mounts/old", { type: "kv" });
@@ -45,8 +48,8 @@ export class Office {
   }
 
   /** Starts an office for one test, with secrets in and beside `shop/` of both engines. */
-  static async open(namespace = ""): Promise<Office> {
-    const office = await Office.start(namespace);
+  static async open(namespace = "", clusterVersion?: number): Promise<Office> {
+    const office = await Office.start(namespace, clusterVersion);
     onTestFinished(() => office.cluster.close());
     // The test cluster begins at an old version, and `who-can` is unsure until the batch tokens of that have expired.
     await office.cluster.nodes[0].core.background.run("batch-logins");
@@ -128,11 +131,37 @@ export class Office {
     return (reply?.data as { keys?: string[] } | undefined)?.keys ?? [];
   }
 
-  /** Returns the names of the policies and groups of all shares. */
+  /** Returns the paths of all shares, and the names of the policies and groups that serve one. */
   async objects(): Promise<readonly string[]> {
-    const lists = await Promise.all(
-      ["sys/policies/acl/", "identity/group/name/"].map((path) => this.names(this.cluster.nodes[0].rootToken, path)),
+    const at = async (path: string) => (await this.names(this.cluster.nodes[0].rootToken, path)) as string[];
+    const named = [...(await at("sys/policies/acl/")), ...(await at("identity/group/name/"))];
+    return [...(await at("sys/shares/")), ...named.filter((name) => name.startsWith("share/"))];
+  }
+
+  /** Returns the ACL with which the other node decides a person's requests. */
+  async aclOf(who: string): Promise<CompiledAcl> {
+    const { store, services } = this.cluster.other;
+    const { authenticator } = services.tokens;
+    const { result } = await runTransaction(
+      store,
+      (tx) => {
+        enterNamespace(tx, services.namespaces.tree(tx, "read").all[0] ?? ROOT_NAMESPACE);
+        const entry = authenticator.find(
+          tx,
+          authenticator.present(Buffer.from(this.tokenOf(who))),
+          "read",
+          store.logTimeMs(),
+        );
+        return services.policies.aclOf(tx, present(entry, "the token is valid"), "read");
+      },
+      { mode: "read", deadlineMs: store.clock.monotonicMs() + 60_000 },
     );
-    return (lists as string[][]).flat().filter((name) => name.startsWith("share/"));
+    return result;
+  }
+
+  /** Returns the subjects of a condition as one text. */
+  async condition(kind: string): Promise<string> {
+    const { conditions = [] } = (await this.read<{ conditions: { kind: string }[] }>("sys/conditions")) ?? {};
+    return conditions.flatMap((each) => (each.kind === kind ? JSON.stringify(each) : [])).join();
   }
 }

@@ -1,5 +1,5 @@
-/** The laws of sharing, for random policies, names and orders. The server's own evaluator judges the stored policies. */
-import { type AclOperation, compileAcl, NO_IDENTITY, parsePolicy } from "@strongroom/policy";
+/** The laws of sharing, for random policies, names and orders. */
+import type { AclOperation } from "@strongroom/policy";
 import {
   type Api,
   accessTo,
@@ -55,23 +55,19 @@ async function inOffice(namespace: string, test: (office: Office) => Promise<voi
 async function refusalOf(work: Promise<unknown>): Promise<string | undefined> {
   return work.then(
     () => undefined,
-    (error: unknown) => (error instanceof SharingError ? error.message : Promise.reject(error)),
+    (error: unknown) =>
+      error instanceof SharingError || (error as { status?: number }).status === 400
+        ? String(error)
+        : Promise.reject(error),
   );
 }
 
 /** Decides each request of each person, by a key such as `ann read a/x`. A listed name counts as a request too. */
 async function standings(office: Office, mount: string): Promise<Map<string, Standing>> {
   const [values, names] = mount === "old/" ? [mount, mount] : [`${mount}data/`, `${mount}metadata/`];
-  const { data } = (await office.api.send({ operation: "list", path: "sys/policies/detailed/acl/" })) ?? {};
-  const texts = (data as { key_info: Record<string, { policy: string }> }).key_info;
   const result = new Map<string, Standing>();
   for (const who of PEOPLE) {
-    const self = await office.as(who).send({ operation: "read", path: "auth/token/lookup-self" });
-    const { policies, identity_policies: more = [] } = (self?.data ?? {}) as Record<string, string[]>;
-    const acl = compileAcl(
-      [...(policies ?? []), ...more].map((name) => parsePolicy(name, texts[name]?.policy ?? "")),
-      NO_IDENTITY,
-    );
+    const acl = await office.aclOf(who);
     const decide = (operation: AclOperation, path: string): Standing => {
       const { outcome, reason } = acl.check({ path, operation });
       if (outcome === "allowed") return "open";
@@ -123,46 +119,39 @@ describe("any share", () => {
           const first = await standings(office, mount);
           let before = first;
           for (const { at, name, role } of asked) {
-            const refusal = await refusalOf(share(office.api, { folder: folder(mount + at), name, role }));
+            await share(office.api, { folder: folder(mount + at), name, role });
             const after = await standings(office, mount);
-            reached.add(refusal === undefined ? "shared" : refusal.includes("denies") ? "deny" : "refused");
-            if (refusal !== undefined) expect(after).toEqual(before);
             for (const [key, now] of after) {
               const [who = "", operation = "", path = ""] = key.split(" ");
               const [was, context] = [before.get(key), `${key} after ${at} for ${name} as ${role}`];
-              const isTheirs = MEMBERS[name]?.includes(who) === true && refusal === undefined;
+              const isTheirs = MEMBERS[name]?.includes(who) === true;
               const isOfRole =
                 ["read", "describe", "list", "see"].includes(operation) ||
                 (role === "editor" && operation !== "recover");
-              if (now === "gated" && was === "gated" && isTheirs && path.startsWith(at)) reached.add("gate");
+              if (isTheirs && isOfRole && path.startsWith(at) && operation !== "see") reached.add(now);
               if (was === now) continue;
               const couldOpen = /open|gated/.test(
                 before.get(`${who} ${path.endsWith("/") ? "list" : "describe"} ${path}`) ?? "",
               );
-              // One share may show the name of what the person cannot open, and another hide it again.
-              if (operation === "see" && now === first.get(key) && !couldOpen) continue;
-              // A share may keep a gate for more paths and people than had it. Another share need not.
-              if (was !== "gated" || now !== "open") expect(was, context).toBe("lacking");
-              else expect(first.get(key), context).toBe("lacking");
+              expect(was, context).toBe("lacking");
               // A list above the folder also shows what the person could open before, and the way to it.
               const isOnTheWay =
                 (operation === "list" || operation === "see") &&
                 (at.startsWith(path) || (operation === "see" && couldOpen));
               expect(isTheirs && ((path.startsWith(at) && isOfRole) || isOnTheWay), context).toBe(true);
             }
-            if (refusal === undefined && held.length === 0) {
+            if (held.length === 0) {
               for (const path of SECRETS.filter((each) => each.startsWith(at)))
                 expect(after.get(`${MEMBERS[name]?.[0]} read ${path}`)).toBe("open");
             }
             before = after;
           }
-          if ((await office.objects()).some((name) => name.includes("-kept-"))) reached.add("kept");
           for (const { at, name } of asked) await unshare(office.api, { folder: folder(mount + at), name });
           expect([await office.objects(), await standings(office, mount)]).toEqual([[], first]);
         }),
     );
     await fc.assert(property, { numRuns: 25 * RUNS, endOnFailure: true });
-    expect([...reached].sort()).toEqual(["deny", "gate", "kept", "refused", "shared"]);
+    expect([...reached].sort()).toEqual(["denied", "gated", "open"]);
   });
 
   it("takes the name of a folder as text, or refuses it", async () => {
@@ -187,6 +176,7 @@ describe("any share", () => {
       "A",
       "a",
       "data",
+      "viewer:",
       '" {} path "*',
     ];
     const name = fc.array(fc.constantFrom(...parts), { minLength: 1, maxLength: 3 }).map((each) => each.join(""));

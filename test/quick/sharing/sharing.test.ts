@@ -1,15 +1,6 @@
 /** Shares with people and applications, against a whole core. */
 import { CATALOGUE } from "@strongroom/catalogue";
-import {
-  type Api,
-  accessTo,
-  markDue,
-  readsBy,
-  requireApproval,
-  share,
-  shareWithApplication,
-  unshare,
-} from "@strongroom/sharing";
+import { accessTo, markDue, readsBy, requireApproval, share, shareWithApplication, unshare } from "@strongroom/sharing";
 import { describe, expect, it } from "vitest";
 import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, viewer, withAnn } from "./shop.ts";
@@ -75,7 +66,7 @@ describe("a share", () => {
     await office.logIn("carl");
     for (const who of ["ann", "carl"]) expect(await office.tries(who, "read", DB)).toBe("allowed");
     await office.group("ann", []);
-    await expect(share(office.api, viewer("ann"))).rejects.toThrow("person:ann, group:ann");
+    await expect(share(office.api, viewer("ann"))).rejects.toThrow("has several meanings");
     await expect(share(office.api, viewer("nobody"))).rejects.toThrow("Invite the person first");
   });
 
@@ -85,7 +76,6 @@ describe("a share", () => {
     await share(office.api, viewer(name));
     await share(office.api, { ...editor(name), ttlSeconds: 8 * 3600 });
     await expect(share(office.api, { ...viewer(name), ttlSeconds: 60 })).rejects.toThrow("without an end");
-    // Another share makes its policy be written again.
     await share(office.api, viewer("support", PROD));
     office.cluster.time.advance(8 * HOUR_MS - 1000);
     expect(await office.tries("ann", "update", PROD_DB)).toBe("allowed");
@@ -101,7 +91,7 @@ describe("a share", () => {
 
   it("changes the role, does nothing when it is repeated, and nothing in a plan", async () => {
     const office = await withAnn();
-    expect((await share(office.api, { ...editor("ann"), plans: true })).steps).toHaveLength(2);
+    expect((await share(office.api, { ...editor("ann"), plans: true })).steps).toHaveLength(1);
     expect(await office.objects()).toEqual([]);
     await share(office.api, editor("ann"));
     expect((await share(office.api, editor("ann"))).steps).toEqual([]);
@@ -112,26 +102,24 @@ describe("a share", () => {
     ]);
   });
 
-  it("keeps an enclosing gate, and names one that the recipient does not have", async () => {
+  it.each([
+    ["a gate", rule("secret/data/*", ["list"], GATE), "gated"],
+    ["a wrapping", rule("secret/*", ["list"], 'min_wrapping_ttl = "1m"'), "denied"],
+    ["a parameter", rule("secret/data/*", ["list"], 'required_parameters = ["version"]'), "denied"],
+    ["a rule without capabilities", rule("secret/data/*", []), "denied"],
+    ["no narrower rule that only lacks the capability", rule(DB, ["list"]), "allowed"],
+  ])("is held by %s of a later member", async (_, policy, outcome) => {
     const office = await withAnn();
-    await office.policy("careful", rule("secret/data/*", ["read"], GATE));
+    await office.group("support", [], "ann");
+    await share(office.api, editor("support"));
+    await office.policy("careful", policy);
     await office.person("bob", "careful");
-    expect((await share(office.api, editor("bob"))).notes).toEqual(["The share keeps the gate of the policy careful."]);
-    expect(await office.tries("bob", "read", DB)).toBe("gated");
-    expect((await share(office.api, viewer("ann"))).notes).toEqual([
-      expect.stringContaining("careful has a gate here"),
-    ]);
-  });
-
-  it("is refused if the gate that it keeps would hold what an enclosing share allows", async () => {
-    const office = await withAnn();
-    await office.policy("careful", rule("secret/data/*", ["read"], GATE));
-    await office.person("bob");
-    await office.group("support", [], "bob");
-    await share(office.api, viewer("support"));
-    await office.group("watched", ["careful"], "bob");
-    await expect(share(office.api, editor("bob", PROD))).rejects.toThrow("would then also hold what the share of");
-    expect(await office.tries("bob", "read", PROD_DB)).toBe("allowed");
+    await office.group("support", [], "ann", "bob");
+    for (const operation of ["read", "update"] as const)
+      expect([await office.tries("bob", operation, DB), await office.tries("ann", operation, DB)]).toEqual([
+        outcome,
+        "allowed",
+      ]);
   });
 
   it.each([
@@ -139,17 +127,18 @@ describe("a share", () => {
     ["a rule with +", "secret/data/+/prod/*"],
     ["the same pattern", "secret/data/shop/*"],
     ["a template", "secret/data/{{identity.entity.metadata.closed}}*"],
-  ])("is refused under the deny of %s, also for a group of the person", async (_, pattern) => {
+  ])("gives nothing under the deny of %s, also for a group of the person", async (_, pattern) => {
     const office = await withAnn();
     await office.policy("closed", rule(pattern, ["deny"]));
     await office.person("bob", "closed");
     await office.write(`identity/entity/id/${office.ids.get("bob")}`, { metadata: { closed: "sho" } });
     await office.group("inner", [], "bob");
     await office.write("identity/group/name/outer", { member_group_ids: [office.ids.get("inner")] });
-    for (const name of ["bob", "outer"])
-      await expect(share(office.api, viewer(name))).rejects.toThrow(/policy closed denies that to userpass-bob/);
-    expect(await office.objects()).toEqual([]);
-    await share(office.api, viewer("ann"));
+    for (const name of ["bob", "outer"]) await share(office.api, viewer(name));
+    expect([
+      await office.tries("bob", "read", PROD_DB),
+      await office.tries("bob", "list", "secret/metadata/shop/"),
+    ]).toEqual(["denied", "allowed"]);
   });
 
   it("leaves a narrower deny in force, also for a scan", async () => {
@@ -190,27 +179,22 @@ describe("a share", () => {
     expect(await office.objects()).toEqual([]);
   });
 
-  it("copies the rights of a person's own policy only if it is told to", async () => {
+  it("leaves no right behind when a policy is narrowed, and blocks none that comes later", async () => {
     const office = await withAnn();
-    await office.policy("writer", rule("secret/data/*", ["read", "update"]));
-    await office.person("bob", "writer");
-    await office.group("everyone", [], "ann", "bob");
-    expect((await share(office.api, viewer("bob"))).notes).toEqual([
-      expect.stringContaining("through the policy writer"),
-    ]);
-    await expect(share(office.api, viewer("everyone"))).rejects.toThrow("userpass-bob would lose rights");
-    await share(office.api, { ...viewer("everyone"), copiesRights: true });
-    expect([await office.tries("bob", "update", DB), await office.tries("ann", "update", DB)]).toEqual([
-      "allowed",
+    await office.policy("dev", rule("secret/*", ALL));
+    await office.person("bob");
+    await office.group("dev", ["dev"], "ann", "bob");
+    await office.group("support", [], "ann");
+    await share(office.api, viewer("support"));
+    await office.policy("dev");
+    expect([await office.tries("bob", "read", DB), await office.tries("ann", "update", DB)]).toEqual([
+      "denied",
       "denied",
     ]);
-    await office.policy("writer");
-    expect((await accessTo(office.api, SHOP)).notes).toEqual([
-      expect.stringContaining("out of date"),
-      expect.stringContaining("out of date"),
-    ]);
-    await share(office.api, viewer("everyone"));
-    expect(await office.tries("bob", "update", DB)).toBe("denied");
+    await office.policy("all", rule("*", ALL));
+    await office.group("on-call", ["all"]);
+    await office.write(`identity/membership/${office.ids.get("on-call")}/${office.ids.get("ann")}`, { ttl: 60 });
+    expect(await office.tries("ann", "update", DB)).toBe("allowed");
   });
 
   it("of a subfolder takes nothing from the editor of the folder, in either order", async () => {
@@ -222,58 +206,44 @@ describe("a share", () => {
     }
   });
 
-  it("reports a later deny that it overrides", async () => {
+  it("brings no gate to a request that the policies allow, and lifts none of a twin route", async () => {
+    const office = await withAnn();
+    await office.policy("own", rule("secret/destroy/*", ["update"]));
+    await office.person("bob", "own");
+    await share(office.api, editor("bob"));
+    await requireApproval(office.api, { folder: PROD, approvers: ["ann"] });
+    const destroy = (name: string) => office.tries("bob", "update", `secret/destroy/shop/${name}`, { versions: [1] });
+    expect([await destroy("prod/db"), await office.tries("bob", "delete", PROD_DB)]).toEqual(["allowed", "gated"]);
+    await office.policy("own", rule("secret/data/*", ["read"], GATE));
+    expect(await destroy("db")).toBe("gated");
+  });
+
+  it("is explained, and is among the rules that the console gets", async () => {
     const office = await withAnn();
     await share(office.api, viewer("ann"));
-    await office.policy("closed", rule("secret/data/*", ["deny"]));
-    await office.group("contractors", ["closed"], "ann");
-    expect((await accessTo(office.api, SHOP)).notes).toEqual([expect.stringContaining("would be refused today")]);
+    const { data } = await office.write("sys/policies/explain", {
+      token: office.tokenOf("ann"),
+      path: DB,
+      operation: "read",
+    });
+    expect(JSON.stringify(data)).toContain("the share of secret/shop/ with userpass-ann grants it");
+    expect(await office.as("ann").send({ operation: "read", path: "sys/internal/ui/resultant-acl" })).toMatchObject({
+      data: { glob_paths: { "secret/data/shop/": { capabilities: ["read"] } } },
+    });
   });
 
-  it.each([
-    ["a line was added", (text: string) => text + rule("secret/data/payroll", ["read"])],
-    ["the text was replaced", () => rule("secret/data/shop/*", ["read", "update"])],
-  ])("never overwrites or deletes its policy after %s", async (_, edit) => {
-    const office = await withAnn();
-    await share(office.api, editor("ann"));
-    const [name = ""] = await office.objects();
-    const text = async () => (await office.read(`sys/policies/acl/${name}`))?.["policy"] ?? "";
-    const edited = edit(await text());
-    await office.policy(name, edited);
-    await expect(share(office.api, editor("ann"))).rejects.toThrow("edited by hand");
-    await office.person("bob");
-    expect((await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] })).notes).toEqual([
-      expect.stringContaining("edited by hand"),
-    ]);
-    const access = await accessTo(office.api, SHOP);
-    expect(access.notes).toEqual([expect.stringContaining("edited by hand")]);
-    expect(access.ungated?.map((each) => each.name)).toContain("userpass-ann");
-    expect((await unshare(office.api, editor("ann"))).verdict).toEqual({ answer: "yes" });
-    expect([await text(), await office.tries("ann", "read", DB)]).toEqual([edited, "denied"]);
-  });
-
-  it("is completed by a second run, wherever the first was interrupted", async () => {
-    for (let writes = 0, isDone = false; !isDone; writes++) {
-      const office = await withAnn();
-      await office.policy("admin", rule("*", ALL));
-      await office.group("admins", ["admin"], "ann");
-      await office.group("everyone", [], "ann");
-      let left = writes;
-      const failing: Api = {
-        ...office.api,
-        send: (call) =>
-          call.operation === "update" && call.path !== "sys/policies/diff" && left-- === 0
-            ? Promise.reject(new Error("cut"))
-            : office.api.send(call),
-      };
-      isDone = await share(failing, viewer("everyone")).then(
-        () => true,
-        () => false,
-      );
-      expect(await office.tries("ann", "update", DB)).toBe("allowed");
-      await share(office.api, viewer("everyone"));
-      expect(await office.objects()).toHaveLength(4);
-    }
+  it("ends with its policy or its mount, and does not come back with another mount at that path", async () => {
+    const office = await Office.open();
+    await office.policy("own");
+    await office.person("bob", "own");
+    await share(office.api, viewer("policy:own"));
+    expect(await office.tries("bob", "read", DB)).toBe("allowed");
+    await office.api.send({ operation: "delete", path: "sys/policies/acl/own" });
+    expect(await office.tries("bob", "read", DB)).toBe("denied");
+    await share(office.api, viewer("bob"));
+    await office.cluster.sweepDuring(office.api.send({ operation: "delete", path: "sys/mounts/secret" }));
+    await office.write("sys/mounts/secret", { type: "kv-v2" });
+    expect([await office.tries("bob", "read", DB), await office.objects()]).toEqual(["denied", []]);
   });
 });
 
@@ -302,6 +272,54 @@ describe("the list of a folder", () => {
 });
 
 describe("taking a share back", () => {
+  it("finds it after a merge", async () => {
+    const office = await withAnn();
+    await share(office.api, editor("ann"));
+    const { data } = await office.write("identity/entity", { name: "ann@company" });
+    await office.write("identity/entity/merge", {
+      from_entity_ids: [office.ids.get("ann")],
+      to_entity_id: data?.["id"],
+    });
+    expect(await office.tries("ann", "update", DB)).toBe("allowed");
+    await share(office.api, viewer("ann"));
+    expect([await office.tries("ann", "update", DB), await office.objects()]).toEqual([
+      "denied",
+      ["secret/shop/viewer:entity:ann@company"],
+    ]);
+    expect((await unshare(office.api, viewer("ann"))).verdict).toEqual({ answer: "yes" });
+    expect(await office.tries("ann", "read", DB)).toBe("denied");
+  });
+
+  it("judges the person who has the name now, and doubts a role that may admit her", async () => {
+    const office = await withAnn();
+    await share(office.api, editor("ann"));
+    await office.api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("ann")}` });
+    await office.logIn("ann");
+    await office.policy("reader", rule("secret/data/*", ["read"]));
+    await office.group("readers", ["reader"], "ann");
+    const verdict = async () => (await unshare(office.api, viewer("ann"))).verdict;
+    expect(await verdict()).toMatchObject({ answer: "no" });
+    await office.group("readers", ["reader"]);
+    await office.write("sys/auth/jwt", { type: "jwt" });
+    await office.write("auth/jwt/role/staff", {
+      role_type: "jwt",
+      user_claim: "sub",
+      bound_audiences: "a",
+      token_policies: "reader",
+    });
+    expect(await verdict()).toEqual({ answer: "yes" });
+    const { accessor } = (await office.read("sys/auth/jwt")) ?? {};
+    await office.write("identity/entity-alias", {
+      name: "a1",
+      mount_accessor: accessor,
+      canonical_id: office.ids.get("ann"),
+    });
+    expect(await verdict()).toEqual({
+      answer: "unknown",
+      reasons: [expect.stringContaining("auth/jwt/role/staff can still read")],
+    });
+  });
+
   it("ends the access, and says whether another way remains", async () => {
     const office = await withAnn();
     await office.group("support", [], "ann");
@@ -399,7 +417,7 @@ describe("an application", () => {
     expect((await shareWithApplication(office.api, wish)).command).toContain(`-method=${type}`);
     expect(await office.read(`auth/${method}/role/web`)).toMatchObject({
       ...settings,
-      token_policies: await office.objects(),
+      token_policies: (await office.objects()).slice(1),
     });
     await unshare(office.api, viewer("web"));
     expect(await office.read(`auth/${method}/role/web`)).toBeUndefined();

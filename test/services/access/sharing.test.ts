@@ -1,6 +1,6 @@
 /** The commands that share folders, against a development server. `test/quick/sharing` has the rules behind them. */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type RunOptions, run } from "@strongroom/cli/testing";
@@ -8,6 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { DevServer } from "../dev-process.ts";
 import { blocksOf, runScript } from "../docs/guide.ts";
 import { stepsIn } from "../docs/shell-session.ts";
+import { openTofu } from "../open-tofu.ts";
 
 const home = mkdtempSync(join(tmpdir(), "strongroom-sharing-"));
 let server: DevServer;
@@ -72,7 +73,9 @@ describe("sharing at a terminal", () => {
     await done("kv share secret/left lena editor");
     expect((await root("kv share secret/left")).err).not.toContain("disabled");
     await root("offboard -yes lena");
-    expect((await root("kv share secret/left")).err).toContain("lena is disabled, so the share of secret/left/");
+    expect((await root("kv share secret/left")).err).toContain(
+      "lena is disabled, and gets nothing from the share of secret/left/",
+    );
   });
 
   it("lets the colleague find and watch the folder, and offers to mark what was read", async () => {
@@ -115,7 +118,7 @@ describe("sharing at a terminal", () => {
     await done("write identity/entity name=dora policies=no-prod");
     await done("kv share plain/shop dora viewer");
     for (const line of ["kv enable-versioning plain", "secrets move plain other"])
-      expect(await root(line)).toMatchObject({ code: 1, err: expect.stringContaining("no-prod restricts dora") });
+      expect(await root(line)).toMatchObject({ code: 2, err: expect.stringContaining("would no longer: no-prod") });
   });
 
   it("exits with 3 if another way remains, and with 1 for a mistake", async () => {
@@ -164,5 +167,20 @@ describe("sharing at a terminal", () => {
     await done("kv enable-versioning -namespace=bank old");
     await done("secrets move -namespace=bank old new");
     expect((await as(carl, "kv get -field=value bank/new/cards/pin")).out).toBe("1234");
+  });
+});
+
+describe("a share in OpenTofu", () => {
+  it("is written with the generic resource, plans no change, and ends with it", async () => {
+    const folder = mkdtempSync(join(home, "tofu-"));
+    writeFileSync(join(folder, "main.tf"), blocksOf("access/sharing.md", { language: "hcl" }).at(-1) ?? "");
+    const runTofu = await openTofu(folder);
+    const tofu = (line: string) => runTofu(line.split(" "), { VAULT_ADDR: server.address, VAULT_TOKEN: "root" });
+    await done("write -f identity/group/name/support");
+    await tofu("apply -auto-approve");
+    await tofu("plan -detailed-exitcode");
+    expect(await done("kv share secret/shop")).toMatch(/support +group +viewer.*2099/);
+    await tofu("destroy -auto-approve");
+    expect(await done("kv share secret/shop")).not.toContain("support");
   });
 });

@@ -189,6 +189,8 @@ export const CATALOGUE: Catalogue = [
     {"pattern":"wrapping/rewrap","operations":["update"],"effects":{"update":{"class":"session"}}},
     {"pattern":"rollouts","operations":["read"]},
     {"pattern":"rollouts/resume","operations":["update"],"effects":{"update":{"class":"setting"}}},
+    {"pattern":"shares/*path","operations":["read","list","update","delete"],"object":{"noun":"share","list":"shares/*path","computed":["folder","role","holder","created_by"]},"effects":{"update":{"class":"access"},"delete":{"class":"access"}}},
+    {"pattern":"former-shares/*name","operations":["list","update","delete"],"effects":{"update":{"class":"access"},"delete":{"class":"access"}}},
     {"pattern":"standing","operations":["read"]},
     {"pattern":"standing/stop","operations":["update"],"effects":{"update":{"class":"lock"}}},
     {"pattern":"standing/delete","operations":["update"],"effects":{"update":{"class":"lock"}}},

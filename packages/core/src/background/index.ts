@@ -1,5 +1,6 @@
 /** The names of this folder that `@strongroom/system` uses. */
 
-export { BackgroundWork } from "./background-work.ts";
+export { type BackgroundTask, BackgroundWork } from "./background-work.ts";
 export { eachAtMost } from "./each-at-most.ts";
 export { isHeld } from "./hold.ts";
+export type { LeaderStore } from "./leader-store.ts";

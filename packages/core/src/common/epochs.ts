@@ -36,6 +36,7 @@ const TOPIC = {
   policy: 7,
   groups: 8,
   leaseQuotas: 9,
+  shares: 10,
 } as const;
 
 /** Stands for the keyring, the audit devices and the recording of all mounts, on which every write depends. */
@@ -84,6 +85,11 @@ export function policyEpoch(storageKey: Uint8Array): Epoch {
 /** Stands for all identity groups of a namespace. */
 export function groupsEpoch(namespaceId: string): Epoch {
   return epoch(TOPIC.groups, slotOf(namespaceId));
+}
+
+/** Stands for all shares of a namespace. */
+export function sharesEpoch(namespaceId: string): Epoch {
+  return epoch(TOPIC.shares, slotOf(namespaceId));
 }
 
 /** True if all members guard the narrow epochs. */

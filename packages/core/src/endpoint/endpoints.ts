@@ -1,7 +1,9 @@
 /** The server's own endpoints, as the core needs them. `@strongroom/system` implements them. */
+
 import type { Pacer } from "@strongroom/logical";
 import type { Verdict } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
+import type { BackgroundTask } from "../background/background-work.ts";
 import type { Source } from "../expiring/entry.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { SystemStanding } from "../standing/standing-service.ts";
@@ -14,6 +16,8 @@ export interface Endpoints {
   backends(services: CoreServices): readonly SystemBackend[];
   /** The jobs of the rows that endpoints keep in the identity store. `services` works once a job runs. */
   identityJobs(services: () => CoreServices): readonly CoreJobKind[];
+  /** Creates the endpoints' own tasks of the leader. */
+  background(services: CoreServices): readonly BackgroundTask[];
   readonly gatekeeper: Gatekeeper<CoreServices>;
   readonly standing: SystemStanding;
   /** Creates the endpoints' own sources of `sys/expiring`. */

@@ -25,6 +25,7 @@ import type { LeaseQuotas } from "../quotas/lease-quotas.ts";
 import type { QuotaStore } from "../quotas/quota-store.ts";
 import type { RateLimiter } from "../quotas/rate-limiter.ts";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
+import type { ShareStore } from "../shares/share-store.ts";
 import type { StandingService } from "../standing/standing-service.ts";
 import type { OpenStreams } from "../streams/open-streams.ts";
 import type { Tickets } from "../streams/tickets.ts";
@@ -52,6 +53,7 @@ export interface CoreServices {
   readonly tokens: TokenServices;
   readonly roles: TokenRoles;
   readonly policies: PolicyStore;
+  readonly shares: ShareStore;
   readonly passwordPolicies: PasswordPolicyStore;
   readonly leases: Leases;
   readonly jobs: JobRows;

@@ -51,3 +51,8 @@ export function grantsOf(entity: Entity, groupId: string, nowMs: number): readon
   if (!entity.groupIds.includes(groupId) || (endMs !== undefined && endMs <= nowMs)) return [];
   return entity.groupGrants?.[groupId] ?? (endMs === undefined ? [] : [entity.id]);
 }
+
+/** Returns the ID of an entity, and those of the entities that were merged into it. */
+export function idsOf(entity: Entity | undefined): readonly string[] {
+  return entity === undefined ? [] : [entity.id, ...entity.mergedIds];
+}

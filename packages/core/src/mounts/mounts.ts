@@ -261,6 +261,11 @@ export class Mounts {
     return settled;
   }
 
+  /** Returns the backend that a changed entry would have. It serves no request. */
+  backendOf(entry: MountEntry): Mount["backend"] | undefined {
+    return this.#factoryOf(entry)?.create({ type: entry.type, options: new Map(Object.entries(entry.options)) });
+  }
+
   /** The name that a mount has if a client asks for `type`: an alias stays, unless it stands for options. */
   keptType(type: string): string {
     const alias = this.#aliases.get(type);

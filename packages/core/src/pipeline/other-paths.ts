@@ -1,16 +1,19 @@
 /** The other paths of the server as a request's token may use them. */
+
 import type { OtherPaths } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
+import type { CoreServices } from "../endpoint/services.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
-import { findMount, type Mounts } from "../mounts/mounts.ts";
+import { findMount } from "../mounts/mounts.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
+import { planShareMove } from "../shares/moved-shares.ts";
 import type { Mode } from "../token/token-store.ts";
 import type { RequestState } from "./request-state.ts";
 
 /** `loadAcl` returns the token's policies. */
 export function otherPaths(
-  mounts: Mounts,
+  services: Pick<CoreServices, "dependencies" | "mounts" | "policies" | "shares">,
   tx: Transaction,
   mode: Mode,
   loadAcl: () => CompiledAcl,
@@ -18,6 +21,7 @@ export function otherPaths(
     readonly trail: Pick<RequestState["trail"], "read">;
   },
 ): OtherPaths {
+  const { mounts } = services;
   let loaded: CompiledAcl | undefined;
   const acl = (): CompiledAcl => {
     loaded ??= loadAcl();
@@ -32,6 +36,12 @@ export function otherPaths(
       return permission;
     },
     shows: (folder, entry) => shows(acl(), folder, entry),
+    async planShareMove(move) {
+      const finish = await planShareMove(services, tx, acl(), move);
+      // A secret that arrives at the destination after its list counts as written after the move.
+      services.dependencies.barrier.answeredList(tx);
+      return finish;
+    },
     mountAt(path) {
       const mount = findMount(mounts.table(tx, mode), path);
       if (mount === undefined || mount.entry.type === CUBBYHOLE_MOUNT.type) return undefined;

@@ -23,7 +23,7 @@ const READS = 'path "*" { capabilities = ["read", "list"] } path "auth/token/cre
 const FACTOR = 'factor "a" { identity { group_names = ["team"] approvals = 1 } }';
 const GATED = `path "secret/*" { capabilities = ["read"] control_group = { ${FACTOR} } }`;
 
-type Client = "root" | "plain" | "child" | "batch" | "member" | "batchMember" | "timedChild" | "tenant";
+type Client = "root" | "plain" | "child" | "batch" | "member" | "batchMember" | "timedChild" | "tenant" | "viewer";
 type World = Awaited<ReturnType<typeof open>>;
 
 /** The members have their policy from the parent of their group. */
@@ -33,7 +33,7 @@ async function open() {
   const entries: (readonly Uint8Array[])[] = [];
   leader.store.onInvalidation((event) => entries.push(event.type === "keys" ? event.keys : []));
   await leader.initialize();
-  await setClusterVersion(leader, 10);
+  await setClusterVersion(leader);
   const write = (path: string, body: object = {}, options?: CallOptions) =>
     leader.call("update", path, { body, ...options });
   const remove = (path: string) => leader.call("delete", path);
@@ -62,9 +62,12 @@ async function open() {
   const membership = `identity/membership/${team}/${cat.entityId}`;
   await write(membership, { ttl: "1h" });
   const plain = await create({ policies: ["reads"] });
+  const viewer = (await login("dan", "service")).token;
+  await write("sys/shares/secret/viewer:dan");
   const tokens: Record<Client, string> = {
     root: leader.rootToken,
     plain,
+    viewer,
     child: await create({}, plain),
     batch: await create({ type: "batch" }, plain),
     member: ann.token,
@@ -120,6 +123,8 @@ const CHANGES: readonly [name: string, client: Client, path: string, change: (wo
   ],
   ["the end of a creator's membership", "timedChild", SECRET, (w) => w.remove(w.membership)],
   ["a change of a parent group", "member", SECRET, (w) => w.write("identity/group/name/all", { policies: [] })],
+  ["the end of a share", "viewer", SECRET, (w) => w.remove("sys/shares/secret/viewer:dan")],
+  ["a new share", "viewer", "old/a", (w) => w.write("sys/shares/old/viewer:dan")],
   ["a gate", "plain", SECRET, (w) => w.write("sys/policies/acl/reads", { policy: GATED })],
   ["a deleted policy", "plain", SECRET, (w) => w.remove("sys/policies/acl/reads")],
   ["a disabled auth method", "batchMember", SECRET, (w) => w.remove("sys/auth/userpass")],
@@ -133,6 +138,7 @@ const TRACKED_READS: readonly (readonly [Client, string])[] = [
   ...CLIENTS.map((client) => [client, SECRET] as const),
   ...["secret/data/absent", "secret/metadata/a", "secret/subkeys/a", "old/a"].map((path) => ["plain", path] as const),
   ["tenant", `tenant/${SECRET}`],
+  ["viewer", SECRET],
 ];
 
 describe("a KV read on a follower with a lease", () => {
@@ -201,6 +207,10 @@ describe("a KV read on a follower with a lease", () => {
     // Without a token, a request reads only the namespaces and the mounts, whose rows are mostly absent.
     const tables = await rowsOf("root", SECRET, { token: null }, "none");
     expect(store.waits).toBe(0);
+    // The rows of these holders are absent so far.
+    for (const holder of ["ann", "bob", "cat", "team", "all", "policy:reads", "policy:default"])
+      await world.write(`sys/shares/old/viewer:${holder}`);
+    await world.write("tenant/sys/shares/secret/viewer:policy:reads");
     for (const [, , , change] of CHANGES) await change(world).catch(() => "an earlier change has removed its object");
     const isCovered = (id: string): boolean => {
       const writes = entries.filter((keys) => keys.some((key) => mapKey(key) === id));
@@ -274,7 +284,7 @@ describe("a read on a follower with a lease", () => {
       for await (const page of entities.walks.pages(tx, rows.view(tx))) pages.push(page);
       return pages;
     };
-    expect(present((await walk())[0], "there are entities")).toHaveLength(3);
+    expect(present((await walk())[0], "there are entities")).toHaveLength(4);
     const { appliedIndex } = snapshot;
     const readSet = new ReadSet({ bound: appliedIndex + 1, lastWriteOf: () => 0 }, appliedIndex);
     await expect(walk(readSet)).rejects.toBeInstanceOf(OutdatedReadError);

@@ -88,7 +88,7 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
     generatePassword: (policy: string) => passwordPolicies.generate(tx, policy, entropy),
     renderIdentity: (text: string) => renderFor(identities.of(tx, entry?.entityId ?? ""), text),
     others: otherPaths(
-      mounts,
+      services,
       tx,
       mode,
       () => policies.aclOf(tx, present(entry, "a login involves no other paths"), mode),

@@ -33,7 +33,7 @@ import { callerOf } from "../token/authenticator.ts";
 import { otherPaths } from "./other-paths.ts";
 
 export type InspectorServices = Parameters<typeof mandateOf>[0] &
-  Pick<CoreServices, "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies" | "tokens">;
+  Pick<CoreServices, "clusterVersion" | "dependencies" | "mounts" | "namespaces" | "policies" | "shares" | "tokens">;
 
 /** A write, and the client that looks at it. */
 export interface InspectedWrite extends Requester<InspectorServices> {
@@ -153,7 +153,7 @@ function engineContext({ services, tx, nowMs }: InspectedWrite, target: EngineTa
     nowMs,
     mount: target.mount,
     entropy: dependencies.entropy,
-    others: otherPaths(mounts, tx, "read", () => NO_ACCESS, { trail: { read: notAllowed } }),
+    others: otherPaths(services, tx, "read", () => NO_ACCESS, { trail: { read: notAllowed } }),
     mandateOf: (delegation) => mandateOf(services, tx, delegation, "read"),
     clusterVersion: () => clusterVersion.of(tx),
   };

@@ -90,7 +90,21 @@ export interface PolicyHolder extends Owned {
 /** `identity` replaces that of its entity, for the question what a token could do without a membership. */
 type Creator = GatedCreator & { readonly identity?: Identity };
 
+/** What decides about the shares of a token. */
+export interface ShareSubject {
+  readonly home: Namespace;
+  /** With those of its identity. */
+  readonly policies: readonly string[];
+  readonly identity: Partial<Pick<Identity, "entity">> & Pick<Identity, "templates">;
+}
+
+export interface ShareSource {
+  /** Adds the shares of a token to the ACL of its policies. A transaction that may write guards them. */
+  extend(tx: Transaction, acl: CompiledAcl, subject: ShareSubject, mode: "read" | "write"): CompiledAcl;
+}
+
 export class PolicyStore {
+  readonly #shares: ShareSource | undefined;
   readonly #barrier: BarrierViews;
   readonly #identities: Pick<Identities, "ofToken">;
   readonly #sets = new StateCache<PolicySet>("epoch", CACHED_SETS);
@@ -101,7 +115,13 @@ export class PolicyStore {
   #loadedSets = 0;
 
   /** `nowMs` gives the log time. */
-  constructor(barrier: BarrierViews, identities: Pick<Identities, "ofToken">, nowMs: () => number) {
+  constructor(
+    barrier: BarrierViews,
+    identities: Pick<Identities, "ofToken">,
+    nowMs: () => number,
+    shares?: ShareSource,
+  ) {
+    this.#shares = shares;
     this.#nowMs = nowMs;
     this.#barrier = barrier;
     this.#identities = identities;
@@ -126,7 +146,7 @@ export class PolicyStore {
   ): CompiledAcl {
     const home = enclosingOwner(namespaceOf(tx), token);
     if (home === undefined) return this.acl(tx, [], NO_IDENTITY, mode);
-    const acl = this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home);
+    const acl = this.acl(tx, allPolicies(token.policies, identity), identity.templates, mode, home, identity);
     const creators = token.origin?.gates;
     return creators === undefined ? acl : this.underGates(tx, acl, creators, mode, home);
   }
@@ -143,7 +163,7 @@ export class PolicyStore {
     for (const { policies, entityId, identity: assumed } of creators) {
       const identity =
         assumed ?? this.#identities.ofToken(tx, { ...ownedBy(home), entityId }, "disabled") ?? EMPTY_IDENTITY;
-      const theirs = this.acl(tx, allPolicies(policies, identity), identity.templates, mode, home);
+      const theirs = this.acl(tx, allPolicies(policies, identity), identity.templates, mode, home, identity);
       if (theirs === OVERSIZED_ACL || acl === OVERSIZED_ACL) return OVERSIZED_ACL;
       gated = gated.withGatesOf(theirs);
     }
@@ -156,13 +176,17 @@ export class PolicyStore {
     return identity === undefined ? [] : allPolicies(token.policies, identity);
   }
 
-  /** Works like `aclOf`, for any identity and any policies of `home`, which encloses the transaction's namespace. */
+  /**
+   * Works like `aclOf`, for any identity and any policies of `home`, which encloses the transaction's namespace. Only with
+   * `holder` does it have shares: those of that identity, and those of the policies.
+   */
   acl(
     tx: Transaction,
     names: readonly string[],
     identity: TemplateContext,
     mode: "read" | "write",
     home: Namespace = namespaceOf(tx),
+    holder?: Identity,
   ): CompiledAcl {
     const setKey = home.id + keyOf(names);
     let set = this.#sets.get(tx, setKey);
@@ -185,7 +209,8 @@ export class PolicyStore {
       // A transaction's own writes are not committed yet.
       if (!tx.dirty) this.#acls.fill(key, tx.appliedIndex, acl, weightOfAcl(acl, set.policies));
     }
-    return acl;
+    if (holder === undefined || acl.root || this.#shares === undefined) return acl;
+    return this.#shares.extend(tx, acl, { home, policies: names, identity: holder }, mode);
   }
 
   /** `name` is in canonical form; finds stored and built-in policies. */
@@ -224,15 +249,10 @@ export class PolicyStore {
     return [...[...names].sort(), ...(namespaceOf(tx) === ROOT_NAMESPACE ? ["root"] : [])];
   }
 
-  /**
-   * Returns the stored names that begin with `prefix`, in order, or none if the namespace has more than `most` policies. It guards
-   * nothing, so a transaction that writes may use it for its warnings.
-   */
-  async namesBelow(tx: Transaction, prefix: string, most?: number): Promise<readonly string[]> {
+  /** Returns the stored names that begin with `prefix`, in order. It guards nothing, so a transaction that writes may use it. */
+  async namesBelow(tx: Transaction, prefix: string): Promise<readonly string[]> {
     const [view, folder] = [this.#view(tx), `${DIRECTORY}/`];
     const names: string[] = [];
-    if (most !== undefined && (await view.walkUnopened(folder, { after: undefined, limit: most + 1 })).length > most)
-      return names;
     let after: Uint8Array | undefined;
     do {
       const page = await view.walk(folder, { after, limit: NAMES_A_PAGE });

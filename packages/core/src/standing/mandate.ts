@@ -1,10 +1,12 @@
 /** Evaluates a delegation with the policies, entities and logins as they are in a transaction. */
+
 import type { Barrier } from "@strongroom/barrier";
 import { type Delegation, type Mandate, UNBOUND_MANDATE } from "@strongroom/logical";
 import { type CompiledAcl, ROOT_POLICY, type TemplateContext } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
 import { enclosingOwner, type Namespace, namespaceOf, ownerId } from "../common/namespace.ts";
+import { EMPTY_IDENTITY, type Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
 import type { PolicyHolder, PolicyStore } from "../policies/policy-store.ts";
@@ -66,10 +68,11 @@ export function mandateOf(
   // The policies of that time stay a bound, so that the withdrawal of one with a deny gains nothing.
   const owned = [allPolicies(grantor.policies, identity), held].map((names) => ({ home, policies: names, templates }));
   const narrowing = chosen.length === 0 ? [] : [{ home: namespace, policies: chosen, templates }];
-  const compile = (bound: Bound) => parts.policies.acl(tx, bound.policies, templates, mode, bound.home);
+  const compile = (bound: Bound, holder: Identity) =>
+    parts.policies.acl(tx, bound.policies, templates, mode, bound.home, holder);
   const creators = delegation.origin?.gates ?? [];
-  const ownAcls = owned.map((bound) => parts.policies.underGates(tx, compile(bound), creators, mode, home));
-  const chosenAcls = narrowing.map(compile);
+  const ownAcls = owned.map((bound) => parts.policies.underGates(tx, compile(bound, identity), creators, mode, home));
+  const chosenAcls = narrowing.map((bound) => compile(bound, EMPTY_IDENTITY));
   return {
     stopped: undefined,
     bounds: [...owned, ...narrowing],

@@ -237,6 +237,7 @@ describe("the records of batch logins", () => {
   beforeEach(() => {
     Core.open(world.node.dependencies, {
       identityJobs: () => [],
+      background: () => [],
       gatekeeper: world.node.services.gatekeeper,
       expiring: () => [],
       consumerVerdict: async () => ({ answer: "yes" }),

@@ -36,6 +36,7 @@ export interface Transfer {
   readonly destination: string;
   /** Leaves out names that are taken instead of refusing the request. */
   readonly skipExisting: boolean;
+  readonly leavesShares: boolean;
 }
 
 export interface Transferred {
@@ -51,6 +52,7 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
   const others = present(context.others, "a request copies secrets");
   const target = versionedMountAt(others, transfer.destination);
   const [from, to] = [KvRows.of(context), KvRows.of(target)];
+  const moveShares = await plannedShares(context, transfer, target);
   const size = new CommandSize(kind);
   const counts = { secrets: 0, versions: 0, skipped: 0 };
   const changed = { dropped: 0, shortened: 0, withheld: 0, rotations: 0, references: 0 };
@@ -125,7 +127,22 @@ export async function copySecrets(context: RequestContext, transfer: Transfer): 
     warnings.push(`Rotations and due dates do not move; set them again: ${changed.rotations}.`);
   if (changed.references > 0)
     warnings.push(`References do not move; set them again. Moved sources and followers: ${changed.references}.`);
-  return { counts, warnings };
+  return { counts, warnings: [...warnings, ...(await moveShares(counts.secrets))] };
+}
+
+/** Returns the function that takes the shares of a folder along, once some of its secrets have moved. */
+async function plannedShares(
+  { others, mount }: RequestContext,
+  { kind, folders, leavesShares }: Transfer,
+  target: ReturnType<typeof versionedMountAt>,
+): Promise<(moved: number) => Promise<readonly string[]>> {
+  if (kind !== "move" || folders === undefined || leavesShares) return async () => [];
+  const finish = await others?.planShareMove?.({
+    from: { mountUuid: mount.uuid, folder: folders.source },
+    to: { mountUuid: target.mount.uuid, folder: folders.target },
+    isOccupied: async () => (await KvRows.of(target).list(folders.target, { limit: 1 })).length > 0,
+  });
+  return async (moved) => (moved > 0 && finish ? await finish() : []);
 }
 
 function numbersWithData(metadata: KeyMetadata): number[] {

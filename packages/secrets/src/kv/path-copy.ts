@@ -35,6 +35,10 @@ const OPTIONS = {
     type: "bool",
     description: "If true, secrets whose new path is taken are left out. Otherwise they make the request fail.",
   },
+  leave_shares: {
+    type: "bool",
+    description: "If true, the shares and approvers of a moved folder stay at the old path. A copy never takes them.",
+  },
 } as const satisfies FieldSchemas;
 
 /** `copy` and `move` alone are for all secrets of the mount. */
@@ -71,6 +75,7 @@ function endpointOf<S extends typeof OPTIONS>(
             kind,
             ...destinationOf(context, pathOf(given), given as Fields<typeof OPTIONS>),
             skipExisting: given.get("skip_existing") === true,
+            leavesShares: given.get("leave_shares") === true,
           });
           if (counts.secrets + counts.skipped === 0) return { kind: "not-found" };
           return withWarnings({ kind: "data", data: { ...counts } }, warnings);

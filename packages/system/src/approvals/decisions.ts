@@ -1,7 +1,9 @@
 /** Approves, refuses and withdraws a held request. The functions throw `LogicalError`. */
+
 import type { Identity } from "@strongroom/core/identity";
 import type { TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused } from "@strongroom/logical";
+import type { Acl } from "@strongroom/policy";
 import { grantAccess } from "./access.ts";
 import { denied, requireEntity, requireOpen } from "./checks.ts";
 import { type FoundRequest, isMember, knownCreators } from "./held-requests.ts";
@@ -105,6 +107,14 @@ export function requireApprover({ requests, request }: FoundRequest, { identity,
     throw denied("this entity is in none of the groups that decide about the request");
   requireOpen(request);
   return id;
+}
+
+/** The approver of a folder needs no policy to approve, but only for the changes of that folder. */
+export function requireRuleOrFolder(acl: Acl, { request }: FoundRequest, { identity }: Approver): void {
+  const { rules } = acl.check({ path: "sys/control-group/authorize", operation: "update", pastGates: true });
+  if (!rules.some(({ share }) => share)) return;
+  if (request.factors.every((factor) => factor.entityIds !== undefined || !isMember(identity, factor))) return;
+  throw denied("to approve for a group that a policy names, this token needs update on sys/control-group/authorize");
 }
 
 export function mayApprove({ factors }: HeldRequest, identity: Identity): boolean {

@@ -1,18 +1,21 @@
 /** The held requests of one namespace in one transaction: their rows, and who has approved them. */
+
 import type { BarrierView } from "@strongroom/barrier";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import type { Identity } from "@strongroom/core/identity";
+import { type Identity, idsOf } from "@strongroom/core/identity";
 import { ORIGINS } from "@strongroom/core/node";
 import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { authMountsOf, personOf } from "../clients/login-names.ts";
 import {
   deleteRequest,
   type HeldCall,
   type HeldRequest,
+  idAt,
   PAYLOAD_ROW,
   PAYLOADS,
   type Payload,
@@ -37,6 +40,8 @@ export interface FoundRequest {
 /** With the limit of a call's size, this bounds what one entity can store. */
 const MAX_OF_AN_ENTITY = 32;
 const MAX_GROUPS = 64;
+/** Keeps a command small. Further requests must be made again. */
+const MAX_REPLACED = 256;
 const NOTHING = new Uint8Array(0);
 
 export class HeldRequests {
@@ -80,9 +85,13 @@ export class HeldRequests {
     );
   }
 
-  /** The positions of the open requests that name a group of `approver`, oldest first. */
-  async queueOf({ templates: { groups } }: Identity): Promise<readonly string[]> {
-    const queues = queuesOf({ groupNames: groups.map(({ name }) => name), groupIds: groups.map(({ id }) => id) });
+  /** The positions of the open requests that name an approver or one of its groups, oldest first. */
+  async queueOf({ entity, templates: { groups } }: Identity): Promise<readonly string[]> {
+    const queues = queuesOf({
+      groupNames: groups.map(({ name }) => name),
+      groupIds: groups.map(({ id }) => id),
+      entityIds: idsOf(entity),
+    });
     const positions = new Set<string>();
     for (const queue of queues) for (const position of await this.view.list(queue)) positions.add(position);
     return [...positions].sort();
@@ -117,6 +126,26 @@ export class HeldRequests {
 
   save(request: HeldRequest): void {
     REQUEST_ROW.write(this.view, REQUESTS + request.id, request);
+  }
+
+  /** Lets the members of a group that is about to be deleted decide about the open requests that name it. */
+  async replaceGroup(name: string, members: Required<Pick<Factor, "groupIds" | "entityIds">>): Promise<void> {
+    const [queue = ""] = queuesOf({ groupNames: [name], groupIds: [] });
+    const replaced = (factor: Factor): Factor => ({
+      ...factor,
+      groupNames: factor.groupNames.filter((each) => each !== name),
+      groupIds: [...factor.groupIds, ...members.groupIds],
+      entityIds: [...(factor.entityIds ?? []), ...members.entityIds],
+    });
+    for (const { path } of await this.view.walk(queue, { limit: MAX_REPLACED })) {
+      const request = this.get(idAt(path.slice(queue.length)));
+      if (request === undefined) continue;
+      const factors = request.factors.map((each) => (each.groupNames.includes(name) ? replaced(each) : each));
+      this.view.delete(path);
+      this.save({ ...request, factors });
+      for (const row of queueRowsOf({ ...request, factors })) this.view.put(row, NOTHING);
+      await this.tx.pacer.step();
+    }
   }
 
   /** The wrapping token of a refused or withdrawn call stays, so that its holder learns the reason. */
@@ -198,11 +227,16 @@ export class HeldRequests {
     return entity !== undefined && this.requestersOf(request).includes(entity.id);
   }
 
-  /** Returns the factor with the names of its groups in place of their ids. */
+  /** Returns the factor with the names of its groups and entities in place of their ids. */
   named(factor: Factor): Factor {
     const nameOf = (id: string): string =>
       inNamespace(this.tx, this.home, () => this.services.identities.groups.get(this.tx, id)?.name ?? id);
-    return { ...factor, groupNames: [...factor.groupNames, ...factor.groupIds.map(nameOf)], groupIds: [] };
+    const entityIds = factor.entityIds?.map((id) => {
+      const entity = inNamespace(this.tx, this.home, () => this.services.identities.entities.surviving(this.tx, id));
+      return entity === undefined ? id : personOf(authMountsOf(this, this.home), entity);
+    });
+    const groupNames = [...factor.groupNames, ...factor.groupIds.map(nameOf)];
+    return { ...factor, groupNames, groupIds: [], ...(entityIds && { entityIds }) };
   }
 
   #revokeToken({ subject }: HeldRequest): void {
@@ -233,7 +267,8 @@ export function knownCreators(token: TokenEntry): TokenCreators {
   throw refused("this token descends from too many entities to ask for an approval or to give one: log in");
 }
 
-export function isMember({ templates }: Identity, { groupNames, groupIds }: Factor): boolean {
+export function isMember({ entity, templates }: Identity, { groupNames, groupIds, entityIds }: Factor): boolean {
+  if (entityIds?.some((id) => idsOf(entity).includes(id))) return true;
   const names = new Set(groupNames.map((name) => name.toLowerCase()));
   return templates.groups.some(({ id, name }) => groupIds.includes(id) || names.has(name.toLowerCase()));
 }

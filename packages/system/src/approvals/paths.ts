@@ -16,7 +16,15 @@ import { present } from "@strongroom/runtime";
 import { accessPath } from "./access.ts";
 import { type ApprovalStep, counted } from "./approval-metrics.ts";
 import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
-import { approve, rebased, refuse, requireApprover, requireRequester, withdraw } from "./decisions.ts";
+import {
+  approve,
+  rebased,
+  refuse,
+  requireApprover,
+  requireRequester,
+  requireRuleOrFolder,
+  withdraw,
+} from "./decisions.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, withHeldWrite } from "./held-write.ts";
 import { webhookPath } from "./notices.ts";
@@ -100,6 +108,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
           handler: async (context, fields) => {
             const found = find(context, fields.get("accessor"));
             requireApprover(found, context);
+            requireRuleOrFolder(services.policies.aclOf(context.transaction, context.token, "write"), found, context);
             const write = await withHeldWrite(inspector(context), found, (held) => held);
             // The object cannot be read once the transaction has written.
             const { request_data = null, change } = await shownRequest(inspector(context), found);

@@ -63,6 +63,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     factors: request.factors.map((factor) => ({
       name: factor.name,
       group_names: requests.named(factor).groupNames,
+      ...(factor.entityIds && { entity_names: requests.named(factor).entityIds ?? [] }),
       approvals: factor.approvals,
       given: approvers.filter((approver) => isMember(approver, factor)).length,
     })),

@@ -119,9 +119,17 @@ export function deleteRequest(storage: Pick<LogicalStorage, "delete">, request: 
   for (const path of [REQUESTS + id, ...notices, ...(end ? [] : queueRowsOf(request))]) storage.delete(path);
 }
 
-/** The folders with an empty row for each open request that names one of these groups. */
-export function queuesOf({ groupNames, groupIds }: Pick<Factor, "groupNames" | "groupIds">): readonly string[] {
-  const keys = [...groupNames.map((name) => `name:${name.toLowerCase()}`), ...groupIds.map((id) => `id:${id}`)];
+/** The folders with an empty row for each open request that names one of these groups or entities. */
+export function queuesOf({
+  groupNames,
+  groupIds,
+  entityIds = [],
+}: Pick<Factor, "groupNames" | "groupIds" | "entityIds">): readonly string[] {
+  const keys = [
+    ...groupNames.map((name) => `name:${name.toLowerCase()}`),
+    ...groupIds.map((id) => `id:${id}`),
+    ...entityIds.map((id) => `entity:${id}`),
+  ];
   return keys.map((key) => `approval-queue/${createHash("sha256").update(key).digest("hex").slice(0, 32)}/`);
 }
 

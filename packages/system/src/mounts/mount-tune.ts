@@ -1,12 +1,15 @@
 /** `sys/mounts/:path/tune` and `sys/auth/:path/tune`: reads and changes a mount's settings. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import type { MountEntry, Mounts, MountTable, MountView } from "@strongroom/core/mounts";
+import type { MountEntry, MountTable, MountView } from "@strongroom/core/mounts";
 import { type FieldSchemas, type Fields, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
+import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import { tuneBody } from "./mount-body.ts";
 import { checkTunable, type MountCategory, mountPathOf, otherSpelling, withMountTuned } from "./mount-change.ts";
 import { CONFIG_FIELDS, PLUGIN_VERSION, withConfig } from "./mount-config.ts";
+
+type Services = Pick<CoreServices, "mounts" | "policies" | "shares">;
 
 const FIELDS = {
   path: { type: "string", description: "The mount's description." },
@@ -16,15 +19,16 @@ const FIELDS = {
   ...CONFIG_FIELDS,
 } as const satisfies FieldSchemas;
 
-export function mountTunePath(services: Pick<CoreServices, "mounts">): SystemPath {
+export function mountTunePath(services: Services): SystemPath {
   return pathOf(services, "secret");
 }
 
-export function authMountTunePath(services: Pick<CoreServices, "mounts">): SystemPath {
+export function authMountTunePath(services: Services): SystemPath {
   return pathOf(services, "auth");
 }
 
-function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
+function pathOf(services: Services, category: MountCategory): SystemPath {
+  const { mounts } = services;
   return defineSystemPath({
     pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
     effect: {
@@ -49,11 +53,11 @@ function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategor
       },
       update: {
         summary: "Change settings; the others are kept.",
-        handler: (context, fields) => {
+        handler: async (context, fields) => {
           const { transaction } = context;
           const { entry } = findView(mounts.table(transaction, "write"), category, fields);
           checkTunable(entry.path);
-          tune(mounts, transaction, entry, fields);
+          await tune(services, transaction, entry, fields);
           return { kind: "empty" };
         },
       },
@@ -63,7 +67,13 @@ function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategor
   });
 }
 
-function tune(mounts: Mounts, tx: Transaction, entry: MountEntry, fields: Fields<typeof FIELDS>): void {
+async function tune(
+  services: Services,
+  tx: Transaction,
+  entry: MountEntry,
+  fields: Fields<typeof FIELDS>,
+): Promise<void> {
+  const { mounts } = services;
   const options = new Map(Object.entries(entry.options));
   for (const [name, value] of fields.get("options") ?? []) {
     if (value === "") options.delete(name);
@@ -75,6 +85,7 @@ function tune(mounts: Mounts, tx: Transaction, entry: MountEntry, fields: Fields
     description: fields.get("description") ?? entry.description,
   };
   const changed = withConfig(described, fields);
+  await requireSharesRestricted({ services, tx }, changed);
   mounts.change(tx, (state) => withMountTuned(state, changed));
 }
 

@@ -7,6 +7,7 @@ import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
 import { LogicalError } from "@strongroom/logical";
+import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import {
   checkOutsideChildren,
   checkReserved,
@@ -17,7 +18,8 @@ import {
 
 const OWN_NAMESPACE = ": a mount moves only within its namespace, by a request to that namespace";
 
-export function remountPath({ mounts, namespaces }: Pick<CoreServices, "mounts" | "namespaces">): SystemPath {
+export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces" | "policies" | "shares">): SystemPath {
+  const { mounts, namespaces } = services;
   return defineSystemPath({
     pattern: "remount",
     effect: "setting",
@@ -39,7 +41,7 @@ export function remountPath({ mounts, namespaces }: Pick<CoreServices, "mounts" 
     operations: {
       update: {
         summary: "Move a mount.",
-        handler: (context, fields) => {
+        handler: async (context, fields) => {
           const { transaction, entropy } = context;
           const from = placeOf(fields.get("from"));
           const to = placeOf(fields.get("to"));
@@ -55,6 +57,8 @@ export function remountPath({ mounts, namespaces }: Pick<CoreServices, "mounts" 
           checkReserved(from.category, from.path, "remount");
           checkReserved(to.category, to.path, "mount");
           for (const { path } of [from, to]) checkOutsideChildren(namespaces, transaction, path, OWN_NAMESPACE);
+          const moved = mounts.table(transaction, "write").state.mounts.find(({ path }) => path === from.path);
+          if (moved) await requireSharesRestricted({ services, tx: transaction }, { ...moved, path: to.path });
           mounts.change(transaction, (state) => withMountMoved(state, from.path, to.path));
           const id = randomUuid(entropy);
           mounts.recordMove(transaction, { id, from: from.path, to: to.path });

@@ -1,7 +1,9 @@
 /** Judges an offboarding by the state after its steps. The outcome of a step never counts as proof. */
-import { inNamespace } from "@strongroom/core/common";
+
+import { inNamespace, inNamespaceAsync } from "@strongroom/core/common";
 import { formatTimestamp } from "@strongroom/logical";
 import { isEntityId, resolveClient } from "../clients/resolve-client.ts";
+import { foldersWithoutApprover } from "../shares/share-conditions.ts";
 import { unrecordedLeases } from "./held-leases.ts";
 import type { History } from "./history.ts";
 import { type Holdings, holdingsOf } from "./holdings.ts";
@@ -86,6 +88,7 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
       "wrapping tokens from before the upgrade have no owner: revoke them by their accessors, or let them expire",
     );
   }
+  await reportFolders(run, target);
   if (holdings.isAbove) report.problems.add("the client belongs to a namespace above this one");
   for (const text of [...holdings.unseen, ...(history?.gaps ?? [])]) report.doubts.add(text);
   if (target.openAt !== undefined) {
@@ -112,6 +115,17 @@ export async function reportLimits(run: Offboarding, { target, history }: Case, 
       `batch tokens that the client created before the upgrade may be valid until ${formatTimestamp(untilMs)}: revoke the path that created them, which audit search shows, and repeat with since set to the time of the upgrade`,
     );
   }
+}
+
+async function reportFolders(run: Offboarding, { client: { namespace }, entity }: Target): Promise<void> {
+  if (entity === undefined) return;
+  const folders = await run.review((review) =>
+    inNamespaceAsync(review.tx, namespace, () => foldersWithoutApprover(review, entity.id)),
+  );
+  for (const folder of folders)
+    run.report.warn(
+      `The folder ${run.report.pathOf(namespace, folder)} is left without an approver: name one with \`strongroom kv protect\`.`,
+    );
 }
 
 async function reportLogin(run: Offboarding, target: Target): Promise<void> {

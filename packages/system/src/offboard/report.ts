@@ -37,6 +37,10 @@ export class Report {
     this.#within = within;
   }
 
+  warn(text: string): void {
+    this.#warnings.add(text);
+  }
+
   pathOf(namespace: Namespace, path: string): string {
     return namespace.path.slice(this.#within.path.length) + path;
   }

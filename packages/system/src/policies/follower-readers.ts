@@ -3,7 +3,7 @@ import { isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common"
 import { commonPath, matchesPattern, parsePattern } from "@strongroom/policy";
 import { followersOf } from "../followers.ts";
 import type { Asked, Home } from "./asked-path.ts";
-import { type Access, HolderAccess, unionOf } from "./holder-access.ts";
+import { type Access, HolderAccess, sourceOf, unionOf } from "./holder-access.ts";
 import type { HolderList } from "./holder-list.ts";
 import { PathQuestion } from "./path-question.ts";
 import type { Review } from "./review.ts";
@@ -64,7 +64,7 @@ export async function addFollowerReaders(
       const { rules, conditions } = unionOf([...found.values()]);
       const isFree = [...found.values()].some((each) => each.conditions.length === 0);
       return {
-        rules: rules.map((rule) => ({ ...rule, from: holder.sourceOf(rule.policy) })),
+        rules: rules.map((rule) => ({ ...rule, from: sourceOf(holder, rule) })),
         conditions: isFree ? [] : conditions,
         ...membersOf([...found.keys()]),
       };

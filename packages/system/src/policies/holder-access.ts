@@ -11,6 +11,7 @@ import {
   type Policy,
   parsePattern,
   ROOT_POLICY,
+  type ShareHolder,
   widestPattern,
 } from "@strongroom/policy";
 import type { Holder } from "./holders.ts";
@@ -24,9 +25,16 @@ import { aclKeyOf, ReviewPolicies } from "./review-policies.ts";
 type Condition = "parameters" | "wrapping" | "approval" | "identity" | "claims" | "sudo";
 
 export interface Access {
-  /** The rules that grant it; `line` is 0 for the root policy. */
-  readonly rules: readonly { readonly policy: string; readonly path: string; readonly line: number }[];
+  /** The rules that grant it; `line` is 0 for the root policy and for a share. */
+  readonly rules: readonly {
+    readonly policy: string;
+    readonly path: string;
+    readonly line: number;
+    readonly share?: ShareHolder;
+  }[];
   readonly conditions: readonly Condition[];
+  /** Set if only some of its parts need an approval. */
+  readonly isPartlyGated?: boolean;
   /** The parts of a pattern that it covers, and the parts of these that it does not. Missing: all that was asked. */
   readonly parts?: { readonly reaches: readonly string[]; readonly except: readonly string[] };
 }
@@ -71,7 +79,7 @@ export class HolderAccess {
     for (const names of holder.policySets) {
       if (names.includes(ROOT_POLICY)) return OF_ROOT;
       const named = this.#policies.named(names);
-      const policies = named instanceof Promise ? await named : named;
+      const policies = (named instanceof Promise ? await named : named).concat(this.#policies.sharesOf(holder, names));
       if (policies.length === 0) continue;
       const answer = this.#answer(policies, holder);
       const access = answer instanceof Promise ? await answer : answer;
@@ -126,7 +134,13 @@ export function accessTo(acl: CompiledAcl, asked: Query): Access | undefined {
 export function granting(rules: readonly PathRule[], operation: Query["operation"]): Access["rules"] {
   return rules
     .filter(({ capabilities }) => capabilities.has(NEEDED[operation]))
-    .map(({ policy, pattern, at }) => ({ policy, path: pattern, line: at.line }));
+    .map(({ policy, pattern, at, share }) => ({ policy, path: pattern, line: at.line, ...(share && { share }) }));
+}
+
+/** Returns where a holder has a rule from; empty if it is the holder's own. */
+export function sourceOf(holder: Holder, { policy, share }: Access["rules"][number]): string {
+  if (share === undefined || share.kind === "policy") return holder.sourceOf(share?.id ?? policy);
+  return share.id === holder.id ? "" : `${share.kind} ${share.name}`;
 }
 
 /** An exception remains only if all have it, so the result never claims less access than there is. */
@@ -141,6 +155,9 @@ export function unionOf(all: readonly Access[]): Access {
   return {
     rules: [...rules.values()],
     conditions: [...new Set(all.flatMap(({ conditions }) => conditions))],
+    isPartlyGated:
+      all.some((each) => each.isPartlyGated) ||
+      new Set(all.map((each) => each.conditions.includes("approval"))).size > 1,
     parts: {
       reaches: [...new Set(all.flatMap(({ parts }) => parts?.reaches ?? []))].sort(),
       except: [...excepted].flatMap(([path, { length }]) => (length === all.length ? [path] : [])),

@@ -45,8 +45,9 @@ export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "pol
 }
 
 function resultantAcl(acl: CompiledAcl): { readonly [key: string]: JsonValue } {
+  const all = acl.flattened();
   const paths = (exact: boolean): ReadonlyMap<string, JsonValue> => {
-    const rules = acl.rules.filter(({ pattern }) => (pattern.kind === "exact") === exact);
+    const rules = all.filter(({ pattern }) => (pattern.kind === "exact") === exact);
     const named = rules.map((rule) => [pathOf(rule), ruleBody(rule)] as const);
     return new Map(named.toSorted(([a], [b]) => (a < b ? -1 : 1)));
   };
@@ -73,8 +74,13 @@ function ruleBody(rule: MergedRule): JsonValue {
   };
 }
 
-function factorBody({ name, groupNames, groupIds, approvals, capabilities = [] }: Factor): JsonValue {
-  const identity = { group_names: groupNames, group_ids: groupIds, approvals };
+function factorBody({ name, groupNames, groupIds, entityIds, approvals, capabilities = [] }: Factor): JsonValue {
+  const identity = {
+    group_names: groupNames,
+    group_ids: groupIds,
+    ...(entityIds && { entity_ids: entityIds }),
+    approvals,
+  };
   return { name, identity, controlled_capabilities: capabilities };
 }
 

@@ -126,7 +126,7 @@ function shapeOf(policy: Policy): string | undefined {
 }
 
 function isPlain(rule: PathRule): boolean {
-  const limits = [rule.allowedParameters, rule.deniedParameters, rule.requiredParameters[0], rule.gate];
+  const limits = [rule.allowedParameters, rule.deniedParameters, rule.requiredParameters[0], rule.gate, rule.share];
   const isWrapped = rule.minWrappingTtlSeconds + rule.maxWrappingTtlSeconds > 0;
   return !isTemplated(rule) && !isWrapped && limits.every((limit) => limit === undefined);
 }

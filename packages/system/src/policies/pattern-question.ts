@@ -76,7 +76,7 @@ export class PatternQuestion implements Question {
     const pacer = pacerOfAcl(this.#review, "ask about a narrower path");
     const reached = new Set<string>();
     const except = new Set<string>();
-    const patterns = new Patterns(acl.rules.map(({ pattern }) => this.#spelled(pattern)));
+    const patterns = new Patterns(acl.allRules.map(({ pattern }) => this.#spelled(pattern)));
     // Many paths can have the same rule, which can merge thousands.
     const byRule = new Map<string, Access>();
     await patterns.visit<boolean>(this.#scopes, pacer, (path, shorter) => {

@@ -81,7 +81,7 @@ export async function addChangedHolders(
   const resolve = (path: string) => locatePath(review.services, systems, review.tx, path).askedFrom(namespace);
   const compared = new Map<string, readonly AclChange[]>();
   const changesOf = async (holder: Templates, names: readonly string[]): Promise<readonly AclChange[]> => {
-    const before = await policies.named(names);
+    const before = [...(await policies.named(names)), ...policies.sharesOf(holder, names)];
     const key = `${holder.isShared}${aclKeyOf([...before, proposed], holder.templates)}`;
     const known = compared.get(key);
     if (known !== undefined) return known;

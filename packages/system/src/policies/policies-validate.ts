@@ -37,7 +37,7 @@ export function policiesValidatePath(
     },
     synopsis: "The first error in a policy's text, or its warnings.",
     description:
-      "Any token may ask. Unless it may write the policy, the warnings cover only the mounts that it can see, and no shared folder.",
+      "Any token may ask. Unless it may write the policy, the warnings cover only the mounts that it can see.",
   });
 }
 

@@ -14,7 +14,7 @@ import type { LogicalResponse } from "@strongroom/logical";
 import { commonPath, parsePattern } from "@strongroom/policy";
 import { type Asked, askedOf, type Home, homesOf, OPERATION_NAMES } from "./asked-path.ts";
 import { addFollowerReaders, followerPaths } from "./follower-readers.ts";
-import { HolderAccess } from "./holder-access.ts";
+import { HolderAccess, sourceOf } from "./holder-access.ts";
 import { CLIENT_FIELD, HolderList } from "./holder-list.ts";
 import { PathQuestion } from "./path-question.ts";
 import { PatternQuestion } from "./pattern-question.ts";
@@ -111,18 +111,17 @@ async function addHome(
     const plain = await access.of(holder);
     if (plain === undefined) return undefined;
     const found = twins ? await twins.added(holder, plain) : plain;
-    const rules = found.rules.map(({ policy, path: pattern, line }) => ({
-      policy,
-      path: pattern,
-      line,
-      from: holder.sourceOf(policy),
-      expiration: access.expirationOf(policy),
+    const rules = found.rules.map((rule) => ({
+      ...rule,
+      from: sourceOf(holder, rule),
+      expiration: access.expirationOf(rule.policy),
     }));
     const { conditions, parts: { reaches, except } = { reaches: [path], except: [] } } = found;
     if (!asked.isPattern) return { rules, conditions };
     return {
       rules,
       conditions,
+      ...(found.isPartlyGated && { partly_gated: true }),
       reaches: reaches.map((each) => place + each),
       except: except.map((each) => place + each),
     };

@@ -73,7 +73,11 @@ function checkCas(cas: number | undefined, current: History | undefined, isRequi
 }
 
 /** Undefined if the request says nothing about it. `atMs` is undefined if it asks for no expiry. */
-function expiryOf(fields: PolicyWrite["fields"], nowMs: number): { readonly atMs: number | undefined } | undefined {
+export function expiryOf(
+  fields: Pick<Fields<Pick<typeof SETTING_FIELDS, "ttl" | "expiration">>, "get">,
+  nowMs: number,
+  what = "policy",
+): { readonly atMs: number | undefined } | undefined {
   const [ttl, node] = [fields.get("ttl"), fields.get("expiration")];
   const given = node === undefined || node.isNull() ? undefined : (node.asString() ?? node.asNumberText() ?? "?");
   if (ttl === undefined && given === undefined) return undefined;
@@ -81,7 +85,7 @@ function expiryOf(fields: PolicyWrite["fields"], nowMs: number): { readonly atMs
   if (ttl && timeMs !== undefined) throw invalidField("give ttl or expiration, not both");
   const atMs = ttl ? Math.floor(nowMs) + 1000 * ttl : timeMs;
   if (atMs !== undefined && (atMs <= nowMs || atMs > LAST_MS)) {
-    throw invalidField("the policy must expire in the future, and before the year 10000");
+    throw invalidField(`the ${what} must expire in the future, and before the year 10000`);
   }
   return { atMs };
 }

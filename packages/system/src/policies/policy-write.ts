@@ -4,6 +4,7 @@ import type { CoreServices, SystemBackend, SystemContext } from "@strongroom/cor
 import { ANY_POLICY_NAME, APPROVALS, CHANGE_FEED, LIST_FILTERS } from "@strongroom/core/node";
 import { type LogicalResponse, refused, withWarnings } from "@strongroom/logical";
 import { isPlainPolicyName, LIST_FILTER_KEY } from "@strongroom/policy";
+import { noteFormerShare } from "../shares/former-share.ts";
 import { bypassWarnings } from "./bypass-warnings.ts";
 import { openRuleWarnings } from "./open-paths.ts";
 import { parameterWarnings } from "./parameter-warnings.ts";
@@ -34,7 +35,6 @@ export async function putPolicy(
   };
   if (!isPlainPolicyName(name))
     await requireVersion(ANY_POLICY_NAME, "such names", "use letters, digits and _ . @ : ~ + = -");
-  const replaced = policies.textOf(transaction, name);
   const { expiresMs, warnings } = recordWrite(new VersionedPolicy(services, transaction, name, nowMs), context, write);
   const policy = policies.put(transaction, name, text, expiresMs);
   if (policy.rules.some((rule) => rule.subscribeEventTypes !== undefined))
@@ -43,6 +43,7 @@ export async function putPolicy(
     await requireVersion(LIST_FILTERS, LIST_FILTER_KEY, "leave it out");
   if (policy.rules.some((rule) => rule.gate !== undefined))
     await requireVersion(APPROVALS, "control_group", "leave the rule out");
+  noteFormerShare(services, transaction, policy, "it was written or imported as a policy");
   const targetOf = (pattern: string) =>
     locatePath(services, systems, transaction, pattern.replace(/(?<=\/)\*$/, "any").replace(/\*$/, "")).served;
   const ineffective = [...openRuleWarnings(policy, targetOf), ...parameterWarnings(policy, targetOf)];
@@ -53,7 +54,7 @@ export async function putPolicy(
   return withWarnings({ kind: "empty" }, [
     ...warnings,
     ...lifted,
-    ...(await ruleWarnings(search, policy, { replaced })),
+    ...(await ruleWarnings(search, policy)),
     ...ineffective,
     ...bypassed,
   ]);

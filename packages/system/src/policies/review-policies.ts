@@ -4,6 +4,7 @@ import { inNamespace, type Namespace } from "@strongroom/core/common";
 import { isOversized, selectorsOf } from "@strongroom/core/policies";
 import { formatTimestamp } from "@strongroom/logical";
 import type { Policy, TemplateContext, TemplateSelector } from "@strongroom/policy";
+import type { Holder } from "./holders.ts";
 import type { Review } from "./review.ts";
 
 interface Loaded {
@@ -24,6 +25,7 @@ export class ReviewPolicies {
   readonly #review: Review;
   readonly #home: Namespace;
   readonly #relevantPart: (policy: Policy) => Policy | undefined;
+  readonly #shares = new Map<string, Policy | undefined>();
   readonly #byName = new Map<string, Loaded>();
 
   constructor(review: Review, home: Namespace, relevantPart: (policy: Policy) => Policy | undefined = (all) => all) {
@@ -38,6 +40,21 @@ export class ReviewPolicies {
    */
   named(names: readonly string[]): readonly Policy[] | Promise<readonly Policy[]> {
     return this.#collect(names, { from: 0, parts: [], characters: 0 });
+  }
+
+  /** Returns the relevant part of the shares that a holder has with these policies, in the form of a policy. */
+  sharesOf(identity: Pick<Holder, "entity" | "templates">, policies: readonly string[]): readonly Policy[] {
+    const { services, tx } = this.#review;
+    if (!services.shares.isUsed(tx, this.#home)) return [];
+    const { digest, rulesOf } = services.shares.heldBy(tx, { home: this.#home, policies, identity });
+    if (digest !== "" && !this.#shares.has(digest)) {
+      const rules = rulesOf();
+      tx.pacer.charge(rules.length);
+      // No name of a policy has a comma.
+      this.#shares.set(digest, this.#relevantPart({ name: `,${digest}`, text: "", rules }));
+    }
+    const part = this.#shares.get(digest);
+    return part === undefined ? [] : [part];
   }
 
   /** Returns the end of a policy that `named` has returned, if it has one. */

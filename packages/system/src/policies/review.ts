@@ -19,6 +19,7 @@ export type ReviewServices = Pick<
   | "namespaces"
   | "policies"
   | "roles"
+  | "shares"
   | "standing"
   | "tokens"
 >;

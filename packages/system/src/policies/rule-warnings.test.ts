@@ -4,7 +4,6 @@ import type { MemoryCluster } from "../testing/memory-cluster.ts";
 import { approvalScene } from "../testing/scenes/approvals.ts";
 import { bodyOf } from "../testing/test-node.ts";
 
-const GATE = 'control_group = { factor "f" { identity { group_names = ["Security"] approvals = 1 } } }';
 const rule = (path: string, capabilities = "read", more = "") =>
   `path "${path}" { capabilities = ${JSON.stringify(capabilities.split(" "))} ${more} }\n`;
 
@@ -15,11 +14,6 @@ beforeAll(async () => {
   await world.write("sys/mounts/plain", { type: "kv" });
   await world.write("sys/namespaces/team", {});
   await world.write("team/sys/mounts/a/b", { type: "kv-v2" });
-  const header = '# Share: {"folder":"secret/shared/"}\n';
-  await world.policy(
-    "share/ann-viewer-1",
-    header + rule("secret/data/shared/*") + rule("secret/metadata/shared/*", "list read"),
-  );
 });
 afterAll(() => world.close());
 
@@ -90,36 +84,5 @@ describe("a rule that no route of its mount can match", () => {
     expect(await asked()).toMatchObject({ warnings: [] });
     await world.policy("own", rule("secret/data/db"));
     expect(await asked()).toMatchObject({ warnings: [expect.stringContaining("secret/data/shop/*")] });
-  });
-});
-
-describe("a later rule that a shared folder overrides", () => {
-  it.each([
-    ["a deny", rule("secret/*", "deny")],
-    ["a deny with a wildcard segment", rule("secret/+/shared/keys/*", "deny")],
-    ["a gate", rule("secret/data/*", "read", GATE)],
-    ["a limit", rule("secret/data/*", "read", 'min_wrapping_ttl = "1m"')],
-    ["a further right", rule("secret/data/sh*", "read update")],
-  ])("gets a warning once: %s", async (_what, policy) => {
-    const name = `p${count++}`;
-    expect(await warningsOf(policy, name)).toEqual([
-      expect.stringMatching(
-        /does not apply in the shared folder "secret\/shared\/" to the holders of share\/ann-viewer-1/,
-      ),
-    ]);
-    expect(await warningsOf(`# The same.\n${policy}`, name)).toEqual([]);
-  });
-
-  it("is not one that wins, lies elsewhere, or has the same effect", async () => {
-    const narrow = [
-      "secret/data/shared/*",
-      "secret/data/shared/keys/*",
-      "secret/data/shared/db",
-      "secret/data/other/*",
-    ];
-    for (const path of narrow) expect(await warningsOf(rule(path, "deny"))).toEqual([]);
-    expect(await warningsOf(rule("secret/data/*"))).toEqual([]);
-    expect(await warningsOf(rule("secret/data/*", "deny") + rule("secret/data/shared/*", "deny"))).toEqual([]);
-    expect(await warningsOf(rule("secret/data/*", "read update"), "share/bob-editor-2")).toEqual([]);
   });
 });

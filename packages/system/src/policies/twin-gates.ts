@@ -55,7 +55,7 @@ export class TwinGates {
       for (const part of await this.#partsSharedWith(other)) parts.add(part);
     const scopes = [...parts].map((part) => parsePattern(part));
     let isGated = false;
-    await new Patterns(acl.rules.map((rule) => rule.pattern)).visit(scopes, pacer, (path) => {
+    await new Patterns(acl.allRules.map((rule) => rule.pattern)).visit(scopes, pacer, (path) => {
       const asked = (operation === "list" || operation === "scan") && !path.endsWith("/") ? `${path}/` : path;
       isGated ||= accessTo(acl, { ...resolve(asked), operation })?.conditions.includes("approval") === true;
     });

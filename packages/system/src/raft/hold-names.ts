@@ -23,6 +23,7 @@ type Services = Pick<
   | "namespaces"
   | "policies"
   | "roles"
+  | "shares"
   | "standing"
   | "tokens"
 >;

@@ -34,6 +34,11 @@ export async function foreseeWithheld(ends: Ends, planned: Copier): Promise<Read
     else withheld.set(login.path, withheldBecause(objection));
     guard.note(login);
   }
+  for (const item of itemsOf(ends, "last")) {
+    const objection = future.isWritten(item) ? await guard.objectionToShare(item) : undefined;
+    if (objection === undefined) future.write(item);
+    else withheld.set(item.path, withheldBecause(objection));
+  }
   return withheld;
 }
 

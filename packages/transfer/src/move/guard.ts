@@ -1,12 +1,12 @@
 /** Decides what must not arrive usable, because something that restricted it at the source is not at the destination. */
 import { type Policy, replacementGrantsNoMore } from "@strongroom/policy";
-import { AccessModel, parsed, policiesOf, UNPACED } from "./access-model.ts";
+import { AccessModel, parsed, policiesOf, policyPath, UNPACED } from "./access-model.ts";
 import type { Copies, Ends } from "./copier.ts";
 import { looserSettings } from "./inherited.ts";
 import { type Inventory, mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY } from "./system-kinds.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY, SHARES } from "./system-kinds.ts";
 
 /** The paths that say who has which access in a namespace, which is the group. */
 const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))/;
@@ -120,6 +120,33 @@ export class Guard {
       );
     const policy = await first(namesAny ? all() : policiesOf(login), (path) => this.#isUnsafe(path));
     return policy && `the policy ${policy} is not the same here`;
+  }
+
+  /** Why a share must not be written. It names its holder, who may be another one here. */
+  async objectionToShare({ kind, namespace, body }: Item): Promise<string | undefined> {
+    if (kind !== SHARES) return undefined;
+    const { holder, folder, role } = body as { holder: { kind: string; id: string }; folder: string; role: string };
+    const pathOf = (type: string, id: string): string =>
+      type === "policy" ? policyPath(namespace, id) : `${namespace}identity/${type}/id/${id}`;
+    const needed = new Set([pathOf(holder.kind, holder.id)]);
+    for (const other of role === "editor" ? this.#source.all(SHARES) : []) {
+      const at = String(other.body["folder"]);
+      const isRelated = other.namespace === namespace && (at.startsWith(folder) || folder.startsWith(at));
+      if (isRelated && other.body["role"] === "approver") needed.add(other.path);
+    }
+    for (const path of needed) {
+      const item = this.#ends.from.items.get(path);
+      if (item === undefined || !this.#arrived(item)) return `${path} is not the same here`;
+      for (const id of strings(item.body["member_group_ids"])) needed.add(pathOf("group", id));
+      const isPrincipal =
+        item.kind === GROUPS || (item.kind === ENTITIES && this.#copier.found(item)?.body["disabled"] !== true);
+      const hazard = isPrincipal ? await this.hazardOf(item) : undefined;
+      if (hazard !== undefined) return hazard;
+    }
+    const unread = [...this.#ends.from.unknown.keys()].find((path) =>
+      path.startsWith(`${namespace}sys/${SHARES.path}`),
+    );
+    return unread ? `${unread} could not be read` : this.closed.get(namespace);
   }
 
   /** True if a member of the entity or group may have more access without it. */

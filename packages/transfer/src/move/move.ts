@@ -211,7 +211,10 @@ export async function move(plan: MovePlan, progress: Progress): Promise<MoveOutc
   const secrets = await transfer(originals, new RecordedTarget(ends, originals), plan.secrets, progress);
   await record.save();
   await carriage?.after("secrets", guard);
-  await run("last");
+  await run("last", async (item) => {
+    const objection = await guard.objectionToShare(item);
+    await copier.copy(item, { withhold: objection && withheldBecause(objection) });
+  });
   const bridge = new Map([...unreserved, ...(await syncBridge(ends))]);
   const access = await compareAccess(ends, copier);
   await carriage?.finish(plan.secrets, secrets);

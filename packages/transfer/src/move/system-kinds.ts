@@ -144,6 +144,7 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
   // These are read by themselves.
   ...Object.fromEntries([MOUNTS, AUTH_MOUNTS, NAMESPACES, POLICY].map(({ path }) => [path, null])),
   "policies/password/": { stage: "identity" },
+  "shares/": { stage: "last", isOptional: true },
   "policies/egp/": lacking("Sentinel policies of endpoints", { stage: "identity", restricts: true }),
   "policies/rgp/": lacking("Sentinel policies of roles", { stage: "identity", restricts: true }),
   "mfa/method/": lacking("MFA methods of policies", { clusterWide: true }),
@@ -190,6 +191,11 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
     },
   },
 });
+
+export const SHARES: Kind = present(
+  SYSTEM_KINDS.find(({ path }) => path === "shares/"),
+  "sys/shares is declared",
+);
 
 const byId = (path: string, key: (body: Body) => unknown, more: Partial<Kind>): Partial<Kind> => ({
   stage: "identity",

@@ -1,6 +1,7 @@
 /** Where access comes from: the policies of a token, its creators, and the memberships that it depends on. */
 
 import { type Capability, gates, grants, type Rule } from "./policy.ts";
+import { sharedRules } from "./shares.ts";
 import type { Bound, Entity, Membership, Standing, State, Token } from "./state.ts";
 
 /** A group whose memberships have an end, and its policy. */
@@ -34,16 +35,21 @@ export function gatekeepersOf({ creator, keepsGates }: Token): readonly Token[] 
   return creator !== undefined && keepsGates ? [creator, ...gatekeepersOf(creator)] : [];
 }
 
-/** A token keeps the policies that it was issued with. Those of its entity and groups are always today's. */
+/**
+ * A token keeps the policies that it was issued with. Those of its entity and groups are always today's. The result also has
+ * the other names under which it holds shares.
+ */
 export function policiesOf(state: State, { entity, policies }: Pick<Token, "entity" | "policies">): readonly string[] {
   if (entity === undefined) return policies;
   const joined = [...state.groups.values()].filter(({ members }) => members.includes(entity));
   const onCall = membershipsOf(state, entity).length > 0 ? [ON_CALL] : [];
-  return [...policies, ...entity.policies, ...onCall, ...joined.flatMap((group) => group.policies)];
+  const groups = [...state.groups].flatMap(([name, group]) => (joined.includes(group) ? name : []));
+  const holders = state.shares.length === 0 ? [] : [...entity.ids, ...groups];
+  return [...policies, ...entity.policies, ...onCall, ...holders, ...joined.flatMap((group) => group.policies)];
 }
 
 export function rulesOf(state: State, names: readonly string[]): readonly Rule[] {
-  return names.flatMap((name) => state.rulesOf(name) ?? []);
+  return [...names.flatMap((name) => state.rulesOf(name) ?? []), ...sharedRules(state, names)];
 }
 
 /** Returns the running memberships of an entity. After a merge it may have several, which end together. */

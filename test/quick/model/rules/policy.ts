@@ -7,19 +7,26 @@ export interface Rule {
   readonly capabilities: readonly Capability[];
   /** These capabilities need one approval from this group. */
   readonly gate?: { readonly approvers: string; readonly capabilities: readonly Capability[] } | undefined;
+  /** The rule of a share. It adds to the others, wherever it matches. */
+  readonly adds?: true;
 }
 
 export function grants(rules: readonly Rule[], capability: Capability, path: string): boolean {
-  return capabilitiesAt(rules, path).includes(capability) && !denies(rules, path);
+  return (
+    (capabilitiesAt(rules, path).includes(capability) ||
+      sharesAt(rules, path).some(({ capabilities }) => capabilities.includes(capability))) &&
+    !denies(rules, path)
+  );
 }
 
 export function denies(rules: readonly Rule[], path: string): boolean {
   return capabilitiesAt(rules, path).includes("deny");
 }
 
-/** No other rule with the same pattern lifts a gate. */
+/** No other rule with the same pattern lifts a gate. That of a folder holds only what no policy grants. */
 export function gates(rules: readonly Rule[], capability: Capability, path: string): boolean {
-  return rulesAt(rules, path).some(({ gate }) => gate?.capabilities.includes(capability));
+  const shared = capabilitiesAt(rules, path).includes(capability) ? [] : sharesAt(rules, path);
+  return [...rulesAt(rules, path), ...shared].some(({ gate }) => gate?.capabilities.includes(capability));
 }
 
 export function policyText(rules: readonly Rule[]): string {
@@ -41,9 +48,13 @@ function capabilitiesAt(rules: readonly Rule[], path: string): readonly Capabili
 
 /** The most specific pattern decides, and the rules with that pattern add up. */
 function rulesAt(rules: readonly Rule[], path: string): readonly Rule[] {
-  const matching = rules.filter(({ pattern }) => matches(pattern, path));
+  const matching = rules.filter(({ pattern, adds }) => !adds && matches(pattern, path));
   const best = Math.max(...matching.map(specificity));
   return matching.filter((rule) => specificity(rule) === best);
+}
+
+function sharesAt(rules: readonly Rule[], path: string): readonly Rule[] {
+  return rules.filter(({ pattern, adds }) => adds && matches(pattern, path));
 }
 
 function matches(pattern: string, path: string): boolean {

@@ -36,6 +36,15 @@ export interface Bound {
   readonly bounds: readonly Membership[];
 }
 
+export interface Share {
+  /** Below `secret/`. */
+  folder: string;
+  readonly role: "viewer" | "editor" | "approver";
+  /** The ID of an entity, the name of a group, or the policy of an application. */
+  readonly holder: string;
+  readonly endMs: number;
+}
+
 export interface User {
   readonly policies: readonly string[];
 }
@@ -153,6 +162,7 @@ export class State {
   /** By the name of the alias. */
   readonly entities = new Map<string, Entity>();
   readonly groups = new Map<string, Group>();
+  shares: readonly Share[] = [];
   readonly memberships: Membership[] = [];
   /** The paths of the token roles and AppRoles. */
   readonly roles = new Set<string>();

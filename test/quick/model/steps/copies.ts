@@ -36,7 +36,7 @@ export const COPY_STEPS: readonly StepKind[] = [
     args: { client: CLIENT, way: WAY },
     async run(world, { client, way }) {
       const [recipient, foundIn] = [tokenIn(world, client), "app/"];
-      const body = { destination: "secret/out", recursive: true };
+      const body = { destination: "secret/out", recursive: true, leave_shares: true };
       await world.ask("update", world.secret("app", way), { token: recipient.id, body });
       for (const key of KEYS.filter((each) => each.startsWith(foundIn))) {
         const access = { way, recipient, path: world.secret(key), foundIn };

@@ -71,7 +71,7 @@ function lostRules(state: State, from: Entity, to: Entity): readonly Rule[] {
   return rulesOf(
     state,
     from.policies.filter((name) => !kept.includes(name)),
-  );
+  ).filter(({ adds }) => !adds);
 }
 
 /** Of two aliases on one mount, that of `to` stays. */

@@ -65,12 +65,17 @@ const THEMES: Readonly<Record<string, readonly Group[]>> = {
   leavers: [OFFBOARDING_STEPS, SECRET_ID_STEPS, CREATION_STEPS, ...DELEGATIONS, WRAPPING_STEPS, NOTICE_STEPS],
 };
 
-/** It has no guests and is no guest: the model knows one group with timed members, and each timed share is another. */
-const SHARING: readonly Group[] = [SHARING_STEPS, POLICY_STEPS, PEOPLE_STEPS, READ_STEPS, COPY_STEPS, WATCH_STEPS];
+/** The seeds that end in 5 take these in turn. */
+const SHARING: readonly (readonly Group[])[] = [
+  [SHARING_STEPS, POLICY_STEPS, PEOPLE_STEPS, READ_STEPS, COPY_STEPS, WATCH_STEPS],
+  [SHARING_STEPS, PEOPLE_STEPS, OFFBOARDING_STEPS, READ_STEPS, MORE_TIME],
+  [SHARING_STEPS, PEOPLE_STEPS, MERGE_STEPS, MEMBERSHIP_STEPS, READ_STEPS, MORE_TIME],
+];
 
 /** Consecutive seeds take the themes in turn. Those that end in 5 share folders. */
 export function mixOf(seed: number): Mix {
-  if (seed % 10 === 5) return { theme: SHARING, groups: SHARING, kinds: [...ALWAYS, ...SHARING.flat()] };
+  const sharing = seed % 10 === 5 ? SHARING[Math.floor(seed / 10) % SHARING.length] : undefined;
+  if (sharing) return { theme: sharing, groups: sharing, kinds: [...ALWAYS, ...sharing.flat()] };
   const random = new SeededRandom(seed);
   const themes = Object.values(THEMES);
   const inviting = seed % 10 === 8 ? INVITING[Math.floor(seed / 10) % INVITING.length] : undefined;

@@ -262,10 +262,7 @@ export function mountMoveCommand(kind: Kind): Command {
       const prefix = kind.group === "auth" ? "auth/" : "";
       const [from = "", to = ""] = positional.map((path) => `${prefix}${trimmed(path).replace(/^auth\//, "")}/`);
       const connection = connectionFrom(context, flags);
-      const remount = (): Promise<unknown> =>
-        new ServerApi(connection).call({ method: "POST", path: "sys/remount", body: JSON.stringify({ from, to }) });
-      if (kind.group === "auth") await remount();
-      else await (await import("./shared-folder.ts")).withShares(context, connection, { from, to }, remount);
+      await new ServerApi(connection).call({ method: "POST", path: "sys/remount", body: JSON.stringify({ from, to }) });
       context.terminal.out(`Success! Moved ${from} to ${to}\n`);
       return EXIT.ok;
     },

@@ -1,16 +1,7 @@
 /** Connects `@strongroom/sharing` to the server, and prints what it has done. */
 import { toHex } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy } from "@strongroom/runtime/node";
-import {
-  type Api,
-  type Folder,
-  folderOf,
-  liftedRestrictions,
-  moveShares,
-  type Outcome,
-  type Reply,
-  SharingError,
-} from "@strongroom/sharing";
+import { type Api, type Folder, folderOf, type Outcome, type Reply, SharingError } from "@strongroom/sharing";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Connection } from "../../http/connection.ts";
 import { kvPath, namespaceOf } from "../../http/kv-path.ts";
@@ -41,7 +32,7 @@ export function openFolder(connection: Connection, path: string, mountFlag: stri
 }
 
 /** Throws `RemoteError` or `LocalError` if no KV engine is at the path. */
-export async function findFolder(connection: Connection, path: string, mountFlag?: string): Promise<OpenFolder> {
+async function findFolder(connection: Connection, path: string, mountFlag?: string): Promise<OpenFolder> {
   const server = new ServerApi({ ...connection, approval: undefined, keepAlive: true });
   const { mount, name, versioned } = await kvPath(server, path, mountFlag);
   const below = mount.split("/").length > 2 ? ((await namespaceOf(server, mount)) ?? "") : "";
@@ -69,13 +60,11 @@ export function folderIfAny(connection: Connection, path: string, mountFlag?: st
   });
 }
 
-/** Turns a `SharingError` into a `LocalError`, with the flag that its message refers to. */
+/** Turns a `SharingError` into a `LocalError`. */
 export function explained<T>(work: Promise<T>): Promise<T> {
   return work.catch((error: unknown) => {
     if (!(error instanceof SharingError)) throw error;
-    throw new LocalError(
-      withoutControls(error.message.replace("allow a copy of these rights", "$& with -copy-rights")),
-    );
+    throw new LocalError(withoutControls(error.message));
   });
 }
 
@@ -91,46 +80,4 @@ export function linesOf(lines: readonly string[]): string {
 
 export function warn({ terminal }: Context, notes: readonly string[]): void {
   terminal.error(linesOf(notes.map((note) => `WARNING! ${note}`)));
-}
-
-/** Runs a change of a mount's path or version. If it is a KV engine, its shares follow. See `requireRestrictionsKept`. */
-export async function withShares(
-  context: Context,
-  connection: Connection,
-  { from, to }: { readonly from: string; readonly to: string },
-  change: () => Promise<unknown>,
-): Promise<void> {
-  const before = await folderIfAny(connection, from);
-  if (before !== undefined) await requireRestrictionsKept(before, { from, to });
-  await change();
-  if (before === undefined) return;
-  const after = await folderIfAny(connection, to);
-  const unmoved = (reason: string): void =>
-    warn(context, [`If folders of ${from} are shared, share them again: ${reason}`]);
-  if (after?.namespace !== before.namespace) return unmoved("shares stay in their namespace.");
-  try {
-    warn(context, (await moveShares(after.api, { from: before.folder, to: after.folder })).notes);
-  } catch (error) {
-    if (error instanceof SharingError) unmoved(error.message);
-    else if (!(error instanceof RemoteError)) throw error;
-    else if (error.status !== 405) unmoved(`a request for their policies failed with the status ${error.status}.`);
-  }
-}
-
-/** Throws `LocalError` if the shares of a mount would escape a deny or a gate. Equal paths stand for enabling versions. */
-async function requireRestrictionsKept(
-  { api, folder }: OpenFolder,
-  { from, to }: { readonly from: string; readonly to: string },
-): Promise<void> {
-  const namespace = from.slice(0, -folder.path.length);
-  if (!to.startsWith(namespace)) return;
-  const next = folderOf({ mount: to.slice(namespace.length), hasVersions: folder.hasVersions || from === to }, "");
-  const lifted = await liftedRestrictions(api, { from: folder, to: next }).catch((error: unknown) => {
-    // A token that cannot see the shares does not move them either.
-    if (error instanceof RemoteError && (error.status === 403 || error.status === 405)) return [];
-    throw error;
-  });
-  if (lifted.length === 0) return;
-  const advice = "Nothing was changed. Add rules for the new paths, or take these shares back, and repeat the command.";
-  throw new LocalError(linesOf([...lifted, advice]).trimEnd());
 }

@@ -4,11 +4,10 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printDone } from "../../output/output.ts";
-import { withShares } from "../common/shared-folder.ts";
 
 export const kvEnableVersioning: Command = defineCommand({
   usage: "[options] MOUNT",
-  description: `Turns a KV mount into one with versioned secrets. This cannot be undone. Existing data becomes version 1 of each secret. From then on policies must use the paths of KV version 2, such as data/ and metadata/. The command adapts those of shared folders.
+  description: `Turns a KV mount into one with versioned secrets. This cannot be undone. Existing data becomes version 1 of each secret. From then on policies must use the paths of KV version 2, such as data/ and metadata/. Shared folders stay shared.
 
   strongroom kv enable-versioning team`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
@@ -18,9 +17,7 @@ export const kvEnableVersioning: Command = defineCommand({
     const mount = trimAround(positional[0] ?? "", "/");
     const body = JSON.stringify({ options: { version: "2" } });
     const connection = connectionFrom(context, flags);
-    await withShares(context, connection, { from: `${mount}/`, to: `${mount}/` }, () =>
-      new ServerApi(connection).call({ method: "POST", path: `sys/mounts/${mount}/tune`, body }),
-    );
+    await new ServerApi(connection).call({ method: "POST", path: `sys/mounts/${mount}/tune`, body });
     return printDone(context, format, `Success! Tuned the secrets engine at: ${mount}/`);
   },
 });

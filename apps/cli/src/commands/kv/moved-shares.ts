@@ -19,11 +19,13 @@ interface Moving {
   readonly source: string;
   readonly destination: string;
   readonly isFolder: boolean;
+  /** The server sees only single secrets, and so moves no share by itself. */
+  readonly inSteps: boolean;
   readonly choice: string | undefined;
 }
 
 /**
- * Looks at a move before the secrets go, and returns the function that moves the shares after them. That returns a sentence
+ * Looks at a move before the secrets go, and returns the function that moves the shares that the server has left. That returns a sentence
  * for each. Throws `LocalError` if the move would shed a gate or a share without the operator's choice.
  */
 export async function prepareShares(
@@ -43,14 +45,16 @@ export async function prepareShares(
     isFolder ? each : { ...each, path: each.path.slice(0, -1) },
   );
   const move = { from, to } as Move;
-  const { carried, obstacles, notes } = await explained(planMove(source.api, move));
+  const { carried, obstacles, notes, isUnknown } = await explained(planMove(source.api, move));
+  if (isUnknown && isFolder && (moving.inSteps || choice === "only"))
+    warn(context, [`The shares of ${move.from.path} cannot be listed. If it has any, they do not move along.`]);
   if (choice === undefined && obstacles.length > 0) {
     throw new LocalError(
       linesOf([...obstacles, "Nothing was moved. To move anyway, give -shares=take or -shares=leave."]).trimEnd(),
     );
   }
   const left = choice === "leave" ? carried.map((share) => `The share with ${share} stays behind.`) : [];
-  const held = connection.approval && !connection.approval.waits && carried.length > 0 && choice !== "leave";
+  const held = connection.approval && !connection.approval.waits && carried.length > 0 && choice === "take";
   warn(context, [
     ...obstacles,
     ...notes,

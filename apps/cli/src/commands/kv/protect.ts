@@ -17,7 +17,7 @@ function switchCommand(isOn: boolean): Command {
   return defineCommand({
     usage: isOn ? "[options] FOLDER [APPROVER…]" : "[options] FOLDER",
     description: isOn
-      ? `Requires approval for changes in a folder and its subfolders. The command writes a gate into the policies of the editors that \`kv share\` has made, and later shares get it too. It then names those who can still write without approval.
+      ? `Requires approval for changes in a folder and its subfolders. That holds each change that only a share allows, also a later share. The command names those who can still write without approval.
 
 One APPROVER must approve each change. Each is a person or a group, and together they replace the present approvers. The first approver is by default the caller.
 

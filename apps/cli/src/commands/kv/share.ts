@@ -29,7 +29,7 @@ export const kvShare: Command = defineCommand({
   usage: "[options] FOLDER [NAME viewer|editor]",
   description: `Shares a folder with a person or a group, or with -app with an application. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
 
-The command writes an ordinary policy and a group, and can be repeated. It keeps a gate that holds the recipient, is refused under a deny, and takes no right away. If a person and a group have the same NAME, give person:NAME or group:NAME.
+A share only adds: it takes no right away, and the denies, gates and limits of the recipient's policies still hold. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME.
 
   strongroom kv share secret/shop ann editor
   strongroom kv share -for=8h secret/shop support viewer
@@ -62,7 +62,7 @@ The command writes an ordinary policy and a group, and can be repeated. It keeps
     },
     "copy-rights": {
       kind: "switch",
-      help: "Keep the wider rights that a person does not have through a group, as a copy that outlives their policy.",
+      help: "Has no effect, because a share takes no right away.",
     },
   },
   positional: { min: 1, max: 3 },
@@ -93,7 +93,7 @@ The command writes an ordinary policy and a group, and can be repeated. It keeps
     const success = (whom: string, seconds: number | undefined): string =>
       `Success! Shared ${folder.path} with ${whom} as ${wish.role}${seconds ? ` for ${displayMember("ttl", seconds)}` : ""}.`;
     if (method === undefined) {
-      const shared = await explained(share(api, { ...wish, copiesRights: flags["copy-rights"] }));
+      const shared = await explained(share(api, wish));
       warn(context, shared.notes);
       const text = (): string => outcomeText(shared, plans, success(named(shared.to), ttlSeconds));
       return print(context, format, { body: { data: { ...shared } }, table: text }, field);

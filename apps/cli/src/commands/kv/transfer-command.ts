@@ -62,6 +62,7 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
         source: from.mount + from.name,
         destination: fullPath(destination + name, flags.mount),
         isFolder: recursive,
+        inSteps,
         choice,
       };
       const moveShares = kind === "move" ? await prepareShares(context, connection, moving) : undefined;
@@ -70,7 +71,11 @@ The token needs "update" on ${kind}/SOURCE, and "create" on data/ and metadata/ 
       const skipExisting = flags["skip-existing"] || (inSteps && kind === "copy");
       const atServer = inSteps
         ? each({ api, paced: transferApi(connection, 0) }, kind, from, target, skipExisting)
-        : transfer(api, kind, from, { ...options, destination: target });
+        : transfer(api, kind, from, {
+            ...options,
+            destination: target,
+            ...((choice === "leave" || choice === "take") && { leave_shares: true }),
+          });
       const body = await atServer.catch(async (error: unknown) => {
         if (kind !== "copy" || !(await lacksCopies(api, error))) throw error;
         const to = await kvPath(api, fullPath(destination + name, flags.mount), undefined, "versions");

@@ -41,7 +41,7 @@ export function Explain(): ReactNode {
                   data.rules.length > 0 &&
                   data.rules.map(({ policy, line, path }) => (
                     <div key={`${policy} ${line}`}>
-                      <PolicyLink name={policy} line={line} />: <code>{path}</code>
+                      {line === 0 ? policy : <PolicyLink name={policy} line={line} />}: <code>{path}</code>
                     </div>
                   )),
               }}

@@ -46,8 +46,12 @@ export function GrantingRules({
   return (
     <>
       {rules.map(({ policy, line, path, from }) => (
-        <div key={`${policy} ${line}`}>
-          <PolicyLink name={policy} line={line} namespace={namespace && `${here}/${namespace}`} below={namespace} />
+        <div key={`${policy} ${line} ${path}`}>
+          {line === 0 ? (
+            <span>{policy}</span>
+          ) : (
+            <PolicyLink name={policy} line={line} namespace={namespace && `${here}/${namespace}`} below={namespace} />
+          )}
           {path && (
             <>
               : <code>{path}</code>

@@ -75,13 +75,13 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
   const isWhole = !wasRefused && keepsVersions({ kind, source, target }, rules);
   const asked = { kind, source, target, skipsExisting, isWhole };
   const verb = kind === "copy" ? "Copy" : "Move";
-  const seesPolicies = rules.may("sys/policies/detailed/acl/", "list");
+  const seesShares = rules.may(`sys/shares/${source.path.slice(0, source.path.lastIndexOf("/") + 1)}`, "list");
   const isObstructed = kind === "move" && obstructed === target.path;
   const choice = isObstructed ? shares : "";
   const run = async (): Promise<void> => {
     if (!mayWithin(rules, target, "data", "create")) throw new Error(`Your token may not create ${target.path}.`);
     const moving =
-      kind === "move" && seesPolicies
+      kind === "move" && seesShares
         ? await (await import("./sharing/moved-shares.ts")).prepareShares(source, target)
         : undefined;
     if (moving?.obstacles.length && choice === "") {
@@ -89,12 +89,14 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       setShares("");
       throw new Error(`${moving.obstacles.join(" ")} Nothing was moved.`);
     }
-    const { count, warnings } = await transfer(asked, rules).catch((error: unknown) => {
-      // Only the node's answer tells a token without known rules which way it may take.
-      if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
-      setRefused(true);
-      throw new Error(`Your token may not ${kind} all versions. Confirm again to ${kind} only the newest values.`);
-    });
+    const { count, warnings } = await transfer({ ...asked, leavesShares: choice !== "" }, rules).catch(
+      (error: unknown) => {
+        // Only the node's answer tells a token without known rules which way it may take.
+        if (!isWhole || !rules.isBlind || !hasStatus(error, 403) || error instanceof GatedError) throw error;
+        setRefused(true);
+        throw new Error(`Your token may not ${kind} all versions. Confirm again to ${kind} only the newest values.`);
+      },
+    );
     const what = isFolder ? counted(count, "secret") : "the secret";
     report(target, `${kind === "copy" ? "Copied" : "Moved"} ${what} from ${source.path}.`, [
       ...warnings,
@@ -140,9 +142,9 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
       </Notice>
       {kind === "move" && isFolder && (
         <p className="muted small">
-          {seesPolicies
-            ? "The folder's shares and approvers go along, unless the move has to wait for an approval."
-            : "Your token may not read policies. If the folder is shared or needs approval, that does not move along."}
+          {seesShares || isWhole
+            ? "The folder's shares and approvers go along, where that is safe."
+            : "Your token may not list shares. If the folder is shared or needs approval, that does not move along."}
         </p>
       )}
       {isObstructed && (

@@ -13,6 +13,8 @@ export interface Transfer {
   readonly source: Entry;
   readonly target: Entry;
   readonly skipsExisting: boolean;
+  /** The user has chosen what becomes of the shares, so the node does not move them. */
+  readonly leavesShares?: boolean;
   /** True if the node does it, with all versions. Otherwise only the newest values go along. */
   readonly isWhole: boolean;
 }
@@ -49,7 +51,12 @@ export async function transfer(asked: Transfer, rules: Rules): Promise<Transferr
     throw new Error(recursive ? "The destination is inside of the folder." : "The destination is the secret itself.");
   }
   if (!isWhole) return transferNewest(asked, rules);
-  const body = { destination: target.path, recursive, skip_existing: skipsExisting };
+  const body = {
+    destination: target.path,
+    recursive,
+    skip_existing: skipsExisting,
+    ...(asked.leavesShares && { leave_shares: true }),
+  };
   const call = { operation: "update", path: endpointOf(source, kind), body } as const;
   const response = await orMissing(request<Envelope<{ secrets: number; skipped: number }>>(call));
   if (response === null) throw new Error(`There is no secret at ${source.path}.`);

@@ -48,7 +48,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
         label="Who has access"
         wraps
         rows={[...shares, ...others]}
-        keyOf={(row) => ("policy" in row ? row.policy : `${row.kind} ${row.name}`)}
+        keyOf={(row) => ("role" in row ? `${row.folder} ${row.role} ${row.id}` : `${row.kind} ${row.name}`)}
         columns={{
           Name: (row) => (
             <>
@@ -57,9 +57,9 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
           ),
           Access: accessOf,
           Through: (row) =>
-            "policy" in row ? (row.folder === folder.path ? "this folder" : row.folder) : sourceText(row),
+            "role" in row ? (row.folder === folder.path ? "this folder" : row.folder) : sourceText(row),
           Actions: (row) =>
-            "policy" in row &&
+            "role" in row &&
             row.folder === folder.path && (
               <Button look="quiet" aria-label={`End the access of ${row.name}`} onClick={() => setEnding(row)}>
                 End
@@ -93,7 +93,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
 }
 
 function accessOf(row: Row): ReactNode {
-  if (!("policy" in row)) return [row.reads && "read", row.writes && "write"].filter(Boolean).join(", ");
+  if (!("role" in row)) return [row.reads && "read", row.writes && "write"].filter(Boolean).join(", ");
   if (row.end === "never" || row.end === "over") return row.end === "over" ? `${row.role}, ended` : row.role;
   return (
     <>

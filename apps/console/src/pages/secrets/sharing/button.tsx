@@ -7,12 +7,11 @@ import { type Entry, isCubbyhole } from "../store.ts";
 
 const ShareDialog = lazy(async () => ({ default: (await import("./dialog.tsx")).ShareDialog }));
 
-/** Offers to share a folder, if the token may see who has access. */
+/** Offers to share a folder, if the token may list its shares. */
 export function ShareButton({ entry }: { readonly entry: Entry }): ReactNode {
   const [isOpen, setOpen] = useState(false);
   const { may } = useRules();
-  if (isCubbyhole(entry.mount) || !may("sys/policies/detailed/acl/", "list") || !may("sys/policies/who-can", "sudo"))
-    return null;
+  if (isCubbyhole(entry.mount) || !may(`sys/shares/${entry.path}`, "list")) return null;
   return (
     <>
       <Button icon={Share2} onClick={() => setOpen(true)}>

@@ -12,11 +12,11 @@ import {
 import { type ReactNode, useId, useState } from "react";
 import { currentNamespace } from "../../../api/location.ts";
 import { useFoundPeople, useGroups } from "../../../api/people.ts";
-import { useAction } from "../../../api/queries.ts";
+import { queries, useAction } from "../../../api/queries.ts";
 import { useRules } from "../../../api/rules.ts";
 import { Button } from "../../../components/button.tsx";
 import { Command, Value } from "../../../components/copy.tsx";
-import { Checkbox, Form, SelectField, TextField } from "../../../components/form.tsx";
+import { Form, SelectField, TextField } from "../../../components/form.tsx";
 import { Failure } from "../../../components/states.tsx";
 import { Moment } from "../../../components/time.tsx";
 import { INVITATIONS, InviteDialog } from "../../people/invite.tsx";
@@ -30,6 +30,11 @@ const TITLES = Object.fromEntries(Object.entries(METHODS).map(([method, { title 
   string
 >;
 const SUGGESTIONS = 20;
+
+/** An action does not repeat a first load that is still running, which may have missed the new share. */
+function restartList(): void {
+  void queries.resetQueries({ queryKey: ["access"], predicate: ({ state }) => state.data === undefined });
+}
 
 /** Holds the role and the time, which both forms ask for. `longest` names the choice without a time. */
 function useTerms(longest: string): {
@@ -55,7 +60,6 @@ function useTerms(longest: string): {
 
 export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
   const [typed, setTyped] = useState("");
-  const [copiesRights, setCopiesRights] = useState(false);
   const [isInviting, setInviting] = useState(false);
   const { role, ttlSeconds, flags, fields } = useTerms(TIMES[""]);
   const mayInvite = useRules().mayBelow(INVITATIONS, "create", "update");
@@ -66,10 +70,10 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
     (group) => !group.name.startsWith(NAME_PREFIX) && group.name.includes(name),
   );
   const action = useAction(
-    async () => ({ ...(await share(api, { folder, name, role, ttlSeconds, copiesRights })), role }),
-    () => setCopiesRights(false),
+    async () => ({ ...(await share(api, { folder, name, role, ttlSeconds })), role }),
+    restartList,
   );
-  const command = ["kv", "share", ...flags, ...(copiesRights ? ["-copy-rights"] : []), folder.path, name, role];
+  const command = ["kv", "share", ...flags, folder.path, name, role];
   return (
     <Form onSubmit={action.mutate}>
       <div className="row">
@@ -82,13 +86,6 @@ export function PersonForm({ folder }: { readonly folder: Folder }): ReactNode {
         ))}
       </datalist>
       <Failure error={action.error} />
-      {(copiesRights || action.error?.message.includes("allow a copy")) && (
-        <Checkbox
-          label="Copy these rights. The copy outlives the policy that gives them"
-          checked={copiesRights}
-          onChange={setCopiesRights}
-        />
-      )}
       <Command words={name === "" ? [] : command} />
       <div className="row end">
         {mayInvite && <Button onClick={() => setInviting(true)}>Invite a person</Button>}
@@ -127,7 +124,7 @@ export function ApplicationForm({ folder }: { readonly folder: Folder }): ReactN
       environment,
     });
     return { ...made, name, end: made.ttlSeconds && new Date(api.nowMs() + 1000 * made.ttlSeconds).toISOString() };
-  });
+  }, restartList);
   const options = [
     `-app=${method}`,
     ...(subject ? [`-subject=${subject}`] : []),

@@ -1,0 +1,100 @@
+/** Turns shares into the rules that the evaluator reads. They depend on no policy. */
+import { type Capability, type Factor, ListFilter, mergeRules, type PathRule, RuleSet } from "@strongroom/policy";
+import type { Share } from "./share-rows.ts";
+import { lineageOf, pathOfFolder, type SharedFolder, sectionsOf, WRITES } from "./shared-folder.ts";
+
+/** The shares that a token has in one mount, with the approvers of that mount. */
+export interface HeldShares {
+  readonly mount: SharedFolder["mount"];
+  readonly shares: readonly Share[];
+  readonly approvers: readonly Share[];
+}
+
+const APPROVAL_TTL_SECONDS = 86_400;
+/** Shows only the names that the token may open. */
+const FILTER = new ListFilter("{{ .path }}{{ .key }}", "");
+
+/** Only the most specific pattern applies, so each folder repeats the shares and the gates of those around it. */
+export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonly PathRule[] {
+  const giving = Map.groupBy(
+    shares.filter(({ role }) => role !== "approver"),
+    ({ folder }) => folder,
+  );
+  const factors = factorsOf(mount, approvers);
+  const around = (folder: string): Share[] => lineageOf(folder).flatMap((each) => giving.get(each) ?? []);
+  const inside = [...new Set([...giving.keys(), ...factors.keys()])].flatMap((folder) => {
+    const needed = lineageOf(folder).flatMap((each) => factors.get(each) ?? []);
+    return around(folder).flatMap((share) => folderRules({ mount, folder }, share, needed));
+  });
+  // One share is enough to open the way through an enclosing folder.
+  const ways = new Map(
+    [...giving.values()].flat().flatMap((share) => lineageOf(share.folder).map((at) => [at, share])),
+  );
+  const above = [...ways].flatMap(([folder, share]) =>
+    (around(folder).length > 0 ? [] : sectionsOf({ mount, folder }, "viewer"))
+      .filter(({ hasNames }) => hasNames)
+      .map(({ path }) => ({ ...ruleOf(mount, share, path, ["list", "scan"]), listFilter: FILTER })),
+  );
+  const approving = shares.filter(({ role }) => role === "approver");
+  return [
+    ...inside,
+    ...above,
+    ...approving.map((share) => ruleOf(mount, share, "sys/control-group/authorize", ["update"])),
+  ];
+}
+
+/** Returns the approval that each protected folder needs. */
+export function factorsOf(mount: SharedFolder["mount"], approvers: readonly Share[]): ReadonlyMap<string, Factor> {
+  const factors = new Map<string, Factor>();
+  for (const [folder, all] of Map.groupBy(approvers, (share) => share.folder)) {
+    const ids = (kind: string): string[] => all.flatMap(({ holder }) => (holder.kind === kind ? holder.id : [])).sort();
+    const name = `changes of ${pathOfFolder({ mount, folder })}`;
+    factors.set(folder, {
+      name,
+      groupNames: [],
+      groupIds: ids("group"),
+      entityIds: ids("entity"),
+      approvals: 1,
+      capabilities: WRITES,
+    });
+  }
+  return factors;
+}
+
+/** Returns the rules that any holder of a role has inside a folder. `prefix` leads to its namespace. */
+export function rulesOfRole(place: SharedFolder, role: Share["role"], prefix = ""): RuleSet {
+  const share = { mountUuid: "", folder: place.folder, role, holder: { kind: "entity", id: "", name: "" } } as const;
+  return new RuleSet(mergeRules(folderRules(place, share, []).map((rule) => [prefix + rule.pattern, rule])));
+}
+
+function folderRules(place: SharedFolder, share: Share, factors: readonly Factor[]): readonly PathRule[] {
+  const isGated = share.role === "editor" && factors.length > 0;
+  return sectionsOf(place, share.role).map(({ path, operations, hasNames }) => ({
+    ...ruleOf(place.mount, share, `${path}*`, hasNames ? [...operations, "scan"] : operations),
+    // A scan ignores the rules of subfolders, so it comes with a filter.
+    ...(hasNames && { listFilter: FILTER }),
+    ...(isGated && { gate: { ttlSeconds: APPROVAL_TTL_SECONDS, factors } }),
+  }));
+}
+
+function ruleOf(
+  mount: SharedFolder["mount"],
+  { folder, holder }: Share,
+  pattern: string,
+  capabilities: readonly Capability[],
+): PathRule {
+  const whom = holder.kind === "entity" ? holder.name : `the ${holder.kind} ${holder.name}`;
+  return {
+    policy: `share of ${pathOfFolder({ mount, folder })} with ${whom}`,
+    share: holder,
+    pattern,
+    template: [pattern],
+    at: { line: 0, column: 0 },
+    capabilities: new Set(capabilities),
+    allowedParameters: undefined,
+    deniedParameters: undefined,
+    requiredParameters: [],
+    minWrappingTtlSeconds: 0,
+    maxWrappingTtlSeconds: 0,
+  };
+}

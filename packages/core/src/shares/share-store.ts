@@ -1,0 +1,205 @@
+/**
+ * The shares of each namespace, and their part in a token's ACL. Each change raises the namespace's epoch of shares, which
+ * outdates what every node has cached. Rules are cached by their content, so only those that have changed are compiled again.
+ */
+
+import { createHash } from "node:crypto";
+import { type CompiledAcl, mergeRules, type PathRule, RuleSet, type ShareHolder } from "@strongroom/policy";
+import type { Invalidation, Transaction } from "@strongroom/storage";
+import { noteEnd } from "../common/access-end.ts";
+import { Epochs, lineageEpochs, mountTableEpoch, raiseEpochs, type Stamp, sharesEpoch } from "../common/epochs.ts";
+import { inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
+import { StateCache } from "../common/state-cache.ts";
+import { idsOf } from "../identity/entity.ts";
+import type { IdentityRows } from "../identity/identity-rows.ts";
+import type { Mounts } from "../mounts/mounts.ts";
+import { isOversized } from "../policies/policy-size.ts";
+import type { ShareSource, ShareSubject } from "../policies/policy-store.ts";
+import {
+  approversIn,
+  deleteShare,
+  isSameShare,
+  readShare,
+  type Share,
+  sharesAt,
+  sharesOf,
+  writeShare,
+} from "./share-rows.ts";
+import { rulesOfShares } from "./share-rules.ts";
+import { type SharedFolder, whyUnshareable } from "./shared-folder.ts";
+
+const CACHED_NAMESPACES = 4096;
+const CACHED_RULES = 200_000;
+/** For the limit of a tenant's token, a share counts like a policy of this length. */
+const CHARACTERS_OF_A_SHARE = 2048;
+
+interface ShareStoreParts {
+  readonly rows: IdentityRows;
+  readonly mounts: Mounts;
+  readonly hasPolicy: (tx: Transaction, name: string) => boolean;
+  /** Returns the log time. */
+  readonly nowMs: () => number;
+}
+
+interface Held {
+  /** Equal for equal rules, and empty without any. */
+  readonly digest: string;
+  /** The first end of the shares. */
+  readonly untilMs: number | undefined;
+}
+
+interface Known extends Stamp {
+  /** By the UUID of the mount. Undefined if the namespace has never had a share. */
+  readonly approvers: ReadonlyMap<string, readonly Share[]> | undefined;
+  /** An ACL stands for its policies. Both keys are replaced when their rows change. */
+  readonly held: WeakMap<CompiledAcl, WeakMap<object, Held>>;
+}
+
+export class ShareStore implements ShareSource {
+  readonly #parts: ShareStoreParts;
+  readonly #known = new StateCache<Known>("epoch", CACHED_NAMESPACES);
+  readonly #rules = new StateCache<RuleSet>("content", CACHED_RULES);
+  readonly #epochs = new Epochs();
+
+  constructor(parts: ShareStoreParts) {
+    this.#parts = parts;
+  }
+
+  extend(tx: Transaction, acl: CompiledAcl, subject: ShareSubject, mode: "read" | "write"): CompiledAcl {
+    const { home, identity } = subject;
+    const known = this.#knownIn(tx, home);
+    if (known.approvers === undefined) return acl;
+    let held = known.held.get(acl)?.get(identity);
+    if (held?.digest === "" && held.untilMs === undefined) return acl;
+    let rules = held && this.#rules.get(tx, held.digest);
+    if (
+      held === undefined ||
+      rules === undefined ||
+      (held.untilMs !== undefined && held.untilMs <= this.#parts.nowMs())
+    ) {
+      const { rulesOf, ...loaded } = this.heldBy(tx, subject);
+      held = loaded;
+      if (!tx.dirty) known.held.set(acl, (known.held.get(acl) ?? new WeakMap()).set(identity, held));
+      if (held.digest === "") return acl;
+      rules =
+        this.#rules.get(tx, held.digest) ?? new RuleSet(mergeRules(rulesOf().map((rule) => [rule.pattern, rule])));
+      this.#rules.fill(held.digest, tx.appliedIndex, rules, rules.rules.length);
+    }
+    noteEnd(tx, held.untilMs);
+    if (mode === "write") this.guard(tx, home);
+    return acl.withShares(rules);
+  }
+
+  /** False if the namespace has never had a share. */
+  isUsed(tx: Transaction, home: Namespace): boolean {
+    return this.#knownIn(tx, home).approvers !== undefined;
+  }
+
+  /** Finds the shares of a token, as if it also had `assumed`. It guards nothing. */
+  heldBy(
+    tx: Transaction,
+    subject: ShareSubject,
+    assumed: readonly Share[] = [],
+  ): Held & { readonly rulesOf: () => readonly PathRule[] } {
+    const { home } = subject;
+    const all = [...inNamespace(tx, home, () => tx.unguarded(() => this.#ofSubject(tx, subject))), ...assumed];
+    const [mounts, known] = [this.#parts.mounts.all(tx, "read"), this.#knownIn(tx, home)];
+    const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
+      const mount = mounts.enabled(uuid);
+      if (mount === undefined || whyUnshareable({ mount, folder: "" }) !== undefined) return [];
+      const approvers = shares.some(({ role }) => role === "editor") ? (known.approvers?.get(uuid) ?? []) : [];
+      return { mount, shares, approvers };
+    });
+    const [untilMs] = all.flatMap(({ endMs }) => endMs ?? []).sort((a, b) => a - b);
+    if (parts.length === 0 || isOversized(home, all.length * CHARACTERS_OF_A_SHARE))
+      return { digest: "", untilMs, rulesOf: () => [] };
+    const content = JSON.stringify(parts.map(({ mount, ...rest }) => [mount.entry.path, mount.entry.options, rest]));
+    return {
+      digest: createHash("sha256").update(content).digest("hex"),
+      untilMs,
+      rulesOf: () => parts.flatMap(rulesOfShares),
+    };
+  }
+
+  /** Returns the shares that are stored for exactly this holder, in the transaction's namespace. */
+  of(tx: Transaction, holder: Pick<ShareHolder, "kind" | "id">): readonly Share[] {
+    return this.#inForce(sharesOf(this.#parts.rows.view(tx), holder));
+  }
+
+  withOrigin(tx: Transaction, share: Share): Share {
+    return readShare(this.#parts.rows.view(tx), share);
+  }
+
+  /** Returns the shares of a folder, with those of its subfolders unless `only` is set. Guarded. */
+  async at(tx: Transaction, { mount, folder }: SharedFolder, only?: "own"): Promise<readonly Share[]> {
+    this.#epochs.guard(tx, sharesEpoch(namespaceOf(tx).id));
+    if (!this.isUsed(tx, namespaceOf(tx)) || whyUnshareable({ mount, folder }) !== undefined) return [];
+    return this.#inForce(await sharesAt(this.#parts.rows.view(tx), { mountUuid: mount.entry.uuid, folder }, only));
+  }
+
+  /** Returns the approvers of the transaction's namespace as its snapshot has them, by the UUID of their mount. */
+  approvers(tx: Transaction): ReadonlyMap<string, readonly Share[]> {
+    return this.#knownIn(tx, namespaceOf(tx)).approvers ?? new Map();
+  }
+
+  /** Throws `LogicalError` if the holder has too many. */
+  put(tx: Transaction, share: Share): void {
+    writeShare(this.#parts.rows.view(tx), share, this.#parts.mounts.table(tx, "write").uuids);
+    raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id)]);
+  }
+
+  /** Works like `put`, unless the holder has that share for at least as long. */
+  add(tx: Transaction, share: Share): void {
+    const stored = this.of(tx, share.holder).find((each) => isSameShare(each, share));
+    if (stored === undefined || (stored.endMs ?? Infinity) < (share.endMs ?? Infinity)) this.put(tx, share);
+  }
+
+  delete(tx: Transaction, share: Share): void {
+    deleteShare(this.#parts.rows.view(tx), share);
+    raiseEpochs(tx, [sharesEpoch(namespaceOf(tx).id)]);
+  }
+
+  /** Makes the commit fail if a share or a mount of the namespace has changed. */
+  guard(tx: Transaction, { id }: Namespace): void {
+    this.#epochs.guard(tx, sharesEpoch(id));
+    this.#epochs.guard(tx, mountTableEpoch(id));
+  }
+
+  onInvalidation(event: Invalidation): void {
+    this.#epochs.onInvalidation(event);
+    if (event.type !== "all") return;
+    this.#known.clear(event.index);
+    this.#rules.clear(event.index);
+  }
+
+  #knownIn(tx: Transaction, home: Namespace): Known {
+    const cached = this.#known.get(tx, home.id);
+    if (cached !== undefined && this.#epochs.isCurrent(tx, cached)) return cached;
+    const all = inNamespace(tx, home, () => tx.unguarded(() => approversIn(this.#parts.rows.view(tx))));
+    const known = {
+      approvers: all && Map.groupBy(all, ({ mountUuid }) => mountUuid),
+      held: new WeakMap(),
+      epochs: [sharesEpoch(home.id), mountTableEpoch(home.id), ...lineageEpochs(home)],
+      currentAt: tx.appliedIndex,
+    };
+    if (!tx.dirty) this.#known.fill(home.id, tx.appliedIndex, known);
+    return known;
+  }
+
+  /** An entity has the shares of those that were merged into it. */
+  #ofSubject(tx: Transaction, { policies, identity: { entity, templates } }: ShareSubject): readonly Share[] {
+    const ofPolicy = (id: string): readonly Share[] => {
+      const shares = this.of(tx, { kind: "policy", id });
+      return shares.length > 0 && this.#parts.hasPolicy(tx, id) ? shares : [];
+    };
+    return [
+      ...idsOf(entity).flatMap((id) => this.of(tx, { kind: "entity", id })),
+      ...templates.groups.flatMap(({ id }) => this.of(tx, { kind: "group", id })),
+      ...policies.flatMap(ofPolicy),
+    ];
+  }
+
+  #inForce(shares: readonly Share[]): readonly Share[] {
+    return shares.filter(({ endMs }) => endMs === undefined || this.#parts.nowMs() < endMs);
+  }
+}

@@ -1,0 +1,78 @@
+/** A folder that can be shared, and the paths of the API that serve it. They follow from the routes of its engine. */
+import type { Operation, PathDefinition } from "@strongroom/logical";
+import type { SharedOperation } from "@strongroom/policy";
+import type { Mount } from "../mounts/mount-table.ts";
+import type { Share } from "./share-rows.ts";
+
+export interface SharedFolder {
+  readonly mount: Pick<Mount, "entry" | "backend">;
+  /** As in `Share`. */
+  readonly folder: string;
+}
+
+/** The part of the API that one route serves for a folder. */
+export interface Section {
+  readonly route: string;
+  /** Such as `secret/data/shop/`. */
+  readonly path: string;
+  readonly operations: readonly Operation[];
+  readonly hasValues: boolean;
+  readonly hasNames: boolean;
+}
+
+export const WRITES: readonly SharedOperation[] = ["create", "update", "patch", "delete"];
+/** In the path of a share, this segment ends the folder. */
+export const ROLE_SEGMENT: RegExp = /\/(viewer|editor|approver):/;
+
+const REST = "*path";
+const WILDCARD = /\*|(?:^|\/)\+|\{\{|\}\}/;
+const UNUSABLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\\]|\/\/|(?:^|\/)\.\.?\//u;
+const FOLDER_BYTES_MAX = 512;
+const FOLDER_DEPTH_MAX = 32;
+
+export function pathOfFolder({ mount, folder }: SharedFolder): string {
+  return mount.entry.path + folder;
+}
+
+/** Returns the reason why a folder cannot be shared, if there is one. */
+export function whyUnshareable(place: SharedFolder): string | undefined {
+  const path = pathOfFolder(place);
+  if (valuesRoute(place) === undefined) return "it is no folder of a KV engine";
+  if (WILDCARD.test(path)) return "a rule takes *, a leading + and double braces for wildcards";
+  if (UNUSABLE.test(path)) return "its name has an empty segment, dots, a backslash or an invisible character";
+  if (ROLE_SEGMENT.test(path)) return "a segment of its name begins with a role and a colon";
+  const isLong =
+    Buffer.byteLength(place.folder) > FOLDER_BYTES_MAX || lineageOf(place.folder).length > FOLDER_DEPTH_MAX + 1;
+  return isLong ? `its name has more than ${FOLDER_BYTES_MAX} bytes or ${FOLDER_DEPTH_MAX} segments` : undefined;
+}
+
+/** Returns what a role may do on each route that ends with the path of a secret. An approver decides about what an editor may. */
+export function sectionsOf(place: SharedFolder, role: Share["role"]): readonly Section[] {
+  const { mount, folder } = place;
+  const values = valuesRoute(place);
+  return mount.backend.paths.flatMap((route) => {
+    const { pattern } = route;
+    if (values === undefined || (route !== values && !pattern.endsWith(`/${REST}`))) return [];
+    const all = Object.keys(route.operations) as Operation[];
+    const operations = all.filter((operation) => role !== "viewer" || !WRITES.includes(operation));
+    const path = mount.entry.path + pattern.slice(0, -REST.length) + folder;
+    const section = {
+      route: pattern,
+      path,
+      operations,
+      hasValues: route === values,
+      hasNames: pattern === values.object?.list,
+    };
+    return operations.length === 0 ? [] : section;
+  });
+}
+
+/** Returns the folders from the mount down to `folder`: for `a/b/` the empty one, `a/` and `a/b/`. */
+export function lineageOf(folder: string): readonly string[] {
+  return ["", ...[...folder.matchAll(/\//g)].map(({ index }) => folder.slice(0, index + 1))];
+}
+
+function valuesRoute({ mount: { backend } }: SharedFolder): PathDefinition | undefined {
+  const { watchable, paths } = backend;
+  return watchable && paths.find(({ pattern, object }) => object && pattern === watchable.dataPrefix + REST);
+}

@@ -1,0 +1,82 @@
+/** A client gives no more than it has, and for no longer. */
+
+import { enclosingOwner, inNamespace } from "@strongroom/core/common";
+import type { SystemContext } from "@strongroom/core/endpoint";
+import { allPolicies, type Identity, identityOf } from "@strongroom/core/identity";
+import {
+  lackingRight,
+  pathOfFolder,
+  ROLE_SEGMENT,
+  rulesOfRole,
+  type Share,
+  type SharedFolder,
+} from "@strongroom/core/shares";
+import { includesGate } from "@strongroom/policy";
+import { present } from "@strongroom/runtime";
+import { denied } from "../approvals/checks.ts";
+import { type CurrentHolder, holdersNamed, type Scope } from "./share-holders.ts";
+
+/**
+ * Returns the time until which the client's policies have all rights of a role; its own shares do not count. `sudo` stands in
+ * for a missing capability, but not for a deny or a limit. Throws `LogicalError` permission_denied.
+ */
+export async function requireGiver(
+  { identities, policies }: Scope["services"],
+  context: SystemContext,
+  given: SharedFolder & Pick<Share, "role">,
+): Promise<number> {
+  const {
+    transaction: tx,
+    namespace,
+    bearer: { entry, identity },
+  } = context;
+  const home = present(enclosingOwner(namespace, entry), "a token works in its namespace and below");
+  const lackingFor = (assumed: Identity, sudo: boolean) => {
+    const acl = policies.acl(tx, allPolicies(entry.policies, assumed), assumed.templates, "write", home);
+    return lackingRight(tx, sudo ? acl.withShares(rulesOfRole(given, given.role, acl.prefix)) : acl, given);
+  };
+  const lacking = await lackingFor(identity, context.sudo);
+  if (lacking !== undefined) {
+    const right = `${lacking.operation} on ${JSON.stringify(lacking.path)}`;
+    throw denied(`a share gives only what the policies of this token allow without limits, and that is not ${right}`);
+  }
+  const endOf = (uses?: "sudo"): number => Math.min(...(context.origin(uses).bounds ?? []).map(({ endMs }) => endMs));
+  const { entity, endMs } = identity;
+  if (entity === undefined || endMs === undefined) return endOf();
+  const groupIds = entity.groupIds.filter((id) => entity.groupEndsMs?.[id] === undefined);
+  const { direct, inherited } = inNamespace(tx, home, () => identities.groups.ofEntity(tx, { groupIds }));
+  const lasting = identityOf(entity, [...direct, ...inherited]);
+  if ((await lackingFor(lasting, false)) === undefined) return endOf();
+  return context.sudo && (await lackingFor(lasting, true)) === undefined ? endOf("sudo") : Math.min(endOf(), endMs);
+}
+
+/** A deny or a gate that names a holder holds for all its names. Throws `LogicalError` permission_denied. */
+export async function requireOtherNames(
+  services: Scope["services"],
+  { transaction: tx, token, approval }: SystemContext,
+  {
+    holder,
+    operation,
+    ...given
+  }: SharedFolder & Pick<Share, "role"> & { readonly holder: CurrentHolder; readonly operation: "update" | "delete" },
+): Promise<void> {
+  const acl = services.policies.aclOf(tx, token, "write");
+  const start = `sys/shares/${pathOfFolder(given)}${given.role}:`;
+  const usual = [holder.key, holder.name, ...(holder.kind === "entity" ? [`person:${holder.name}`] : [])];
+  for (const rule of [...acl.rules.filter(({ denies }) => denies), ...acl.gated]) {
+    const { literal, glob } = rule.pattern;
+    const match = ROLE_SEGMENT.exec(literal);
+    const name = match ? literal.slice(match.index + match[0].length) : "";
+    if (name === "") continue;
+    await tx.pacer.step();
+    const isMeant = !glob && holdersNamed({ services, tx }, name).some(({ key }) => key === holder.key);
+    for (const path of (isMeant ? [name] : usual)
+      .map((each) => start + each)
+      .filter((each) => rule.matches(acl.prefix + each))) {
+      const { reason } = acl.check({ path, operation });
+      if (reason.type === "explicit-deny") throw denied("a rule denies this share under another name of its holder");
+      if (reason.type === "approval" && !includesGate(approval?.gate, reason.gate))
+        throw denied(`this share needs an approval: ask for it at ${path}`);
+    }
+  }
+}

@@ -1,0 +1,100 @@
+/** Finds the holder that a name stands for, and what has become of a stored one. */
+
+import { namespaceOf } from "@strongroom/core/common";
+import type { CoreServices } from "@strongroom/core/endpoint";
+import { idsOf } from "@strongroom/core/identity";
+import { canonicalPolicyName, refused } from "@strongroom/logical";
+import { ROOT_POLICY, type ShareHolder } from "@strongroom/policy";
+import { authMountsOf, displayPrefixOf, personOf } from "../clients/login-names.ts";
+import type { Review, ReviewServices } from "../policies/review.ts";
+
+export type ShareServices = ReviewServices & Pick<CoreServices, "clusterVersion">;
+
+export interface Scope {
+  readonly services: Pick<Review["services"], "identities" | "mounts" | "policies" | "shares">;
+  readonly tx: Review["tx"];
+}
+
+export interface CurrentHolder extends ShareHolder {
+  readonly state: "enabled" | "disabled" | "deleted";
+  /** Names it in the path of a share, also at the destination of an import. */
+  readonly key: string;
+  /** The IDs under which its shares are stored. */
+  readonly ids: readonly string[];
+}
+
+const KIND = /^(person|entity|group|policy):(.+)$/s;
+const ID = /^\w[\w.-]{0,63}$/;
+const GENERATED_GROUP = /^group_[0-9a-f]{8}/;
+
+/** Follows merges and new names. */
+export function currentHolder(scope: Scope, holder: ShareHolder): CurrentHolder {
+  const {
+    services: { identities, policies },
+    tx,
+  } = scope;
+  const { kind, id } = holder;
+  const entity = kind === "entity" ? identities.entities.surviving(tx, id) : undefined;
+  if (entity !== undefined) {
+    const name = personOf(authMountsOf(scope, namespaceOf(tx)), entity);
+    const state = entity.disabled ? "disabled" : "enabled";
+    return { kind, id: entity.id, name, state, key: `entity:${entity.name}`, ids: idsOf(entity) };
+  }
+  const group = kind === "group" ? identities.groups.get(tx, id) : undefined;
+  const name = (group && GENERATED_GROUP.test(group.name) && group.alias?.name) || (group?.name ?? holder.name);
+  const exists = group !== undefined || (kind === "policy" && id !== ROOT_POLICY && policies.exists(tx, id));
+  return { kind, id, name, state: exists ? "enabled" : "deleted", key: `${kind}:${group?.name ?? id}`, ids: [id] };
+}
+
+/**
+ * Takes an ID, or the name of an entity, a login, a user or a group, with an optional kind before it. A deleted holder is found
+ * by its kind and ID while it has shares. Throws `LogicalError` if the name has several meanings.
+ */
+export function findHolder(scope: Scope, given: string): CurrentHolder | undefined {
+  const found = holdersNamed(scope, given);
+  if (found.length < 2) return found[0];
+  throw refused(`${JSON.stringify(given)} has several meanings: give one of ${found.map(({ key }) => key).join(", ")}`);
+}
+
+/** Returns all meanings of a name. */
+export function holdersNamed(scope: Scope, given: string): readonly CurrentHolder[] {
+  const [, kind, name = given] = KIND.exec(given) ?? [];
+  const candidates: readonly Omit<ShareHolder, "name">[] = [
+    ...(kind === "policy" ? [{ kind, id: canonicalPolicyName(name) } as const] : []),
+    ...(kind === "group" || kind === "policy" ? [] : entitiesNamed(scope, name, kind !== "entity")).map(
+      (id) => ({ kind: "entity", id }) as const,
+    ),
+    ...((kind ?? "group") === "group" ? groupsNamed(scope, name) : []).map((id) => ({ kind: "group", id }) as const),
+  ];
+  const all = candidates.map((each) => currentHolder(scope, { ...each, name: each.id }));
+  const known = all.filter((each) => each.state !== "deleted" || scope.services.shares.of(scope.tx, each).length > 0);
+  // An ID wins over a name that imitates it.
+  const byId = known.find(({ ids }) => ids.includes(name));
+  const found = [...new Map(known.map((each) => [each.key, each])).values()];
+  return byId === undefined ? found : [byId];
+}
+
+function entitiesNamed(scope: Scope, name: string, withLogins: boolean): readonly string[] {
+  const { tx } = scope;
+  const { entities } = scope.services.identities;
+  const logins = [...(withLogins ? authMountsOf(scope, namespaceOf(tx)) : [])].flatMap(([mountAccessor, mount]) => {
+    // Such an alias is a credential, which no client may guess at.
+    if (mount.backend.aliasShownAs !== undefined) return [];
+    const prefix = `${displayPrefixOf(mount)}-`.toLowerCase();
+    const names = name.toLowerCase().startsWith(prefix) ? [name, name.slice(prefix.length)] : [name];
+    return names.flatMap(
+      (each) => entities.aliasNames.match(tx, { mountAccessor, name: each, aliasCase: "ignored" }).ownerIds,
+    );
+  });
+  return [ID.exec(name)?.[0], entities.byName(tx, name)?.id, ...logins].filter((id) => id !== undefined);
+}
+
+function groupsNamed(scope: Scope, name: string): readonly string[] {
+  const { tx } = scope;
+  const { groups } = scope.services.identities;
+  const named = groups.byName(tx, name);
+  const external = [...(named ? [] : authMountsOf(scope, namespaceOf(tx)).keys())].flatMap(
+    (mountAccessor) => groups.aliasNames.match(tx, { mountAccessor, name, aliasCase: "ignored" }).ownerIds,
+  );
+  return [ID.exec(name)?.[0], named?.id, ...external].filter((id) => id !== undefined);
+}

@@ -1,0 +1,68 @@
+/** The response to a list of `sys/shares`. */
+import { findMount } from "@strongroom/core/mounts";
+import type { JsonMembers } from "@strongroom/core/request";
+import { lineageOf, pathOfFolder, type Share, type SharedFolder, whyUnshareable } from "@strongroom/core/shares";
+import { formatTimestamp } from "@strongroom/logical";
+import { type CurrentHolder, currentHolder, type Scope } from "./share-holders.ts";
+
+/** `path` has its mount. Undefined if no engine with folders serves it. */
+export function folderAt({ services, tx }: Scope, path: string): SharedFolder | undefined {
+  const whole = path.replace(/\/?$/, "/");
+  const mount = findMount(services.mounts.table(tx, "write"), whole);
+  return mount?.backend.watchable && { mount, folder: whole.slice(mount.entry.path.length) };
+}
+
+/** Returns the shares below a path by the rest of their own, and as `enclosing` those of the folders around it. */
+export async function shareList(scope: Scope, path: string): Promise<JsonMembers> {
+  const {
+    services: { mounts, shares },
+    tx,
+  } = scope;
+  const start = path === "" ? "" : path.replace(/\/?$/, "/");
+  const place = folderAt(scope, start);
+  const places = place
+    ? [place]
+    : mounts
+        .table(tx, "read")
+        .state.mounts.flatMap((entry) => (entry.path.startsWith(start) && folderAt(scope, entry.path)) || []);
+  const [below, enclosing] = [new Map<string, JsonMembers>(), new Map<string, JsonMembers>()];
+  for (const { mount, folder } of places) {
+    const all = [...(await shares.at(tx, { mount, folder }))];
+    for (const each of lineageOf(folder).slice(0, -1))
+      all.push(...(await shares.at(tx, { mount, folder: each }, "own")));
+    // After a merge, an entity can have one role twice. The later end counts.
+    for (const share of all.sort(byEnd)) {
+      await tx.pacer.step();
+      const holder = currentHolder(scope, share.holder);
+      // A deleted approver still protects its folder, and a policy can come back.
+      if (holder.state === "deleted" && share.role !== "approver" && holder.kind !== "policy") continue;
+      const key = `${mount.entry.path}${share.folder}${share.role}:${holder.key}`;
+      if (key.startsWith(start)) below.set(key.slice(start.length), shareBody(mount, share, holder));
+      else enclosing.set(key, shareBody(mount, share, holder));
+    }
+  }
+  const refusal = (place && whyUnshareable(place)) ?? "";
+  return { keys: [...below.keys()].sort(), key_info: below, enclosing: [...enclosing.values()], refusal };
+}
+
+export function shareBody(
+  mount: SharedFolder["mount"],
+  { folder, role, endMs, origin }: Share,
+  holder: CurrentHolder,
+): JsonMembers {
+  return {
+    folder: pathOfFolder({ mount, folder }),
+    role,
+    holder: holderBody(holder),
+    expiration: endMs === undefined ? "" : formatTimestamp(endMs),
+    created_by: origin?.creator?.displayName ?? "",
+  };
+}
+
+export function holderBody({ kind, id, name, state }: CurrentHolder): JsonMembers {
+  return { kind, id, name, state };
+}
+
+export function byEnd(a: Share, b: Share): number {
+  return (a.endMs ?? Number.MAX_SAFE_INTEGER) - (b.endMs ?? Number.MAX_SAFE_INTEGER);
+}

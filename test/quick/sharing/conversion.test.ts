@@ -1,0 +1,145 @@
+/** The conversion of shares. `former-shares.json` has the policies that release 0.5.0 has written for this office. */
+
+import { readFileSync } from "node:fs";
+import { share, unshare } from "@strongroom/sharing";
+import { wrapOf } from "@strongroom/system/testing";
+import { describe, expect, it } from "vitest";
+import { Office, rule } from "./office.ts";
+import { DB, HOUR_MS, PROD_DB, viewer } from "./shop.ts";
+
+const POLICIES = JSON.parse(readFileSync(new URL("former-shares.json", import.meta.url), "utf8")) as Record<
+  string,
+  string
+>;
+const nameOf = (who: string): string => Object.keys(POLICIES).find((name) => name.startsWith(`share/${who}-`)) ?? "";
+const COPY = nameOf("dev");
+
+/** Returns the office, and the token of its application. */
+async function formerOffice(namespace = "", version = 10): Promise<readonly [Office, string]> {
+  const office = await Office.open(namespace, version);
+  for (const name of ["ann", "bob", "carl", "dora"]) await office.person(name);
+  await office.policy("dev", rule("old/*", ["read", "update"]));
+  await office.group("dev", ["dev"], "dora");
+  await office.group("support", [], "carl", "dora");
+  for (const [name, text] of Object.entries(POLICIES)) await office.policy(name, text);
+  for (const who of ["ann", "bob"]) await office.group(nameOf(who), [nameOf(who)], who);
+  for (const who of ["dev", "support"])
+    await office.write(`identity/group/name/${nameOf(who)}`, {
+      policies: [nameOf(who)],
+      member_group_ids: [office.ids.get(who)],
+    });
+  await office.group(nameOf("carl"), [nameOf("carl")]);
+  await office.write(`identity/membership/${office.ids.get(nameOf("carl"))}/${office.ids.get("carl")}`, { ttl: 3600 });
+  const { auth } = await office.write("auth/token/create-orphan", {
+    policies: [nameOf("web")],
+    no_default_policy: true,
+  });
+  return [office, auth?.client_token ?? ""];
+}
+
+async function upgrade({ cluster }: Office): Promise<void> {
+  await cluster.setVersion();
+  await cluster.runTasks("share-conversion");
+}
+
+async function rights(office: Office, token: string): Promise<readonly string[]> {
+  const all: string[] = [];
+  for (const who of ["ann", "bob", "carl", "dora", token])
+    for (const path of [DB, PROD_DB, "old/shop/db", "secret/data/payroll"])
+      for (const operation of ["read", "update"] as const)
+        all.push(`${who} ${operation} ${path} ${await office.tries(who, operation, path)}`);
+  return all;
+}
+
+const left = (office: Office) => office.names(office.cluster.node.rootToken, "sys/former-shares/");
+
+describe("the shares of release 0.5.0", () => {
+  it.each(["", "bank/"])(
+    "become rows with the same rights and ends, and a copy of rights is named (%s)",
+    async (namespace) => {
+      const [office, token] = await formerOffice(namespace);
+      const before = await rights(office, token);
+      await office.cluster.runTasks("share-conversion");
+      await expect(share(office.api, viewer("bob"))).rejects.toThrow("upgrade all members first");
+      await expect(office.write("sys/shares/secret/shop/viewer:bob", {})).rejects.toThrow("cluster version 11");
+      await upgrade(office);
+      expect(await left(office)).toEqual([COPY]);
+      expect(await rights(office, token)).toEqual(before);
+      expect(await office.condition("share_unconverted")).toContain(`sys/former-shares/${COPY}`);
+      await expect(office.write(`sys/former-shares/${COPY}`, {})).rejects.toThrow("can only be ended");
+      await office.api.send({ operation: "delete", path: `sys/former-shares/${COPY}` });
+      expect([await rights(office, token), await office.condition("share_unconverted")]).toEqual([before, ""]);
+      office.cluster.time.advance(HOUR_MS + 1000);
+      expect([
+        await office.tries("carl", "read", DB),
+        await office.tries(token, "read", "auth/token/lookup-self"),
+      ]).toEqual(["denied", "allowed"]);
+      for (const name of ["ann", "web"]) await office.cluster.sweepDuring(unshare(office.api, viewer(name)));
+      expect(await office.objects()).toEqual([
+        "old/shop/viewer:group:support",
+        expect.stringContaining("prod/approver:"),
+      ]);
+    },
+  );
+
+  it.each([
+    ["a narrower rule", "own", rule(DB, ["read"]), "could then create"],
+    ["a wider rule without the gate", "own", rule("secret/data/*", ["update"]), "without approval"],
+    ["an edit", nameOf("ann"), POLICIES[nameOf("ann")] + rule("secret/data/payroll", ["read"]), "edited by hand"],
+  ])("stay policies if a holder could gain, until an operator decides: %s", async (_, name, text, reason) => {
+    const [office, token] = await formerOffice();
+    await office.policy(name, text);
+    await office.group("own", ["own"], "ann");
+    const before = await rights(office, token);
+    await upgrade(office);
+    expect([await rights(office, token), await left(office)]).toEqual([before, [nameOf("ann"), nameOf("bob"), COPY]]);
+    expect(await office.condition("share_unconverted")).toContain(reason);
+    expect(JSON.stringify((await unshare(office.api, viewer("ann"))).verdict)).toContain(
+      `delete sys/former-shares/${nameOf("ann")}`,
+    );
+    for (const who of ["ann", "bob"]) await office.write(`sys/former-shares/${nameOf(who)}`, {});
+    expect([await left(office), await office.tries("ann", "update", DB)]).toEqual([[COPY], "allowed"]);
+  });
+
+  it("let the approver decide about a change that was held before", async () => {
+    const [office] = await formerOffice();
+    const body = { data: { password: "held" } };
+    const { accessor, token } = wrapOf(
+      await office.cluster.call("update", PROD_DB, { token: office.tokenOf("ann"), body }),
+    );
+    await upgrade(office);
+    expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor })).toBe("allowed");
+    await office.cluster.write("sys/wrapping/unwrap", {}, { token });
+    expect(await office.read(PROD_DB)).toMatchObject(body);
+  });
+
+  it("keep a folder protected whose approver is deleted", async () => {
+    const [office] = await formerOffice();
+    await office.api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("bob")}` });
+    await upgrade(office);
+    expect([await left(office), await office.tries("ann", "update", PROD_DB)]).toEqual([[COPY], "gated"]);
+    expect(await office.condition("approver_missing")).toContain("secret/shop/prod/");
+  });
+
+  it("have the same rights after each command, and the next leader goes on", async () => {
+    const [office, token] = await formerOffice();
+    const { store } = office.cluster;
+    const before = await rights(office, token);
+    await office.cluster.setVersion();
+    let terms = 0;
+    for (; terms < 20 && (await office.objects()).includes(nameOf("support")); terms++) {
+      const stop = store.onInvalidation(() => store.setLeadership({ leader: true, raftTerm: store.raftTerm() + 1 }));
+      await office.cluster.runTasks("share-conversion").catch(() => undefined);
+      stop();
+      expect(await rights(office, token)).toEqual(before);
+    }
+    expect([terms, await left(office)]).toEqual([6, [COPY]]);
+  });
+
+  it("are named if they arrive later, and no editor is converted before its approver", async () => {
+    const [office] = await formerOffice("", 11);
+    await upgrade(office);
+    expect(await left(office)).toEqual(Object.keys(POLICIES));
+    await expect(office.write(`sys/former-shares/${nameOf("ann")}`, {})).rejects.toThrow("that one first");
+  });
+});

@@ -1,0 +1,29 @@
+/** Faults in the decisions about shared folders. */
+import { type Mutant, mutantsOf } from "./mutant.ts";
+
+const TESTS = "test/quick/sharing";
+
+export const SHARE_MUTANTS: readonly Mutant[] = [
+  ...mutantsOf({ file: "packages/policy/src/merged-rule.ts", test: `${TESTS}/sharing.test.ts` }, [
+    ["share-lifts-deny", "a share grants what a policy denies", "if (this.grantsSomething) "],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/sharing.test.ts` }, [
+    ["share-outlasts-end", "a cached share works after its end", "held.untilMs <= this.#parts.nowMs()", "false"],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/shares/giver.ts", test: `${TESTS}/lead.test.ts` }, [
+    [
+      "share-exceeds-giver",
+      "a client shares more than it has",
+      "lackingFor(identity, context.sudo)",
+      "lackingFor(identity, true)",
+    ],
+  ]),
+  ...mutantsOf({ file: "packages/system/src/shares/conversion.ts", test: `${TESTS}/conversion.test.ts` }, [
+    [
+      "conversion-gives-more",
+      "a share is converted although a holder gains",
+      "if (compared.has(key))",
+      "if (!compared.has(key))",
+    ],
+  ]),
+];
