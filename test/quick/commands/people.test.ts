@@ -48,6 +48,7 @@ describe("invite", () => {
         <address>/ui/invitation/ann#<secret>
 
       It opens in a browser, or at a terminal with: strongroom invite accept
+      Its address works only on this machine. For a person elsewhere, repeat with -link-address=URL.
       $ invite -ttl=8h -link-address=https://secrets.example.com/base/ ann
       Send this link to ann alone. It works once, until 2030-01-01T08:00:00Z.
 
@@ -69,6 +70,7 @@ describe("invite", () => {
         <address>/ui/invitation/bob#<secret>
 
       It opens in a browser, or at a terminal with: strongroom invite accept
+      Its address works only on this machine. For a person elsewhere, repeat with -link-address=URL.
       To let users change their passwords: strongroom auth tune -options=password_change=true staff
       $ invite list
       Name | Invited by | Expires | State

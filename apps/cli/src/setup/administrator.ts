@@ -1,7 +1,9 @@
 /** The first administrator: a user of `auth/userpass` in a group whose policy allows everything. */
+
+import { PASSWORD_LOGIN } from "@strongroom/sharing/invitation";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
-import { invitationPath, invite, PASSWORD_LOGIN } from "../people/invitation.ts";
+import { invitationPath, invite } from "../people/invitation.ts";
 import { read, write } from "./cluster-calls.ts";
 import type { Administrator } from "./plan.ts";
 

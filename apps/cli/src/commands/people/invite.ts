@@ -1,11 +1,14 @@
 /** The inviter's commands: `invite`, `invite list` and `invite withdraw`. */
+
+import { isLoopback } from "@strongroom/client/commands";
+import type { Invitation, NewInvitation } from "@strongroom/sharing/invitation";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, parseAddresses } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, printDone, table } from "../../output/output.ts";
-import { type Invitation, invitationPath, invite, type NewInvitation } from "../../people/invitation.ts";
+import { invitationPath, invite } from "../../people/invitation.ts";
 
 export const invitePerson: Command = defineCommand({
   usage: "[options] NAME",
@@ -91,9 +94,11 @@ export const inviteWithdraw: Command = defineCommand({
 
 function invitedText(invited: Omit<NewInvitation, "warnings">): string {
   const { name, link, mount, expire_time: end, replaced, password_change: mayChange } = invited;
+  const isLocal = isLoopback(new URL(link).hostname.replace(/^\[|\]$/g, ""));
   return [
     `Send this link to ${name} alone. It works once, until ${end}.\n\n  ${link}\n\n`,
     "It opens in a browser, or at a terminal with: strongroom invite accept\n",
+    isLocal ? "Its address works only on this machine. For a person elsewhere, repeat with -link-address=URL.\n" : "",
     replaced ? "The earlier link no longer works.\n" : "",
     mayChange
       ? ""

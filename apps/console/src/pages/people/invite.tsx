@@ -1,8 +1,10 @@
 /** Invites a person, and shows the link once. */
+
+import { invite, type NewInvitation, PASSWORD_LOGIN } from "@strongroom/sharing/invitation";
 import { type ReactNode, useState } from "react";
 import { useMounts } from "../../api/node.ts";
 import { useAction } from "../../api/queries.ts";
-import { ApiError, type Envelope, request, write } from "../../api/request.ts";
+import { ApiError, type Envelope, request } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
 import { Command, CopyButton } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
@@ -10,30 +12,21 @@ import { Field, Form, SelectField, TextField } from "../../components/form.tsx";
 import { Failure, Notice } from "../../components/states.tsx";
 import { Moment } from "../../components/time.tsx";
 
-export const INVITATIONS = "identity/invitation/";
-
-interface Invited {
-  readonly name: string;
-  readonly entity_id: string;
-  readonly expire_time: string;
-  readonly link_path: string;
-  readonly replaced: boolean;
-}
+export { INVITATIONS } from "@strongroom/sharing/invitation";
 
 interface InviteProps {
   readonly name?: string;
   /** The auth method of an invitation that gets a new link. */
   readonly mount?: string;
-  readonly onInvited?: (invited: Invited) => void;
+  readonly onInvited?: (invited: NewInvitation) => void;
   readonly onClose: () => void;
 }
 
 const LIFETIMES = { "1h": "1 hour", "72h": "3 days", "336h": "14 days" };
-const PASSWORD_LOGIN = {
-  type: "userpass",
-  options: { password_change: "true" },
-  config: { listing_visibility: "unauth" },
-} as const;
+const SENDER = {
+  write: (path: string, body: object) => request<Envelope<unknown>>({ operation: "update", path, body }),
+  subcodeOf: (error: unknown) => (error instanceof ApiError ? error.subcode : undefined),
+};
 
 export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): ReactNode {
   const [name, setName] = useState(given.name ?? "");
@@ -45,10 +38,10 @@ export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): Rea
   );
   const mount = chosen ?? (mounts.length > 1 && !mounts.includes(PASSWORD_LOGIN.type) ? mounts[0] : undefined);
   const action = useAction(
-    () => invite(name.trim(), { mount, ttl }),
-    ({ data }) => onInvited?.(data),
+    () => invite(SENDER, { name: name.trim(), address: new URL(location.origin), mount, ttl }),
+    (invited) => onInvited?.(invited),
   );
-  if (action.data !== undefined) return <LinkDialog response={action.data} onClose={onClose} />;
+  if (action.data !== undefined) return <LinkDialog invited={action.data} onClose={onClose} />;
   const flags = [...(mount ? [`-path=${mount}`] : []), ...(ttl === "72h" ? [] : [`-ttl=${ttl}`])];
   return (
     <Dialog title="Invite a person" onClose={onClose}>
@@ -80,32 +73,21 @@ export function InviteDialog({ onInvited, onClose, ...given }: InviteProps): Rea
   );
 }
 
-async function invite(name: string, body: object): Promise<Envelope<Invited>> {
-  if (name === "" || name.includes("/")) throw new Error("A name must not be empty or contain a slash.");
-  const send = () => request<Envelope<Invited>>({ operation: "update", path: INVITATIONS + name, body });
-  return await send().catch(async (error: unknown) => {
-    if (!(error instanceof ApiError) || error.subcode !== "no_password_login") throw error;
-    await write(`sys/auth/${PASSWORD_LOGIN.type}`, PASSWORD_LOGIN);
-    return await send();
-  });
-}
-
 function LinkDialog({
-  response,
+  invited,
   onClose,
 }: {
-  readonly response: Envelope<Invited>;
+  readonly invited: NewInvitation;
   readonly onClose: () => void;
 }): ReactNode {
-  const { name, link_path: path, expire_time: end, replaced } = response.data;
-  const link = location.origin + path;
+  const { name, link, expire_time: end, replaced, warnings } = invited;
   return (
     <Dialog title={`Invitation for ${name}`} onClose={onClose}>
       <p>
         Send this link to {name} alone. It works once, until <Moment time={end} />, and is not shown again.{" "}
         {replaced && "The earlier link no longer works."}
       </p>
-      {response.warnings && <Notice tone="warn">{response.warnings.join(" ")}</Notice>}
+      {warnings && <Notice tone="warn">{warnings.join(" ")}</Notice>}
       <Field label="Link">
         {(tied) => (
           <div className="text-input">
