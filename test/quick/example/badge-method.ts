@@ -1,44 +1,59 @@
 /** An auth method that exists only in the tests: a holder logs in with a number and a PIN. `CONTRIBUTING.md` teaches with it. */
-import { timingSafeEqual } from "node:crypto";
+// A method in `packages/auth` imports these from `../common`.
+import {
+  changedSettings,
+  DEFAULT_TOKEN_SETTINGS,
+  givenHash,
+  grantOf,
+  hasPolicies,
+  Lockout,
+  lockedNames,
+  loginSettings,
+  PASSWORD_FIELD,
+  passwordOf,
+  roleHooks,
+  settingsBody,
+  TOKEN_FIELDS,
+  type TokenSettings,
+  unlock,
+} from "@strongroom/auth/testing";
 import {
   type BackendFactory,
   defineBackend,
   definePath,
   invalid,
-  type LoginRole,
   NamedRows,
+  NEEDS_PREPARE,
+  refused,
   type TokenGrant,
 } from "@strongroom/logical";
-import { utf8 } from "@strongroom/runtime";
 
 interface Badge {
-  readonly pin: string;
-  readonly opens: readonly string[];
+  readonly pinHash: string;
+  readonly token: TokenSettings;
 }
 
 const BADGES = new NamedRows<Badge>({ version: 1, folder: "badge/", noun: "badge" });
 const NUMBER = { type: "string", description: "The number on the badge.", default: "" } as const;
-const PIN = { type: "string", secret: true, description: "The PIN of the badge." } as const;
+const PIN = { ...PASSWORD_FIELD, description: "The PIN of the badge." } as const;
 const numberOf = (fields: { get(name: "number"): string }): string => fields.get("number");
 
 const pathBadge = definePath({
   pattern: "badge/:number",
   object: { noun: "badge", list: "badge", grantsLogins: true },
-  fields: {
-    number: NUMBER,
-    pin: PIN,
-    opens: { type: "comma-string-slice", namesPolicies: true, description: "Policies of the tokens." },
-  },
+  fields: { number: NUMBER, pin: PIN, ...TOKEN_FIELDS },
   operations: {
-    read: BADGES.readOperation("Read a badge.", numberOf, ({ opens }) => ({ opens })),
+    read: BADGES.readOperation("Read a badge.", numberOf, ({ token }) => settingsBody(token)),
     delete: BADGES.deleteOperation("Delete a badge.", numberOf),
     update: {
       summary: "Create or change a badge.",
-      handler: ({ storage }, _request, fields) => {
+      prepare: ({ kdf }, _request, fields) => givenHash(kdf, fields.get("pin"), undefined),
+      handler: ({ storage, prepared }, _request, fields) => {
         const before = BADGES.read(storage, numberOf(fields));
-        const pin = fields.get("pin") ?? before?.pin;
-        if (pin === undefined) throw invalid("a new badge needs a pin");
-        BADGES.write(storage, numberOf(fields), { pin, opens: fields.get("opens") ?? before?.opens ?? [] });
+        const pinHash = (prepared as string | undefined) ?? before?.pinHash;
+        if (pinHash === undefined) throw invalid("a new badge needs a pin");
+        const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+        BADGES.write(storage, numberOf(fields), { pinHash, token });
         return { kind: "empty" };
       },
     },
@@ -54,12 +69,26 @@ const pathLogin = definePath({
   operations: {
     update: {
       summary: "Log in.",
-      handler: ({ storage }, _request, fields) => {
-        const badge = BADGES.read(storage, numberOf(fields));
-        const [given, stored] = [utf8(fields.get("pin") ?? ""), utf8(badge?.pin ?? "")];
-        const isRight = given.length === stored.length && timingSafeEqual(given, stored);
-        if (badge === undefined || !isRight) throw invalid("invalid number or pin");
-        return { kind: "auth", grant: grantOf(numberOf(fields), badge) };
+      // The slow hash runs outside of the transaction, and takes as long for an unknown number.
+      async prepare({ storage, kdf }, _request, fields) {
+        const hash = BADGES.read(storage, numberOf(fields))?.pinHash;
+        const pin = passwordOf(fields.get("pin"));
+        return { hash, isRight: await kdf.verify(pin, hash ?? "").finally(() => pin.fill(0)) };
+      },
+      handler(context, { remoteAddress }, fields) {
+        const { hash, isRight } = context.prepared as { hash: string | undefined; isRight: boolean };
+        const number = numberOf(fields);
+        const badge = BADGES.read(context.storage, number);
+        if (badge?.pinHash !== hash) return NEEDS_PREPARE;
+        const lockout = new Lockout(context, number, badge !== undefined);
+        lockout.check();
+        if (badge === undefined || !isRight) {
+          lockout.failed(context.storage);
+          // A thrown error would discard the count.
+          return { kind: "refusal", error: invalid("invalid number or pin") };
+        }
+        lockout.succeeded(context.storage);
+        return { kind: "auth", grant: grantFor(number, loginSettings(badge.token, [], remoteAddress)) };
       },
     },
   },
@@ -72,38 +101,27 @@ const backend = defineBackend({
   title: "Badges",
   help: "Holders of a badge log in with its number and PIN.",
   paths: [BADGES.listPath("badge"), pathBadge, pathLogin],
-  loginRoles: async (storage) => (await BADGES.all(storage)).map(([number, badge]) => roleOf(number, badge)),
-  loginRole(storage, path) {
-    const number = path.slice(BADGES.folder.length);
+  ...roleHooks(
+    BADGES,
+    BADGES.folder,
+    ({ metadata }) => metadata.get("number"),
+    (_badge, name) => ({ alias: { name, metadata: new Map() } }),
+  ),
+  renewLogin({ storage }, { metadata, policies }) {
+    const number = metadata.get("number") ?? "";
     const badge = BADGES.read(storage, number);
-    return badge && roleOf(number, badge);
+    if (badge === undefined || !hasPolicies(policies, badge.token))
+      throw refused("the badge is deleted, or has other policies: log in again");
+    return grantFor(number, badge.token);
   },
-  rolesOfLogin: async (_storage, { metadata }) => [BADGES.path(metadata.get("number") ?? "")],
+  movedLogin: (_storage, { metadata }) => ({ rolePath: BADGES.path(metadata.get("number") ?? ""), internal: {} }),
+  lockedNames,
+  unlock: ({ storage }, number) => unlock(storage, number),
 });
 
 export const badgeFactory: BackendFactory = { type: "badge", category: "auth", create: () => backend };
 
-function roleOf(number: string, { opens }: Badge): LoginRole {
-  const alias = { name: number, metadata: new Map() };
-  return { path: BADGES.path(number), policies: opens, noDefaultPolicy: false, alias };
-}
-
-function grantOf(number: string, { opens }: Badge): TokenGrant {
-  return {
-    rolePath: BADGES.path(number),
-    displayName: number,
-    aliasName: number,
-    policies: opens,
-    metadata: new Map([["number", number]]),
-    ttlSeconds: 0,
-    maxTtlSeconds: 0,
-    explicitMaxTtlSeconds: 0,
-    periodSeconds: 0,
-    numUses: 0,
-    boundCidrs: [],
-    tokenType: "default",
-    noDefaultPolicy: false,
-    renewable: true,
-    internal: {},
-  };
+function grantFor(number: string, settings: TokenSettings): TokenGrant {
+  const names = { rolePath: BADGES.path(number), displayName: number, aliasName: number };
+  return grantOf(settings, { ...names, metadata: new Map([["number", number]]), internal: {} });
 }

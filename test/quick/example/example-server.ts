@@ -5,7 +5,7 @@ import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
 import { kvFactory } from "@strongroom/secrets";
 import { BACKENDS } from "@strongroom/server/testing";
 import { MemoryStore } from "@strongroom/storage/testing";
-import { authOf, bodyOf, setClusterVersion } from "@strongroom/system/testing";
+import { authOf, bodyOf, PLAIN_KDF, setClusterVersion } from "@strongroom/system/testing";
 import { onTestFinished } from "vitest";
 import { badgeFactory } from "./badge-method.ts";
 import { doorFactory } from "./door-engine.ts";
@@ -16,6 +16,7 @@ export const WITH_EXAMPLES: readonly BackendFactory[] = [...BACKENDS, badgeFacto
 export async function exampleServer(seed = 1) {
   const server = await startTestServer(kvFactory, {
     seed,
+    kdf: PLAIN_KDF,
     backends: WITH_EXAMPLES.filter(({ type }) => type !== kvFactory.type),
     store: new MemoryStore({ clock: nodeClock, timers: nodeTimers }),
   });
@@ -36,5 +37,5 @@ export async function addExamples({ call }: ExampleServer): Promise<void> {
   await call("update", "sys/auth/badge", { type: "badge" });
   await call("update", "sys/mounts/door", { type: "door" });
   await call("update", "door/doors/lab", { floor: 2, combination: "first-combination" });
-  await call("update", "auth/badge/badge/7", { pin: "first-pin", opens: ["staff"] });
+  await call("update", "auth/badge/badge/7", { pin: "first-pin", token_policies: ["staff"] });
 }

@@ -48,7 +48,7 @@ describe("an import", () => {
       },
     });
     expect(await to.call("read", "door/doors/lab")).toEqual({ floor: 2 });
-    expect(await to.call("read", "auth/badge/badge/7")).toEqual({ opens: ["staff"] });
+    expect(await to.call("read", "auth/badge/badge/7")).toMatchObject({ token_policies: ["staff"] });
   });
 
   it.each([
@@ -90,7 +90,7 @@ describe("a gate", () => {
   it("holds a write through a second route, shows it without its secret, and runs it once it is approved", async () => {
     const { node, call, logIn } = await started(rule("door/*") + rule("door/doors/*", GATE));
     await call("update", "sys/policies/acl/guard", { policy: rule("sys/control-group/*") });
-    await call("update", "auth/badge/badge/1", { pin: "guard-pin", opens: ["guard"] });
+    await call("update", "auth/badge/badge/1", { pin: "guard-pin", token_policies: ["guard"] });
     const [holder, guard] = [await logIn("7", "first-pin"), await logIn("1", "guard-pin")];
     await call("update", "identity/group/name/guards", { member_entity_ids: [guard.entityId] });
 
@@ -107,6 +107,32 @@ describe("a gate", () => {
     await call("update", "sys/control-group/authorize", { accessor }, guard.token);
     await call("update", "sys/wrapping/unwrap", { token }, holder.token);
     expect(await call("read", "door/combination/lab")).toEqual(body);
+  });
+});
+
+describe("a login", () => {
+  it("is checked again at its renewal, by every method whose tokens can be renewed", () => {
+    const unchecked = WITH_EXAMPLES.filter(
+      (each) => each.category === "auth" && !each.create({ type: each.type, options: new Map() }).renewLogin,
+    );
+    // A ticket cannot be checked again, so its token is not renewable.
+    expect(unchecked.map(({ type }) => type)).toEqual(["kerberos"]);
+  });
+
+  it("has the lifetime of its badge, and is not renewed without it", async () => {
+    const { call, logIn } = await started();
+    await call("update", "auth/badge/badge/7", { token_ttl: 60 });
+    const { token, leaseDurationSeconds } = await logIn("7", "first-pin");
+    expect(leaseDurationSeconds).toBe(60);
+    await call("update", "auth/token/renew-self", {}, token);
+    await call("delete", "auth/badge/badge/7");
+    await expect(call("update", "auth/token/renew-self", {}, token)).rejects.toThrow("the badge is deleted");
+  });
+
+  it("is locked after five wrong PINs", async () => {
+    const { logIn } = await started();
+    for (let tries = 0; tries < 5; tries++) await expect(logIn("7", "wrong")).rejects.toThrow("invalid number or pin");
+    await expect(logIn("7", "first-pin")).rejects.toThrow("permission denied");
   });
 });
 

@@ -25,7 +25,7 @@ it("lists an engine and an auth method that no file of the console names, with t
   await logIn(page, `${files.address}/ui/engines`, server.node.rootToken);
   for (const [section, mount, object, field] of [
     ["Engines", "door/", "lab", "floor"],
-    ["Logins", "badge/", "7", "opens"],
+    ["Logins", "badge/", "7", "token_policies"],
   ] as const) {
     await link(page.getByRole("navigation", { name: "Sections" }), section).click();
     await page.getByRole("link", { name: mount }).click();
