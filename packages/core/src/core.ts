@@ -10,6 +10,7 @@ import { type Invalidation, runTransaction, type Transaction } from "@strongroom
 import { AuditTrail, type IncomingRequest } from "./audit/audit-trail.ts";
 import { BackgroundWork } from "./background/background-work.ts";
 import type { Account } from "./budgets/pool.ts";
+import { enterNamespace, ROOT_NAMESPACE } from "./common/namespace.ts";
 import { readLocally } from "./common/read-locally.ts";
 import { createServices } from "./create-services.ts";
 import { isOpenedByListener, withCeremonyAdvice } from "./endpoint/ceremony-access.ts";
@@ -30,6 +31,7 @@ import { ClosingError, DataDamagedError } from "./request/errors.ts";
 import { type CoreRequest, type CoreResult, namespacePrefix } from "./request/request.ts";
 import { requestDurations } from "./request/request-metrics.ts";
 import { type RunningRequest, RunningRequests } from "./request/running-requests.ts";
+import { hasJoinEnded } from "./token/join-origins.ts";
 
 /** Codes of errors that are caused by a stored row with wrong contents. */
 const DAMAGE: ReadonlySet<string> = new Set(["table_read_failed", "corrupt_row", "integrity"]);
@@ -165,6 +167,11 @@ export class Core {
     } finally {
       this.#leave();
     }
+  }
+
+  /** True if the authority behind the join token with this row has ended. Throws `SealedError`. */
+  hasJoinEnded(tx: Transaction, key: Uint8Array): boolean {
+    return hasJoinEnded(this.#services, enterNamespace(tx, ROOT_NAMESPACE), key);
   }
 
   /** Returns a promise if a listener must wait before it starts more requests of the account, so that other tenants go first. */

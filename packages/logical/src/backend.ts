@@ -67,7 +67,7 @@ type Recovery<S extends FieldSchemas> = {
 }["write"];
 
 /** How approvers compare a write with the object that the path's read returns. By default they compare its fields. */
-interface WriteComparison {
+interface WriteComparison<S extends FieldSchemas> {
   /** The object is a map of secrets, which a write replaces and a patch merges: the whole body, or the field of this name. */
   readonly contents?: true | string;
   /** Fields that the read returns with another meaning than the write gives them. */
@@ -76,6 +76,11 @@ interface WriteComparison {
   readonly uncompared?: readonly string[];
   /** Further members of the read, by operation. An approval does not outlast a change of them. */
   readonly dependsOn?: Readonly<Partial<Record<Operation, readonly string[]>>>;
+  /**
+   * Describes, as JSON, the stored state from which the write takes its values. An approval does not outlast a change of it.
+   * For a rotation the default is the settings of the object at `also`.
+   */
+  source?(context: Pick<RequestContext, "storage" | "mount">, fields: Fields<S>): unknown;
 }
 
 export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends NamedPath {
@@ -119,7 +124,7 @@ export interface PathDefinition<S extends FieldSchemas = FieldSchemas> extends N
    * `never`: it is no edit, as when it makes a new key. `given`: it keeps them, which is the default unless the path has a patch.
    */
   readonly rewrite?: "whole" | "never" | "given";
-  readonly comparison?: WriteComparison;
+  readonly comparison?: WriteComparison<S>;
   /** The body is not JSON. The handler receives it as `request.rawBody`; policies and the audit see no parameters. */
   readonly rawBody?: true;
   /** `login`: reachable without a token. All other paths need a token whose policies allow them. */
@@ -207,7 +212,7 @@ export interface Backend {
   /** Runs once, in a transaction, when the mount is created. */
   initialize?(context: RequestContext): void | Promise<void>;
   /**
-   * The grant for renewing a token of this auth method; without this hook, the grant of the login. Throws
+   * The grant for renewing a token of this auth method. A method whose grants are renewable needs it. Throws
    * `LogicalError` if the login would no longer be granted.
    */
   renewLogin?(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse | Promise<TokenGrant>;

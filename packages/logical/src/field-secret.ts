@@ -128,7 +128,8 @@ function pairsOf(input: FieldInput): ReadonlyMap<string, string> | undefined {
 
 function addressWithoutSecrets(address: string): string | undefined {
   const [, scheme, authority = "", path = "", mark = "", query] = ADDRESS.exec(address) ?? [];
-  if (scheme === undefined || !URL.canParse(address)) return undefined;
+  const url = URL.parse(address);
+  if (scheme === undefined || url === null) return url?.host ? `${HIDDEN_VALUE}@${url.host}` : undefined;
   const hidden = (text: string, separator: string): string => text.slice(0, text.indexOf(separator) + 1) + HIDDEN_VALUE;
   const at = authority.lastIndexOf("@");
   const server = at < 0 ? authority : hidden(authority.slice(0, at), ":") + authority.slice(at);

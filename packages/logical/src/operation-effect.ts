@@ -111,6 +111,10 @@ export interface OperationEffect<S extends FieldSchemas = FieldSchemas, Context 
   readonly rehearses?: true;
   /** The reason why the operation changes a row of routes whose gates it does not share, such as an index. */
   readonly sharesRows?: string;
+  /** The reason why an operation of the class `access` or `credential` names no object, in its path or by its effect. */
+  readonly withoutObject?: string;
+  /** The reason why a credential stores no origin. An offboarding cannot end it, and lists the request instead. */
+  readonly withoutOrigin?: string;
 }
 
 export type DeclaredEffect<S extends FieldSchemas = FieldSchemas, Context = TouchContext> =

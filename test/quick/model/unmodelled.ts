@@ -14,11 +14,8 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "pki/sign-verbatim",
     "ssh/sign/:role",
   ],
-  "The credential gives no access to the API.": [
-    "pki/acme/import/eab/:key_id",
-    "pki/acme/new-eab",
-    "sys/storage/raft/join-token",
-  ],
+  "The credential gives no access to the API.": ["pki/acme/import/eab/:key_id", "pki/acme/new-eab"],
+  "It admits a node, and the model has no membership.": ["sys/storage/raft/join-token"],
   "It converts what release 0.5.0 has stored, and the model begins with an empty cluster.": ["sys/former-shares/*name"],
   "The pipeline grants its lease as it does the model's.": ["ldap/library/*name/check-out"],
   "It hands on only what the client has sent, or the client's own token.": [

@@ -7,19 +7,21 @@ import { requestCommands } from "@strongroom/core/pipeline";
 import { effectOf, type Operation, parseJson } from "@strongroom/logical";
 import { matchesPattern, parsePattern } from "@strongroom/policy";
 import { toHex, utf8 } from "@strongroom/runtime";
-import { UNPACED } from "@strongroom/storage";
+import { KEY_KIND, type Mutation, type Row, UNPACED } from "@strongroom/storage";
 import { authOf, wrapOf } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
-import { isWrite, MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";
-import { SAMPLE_CHANGES } from "./samples.ts";
+import { capturesOf, isWrite, MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";
+import { type Body, NOT_WALKED, openMove, SAMPLE_CHANGES } from "./sample-changes.ts";
 
 interface Write {
   readonly route: Route;
   readonly operation: Operation;
   readonly name: string;
   readonly path: string;
-  readonly body: Readonly<Record<string, unknown>>;
+  readonly body: Body;
+  readonly token?: string | undefined;
+  readonly change?: (typeof SAMPLE_CHANGES)[string] | undefined;
 }
 
 const GATE = 'control_group = { factor "f" { identity { group_names = ["walk-approvers"] approvals = 1 } } }';
@@ -42,21 +44,85 @@ function writesOf(table: RouteTable, mount: string): readonly Write[] {
     some
       .filter(({ definition }) => definition.operations[operation] !== undefined)
       .map((route) => {
-        const body = operation === "delete" ? {} : (SAMPLE_CHANGES[route.name] ?? route.sample);
-        return { route, operation, name: `${operation} ${route.name}`, path: pathOf(route), body };
+        const name = `${operation} ${route.name}`;
+        const change = SAMPLE_CHANGES[name] ?? (operation === "delete" ? undefined : SAMPLE_CHANGES[route.name]);
+        const body = typeof change === "object" ? change : operation === "delete" ? {} : route.sample;
+        return { route, operation, name, change, ...requestOf(route, body) };
       });
   const longestFirst = routes.toSorted((a, b) => b.name.length - a.name.length);
-  return [...of("update", routes), ...of("patch", routes), ...of("delete", longestFirst)];
+  const rank = ({ path }: Write): number => (path === "sys/move/cut-over" ? 1 : 0);
+  const all = [...of("update", routes), ...of("patch", routes), ...of("delete", longestFirst)];
+  // A move that was cut over takes no other write.
+  return all.toSorted((a, b) => rank(a) - rank(b));
 }
 
-/** Sends a write, and returns the keys of the rows that it has changed. Epochs are empty, and no object. */
-async function rowsChangedBy(table: RouteTable, { operation, path, body }: Write): Promise<readonly string[]> {
+function requestOf(route: Route, { as: token, ...given }: Body): Pick<Write, "body" | "path" | "token"> {
+  const body = Object.fromEntries(Object.entries(given).filter(([name]) => !capturesOf(route).includes(name)));
+  return { body, path: pathOf(route, given as Record<string, string>), token: token as string | undefined };
+}
+
+async function prepared(table: RouteTable, write: Write): Promise<Write> {
+  const { route, change } = write;
+  if (route.definition.move === "open") await openMove(table);
+  return typeof change === "function" ? { ...write, ...requestOf(route, await change(table)) } : write;
+}
+
+/** Sends a write, and returns the keys of the rows that it has changed, and its faults. Epochs are empty, and no object. */
+async function outcomeOf(table: RouteTable, write: Write): Promise<Record<"rows" | "faults", readonly string[]>> {
+  const { route, operation, path, body } = write;
+  const effect = effectOf(route.definition, operation);
+  // A write may end its own token.
+  const isOwn = effect.class === "credential" || route.mount === "auth/token/";
+  const own = isOwn ? authOf(await table.call("update", "auth/token/create")) : undefined;
   const commit = vi.spyOn(table.node.store, "commit");
-  await table.awaited(path, table.send(operation, path, body));
+  const { status, error, data } = await table.awaited(
+    path,
+    table.send(operation, path, body, write.token ?? own?.token),
+  );
   const mutations = commit.mock.calls.flatMap(([draft]) => draft.mutations);
   commit.mockRestore();
   await reopen(table, path);
-  return mutations.filter((each) => each.kind === "delete" || each.value.length > 0).map(({ key }) => toHex(key));
+  const rows = mutations.filter((each) => each.kind === "delete" || each.value.length > 0).map(({ key }) => toHex(key));
+  const refusal =
+    status >= 300
+      ? `${status} ${error}`
+      : Object.values((data as { refused?: Record<string, string> })?.refused ?? {})[0];
+  const isExcused = Object.values(NOT_WALKED).some((names) => names.test(route.name) || names.test(write.name));
+  const hasSample = write.change !== undefined || Object.keys(body).length > 0;
+  const mustRun = !isExcused && (hasSample || ["none", "access", "credential"].includes(effect.class ?? ""));
+  // The pipeline gives each lease its origin.
+  const needsOrigin = effect.class === "credential" && !route.definition.leased && !effect.withoutOrigin && !refusal;
+  const faults = [
+    refusal && mustRun && `did not run, and needs a sample in sample-changes.ts: ${refusal}`,
+    !refusal && isExcused && "runs, but is listed as not walked",
+    effect.class === "none" && rows.length > 0 && "changes a row",
+    needsOrigin && !mutations.some((each) => textOf(table, each).includes(`${own?.accessor}`)) && "stores no origin",
+  ];
+  return { rows, faults: faults.flatMap((fault) => (fault ? `${write.name} ${fault}` : [])) };
+}
+
+/** Decrypts a row of a mount, of a token or of a join token. */
+function textOf({ node }: RouteTable, mutation: Mutation): string {
+  if (mutation.kind === "delete") return "";
+  const { barrier } = node.services.dependencies;
+  const purpose = { [KEY_KIND.token]: "token", [KEY_KIND.joinToken]: "join-origin" }[mutation.key[0] ?? 0];
+  try {
+    const row = mutation as Row & typeof mutation;
+    return Buffer.from(
+      purpose ? barrier.openValue(row.key, purpose, row) : barrier.openNamed(row.key, row).value,
+    ).toString();
+  } catch {
+    return "";
+  }
+}
+
+/** True if a write of access says which object's gates it meets, or that it is such an object itself. */
+function namesObject({ route, operation }: Write, all: readonly Write[]): boolean {
+  const { definition } = route;
+  const { class: kind, sameAs, partOf, also, withoutObject, ...rest } = effectOf(definition, operation);
+  if ((kind !== "access" && kind !== "credential") || capturesOf(route).length > 0) return true;
+  const isNamed = all.some((other) => effectOf(other.route.definition, other.operation).also === definition.pattern);
+  return isNamed || "touches" in rest || (definition.object ?? sameAs ?? partOf ?? also ?? withoutObject) !== undefined;
 }
 
 /** Returns the paths whose gates a write meets. */
@@ -98,12 +164,14 @@ describe.each(MOUNT_PATHS)("the writes below %s", (mount) => {
     const table = await RouteTable.open(mount);
     const writers = new Map<string, { name: string; paths: readonly string[] }[]>();
     const faults = new Set<string>();
-    // The root token must outlive the walk.
-    for (const write of writesOf(table, mount).filter(({ path }) => path !== "auth/token/revoke-self")) {
+    const writes = writesOf(table, mount);
+    for (const planned of writes) {
+      if (!namesObject(planned, writes)) faults.add(`${planned.name} names no object`);
+      const write = await prepared(table, planned);
       const effect = effectOf(write.route.definition, write.operation);
       const paths = await declaredPaths(table, write);
-      const rows = await rowsChangedBy(table, write);
-      if (effect.class === "none" && rows.length > 0) faults.add(`${write.name} changes a row`);
+      const { rows, faults: own } = await outcomeOf(table, write);
+      for (const fault of own) faults.add(fault);
       if (effect.sharesRows !== undefined) continue;
       for (const row of rows) {
         const others = writers.get(row) ?? [];

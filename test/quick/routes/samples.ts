@@ -164,25 +164,6 @@ export const SAMPLE_BODIES: Readonly<Record<string, Readonly<Record<string, unkn
   "auth/okta/groups/*name": {},
 };
 
-/** Bodies that change the objects above, for routes that are no part of setting them up. */
-export const SAMPLE_CHANGES: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
-  "sys/policy/*name": { policy: 'path "b" { capabilities = ["read"] }' },
-  "sys/mounts/*path/tune": { description: "changed" },
-  "sys/auth/*path/tune": { description: "changed" },
-  "identity/entity": { name: SAMPLE_NAME, policies: ["a"] },
-  "identity/group": { name: SAMPLE_NAME, policies: ["a"] },
-  "kv2/delete/*path": { versions: [1] },
-  "kv2/undelete/*path": { versions: [1] },
-  "kv2/destroy/*path": { versions: [1] },
-  "kv2/metadata/*path": { max_versions: 5 },
-  "kv2/copy/*path": { destination: "kv2/copied" },
-  "kv2/rotation/*path": { period: "720h", key: "a" },
-  "transit/keys/:name/config": { deletion_allowed: true },
-  "auth/approle/role/:role_name/role-id": { role_id: "changed" },
-  "auth/approle/role/:role_name/policies": { policies: ["a"] },
-  "auth/userpass/users/:username/policies": { policies: ["a"] },
-};
-
 /** Bodies in which `$` is a secret inside a text or a map, in each spelling that the route takes. They extend its sample. */
 export const SAMPLE_SECRETS: Readonly<Record<string, readonly Readonly<Record<string, unknown>>[]>> = {
   "sys/audit/*path": [

@@ -30,7 +30,40 @@ async function isSealed(index: number): Promise<boolean> {
   return (json as { readonly sealed: boolean }).sealed;
 }
 
+async function write<Data>(path: string, body: object, token?: string) {
+  const { json } = await cluster.request(0, {
+    method: "POST",
+    path,
+    body: JSON.stringify(body),
+    ...(token && { token }),
+  });
+  return json as { readonly data: Data; readonly auth: Record<"client_token" | "entity_id", string> };
+}
+
 describe("a join token made with -open", () => {
+  it("admits no node once its creator has lost timed access, or was offboarded", async () => {
+    await write("sys/policies/acl/joins", { policy: 'path "sys/storage/*" { capabilities = ["update", "sudo"] }' });
+    await write("sys/auth/userpass", { type: "userpass" });
+    await write("auth/userpass/users/eve", { password: "p" });
+    const { auth } = await write("auth/userpass/login/eve", { password: "p" });
+    const group = (await write<{ id: string }>("identity/group", { policies: ["joins"] })).data.id;
+    const membership = `identity/membership/${group}/${auth.entity_id}`;
+    const newToken = async () => {
+      await write(membership, { ttl: "1h" });
+      return (await write<{ token: string }>("sys/storage/raft/join-token", { open: true }, auth.client_token)).data
+        .token;
+    };
+    const timed = await newToken();
+    await cluster.request(0, { method: "DELETE", path: membership });
+    await expect(cluster.startNode(1, { joinToken: timed })).rejects.toThrow(/join token/);
+    const last = await newToken();
+    expect((await write(`sys/offboard/${auth.entity_id}`, {})).data).toMatchObject({
+      clean: true,
+      grants: expect.arrayContaining([expect.objectContaining({ kind: "join token", state: "ended" })]),
+    });
+    await expect(cluster.startNode(1, { joinToken: last })).rejects.toThrow(/join token/);
+  });
+
   it("unseals the node that joins with it, once: after it was sealed or restarted, the node stays sealed", async () => {
     const made = await cluster.request(0, {
       method: "POST",

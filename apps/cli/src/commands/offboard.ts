@@ -10,7 +10,7 @@ import { reportOf, reportText } from "./offboard-report.ts";
 
 export const offboard: Command = defineCommand({
   usage: "[options] CLIENT",
-  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
+  description: `Ends all access of a person, a role or a token. It disables the entity or deletes the role, revokes the tokens with their children, orphans, wrapped responses and leases, and stops links and webhooks. Secret IDs that the client has made stay until you destroy or adopt them. The access that it has set up for others stays, and is listed. The secrets whose current values the client has read, also through references, become due in \`strongroom expiring\`. The command can be repeated.
 
 CLIENT is a name that \`audit search\` or \`policy who-can\` prints: that of an entity or a login, the path of a role, or the accessor of a token. The caller needs sudo on sys/offboard/*, and read and sudo on sys/audit-tail.
 
@@ -30,6 +30,11 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     },
     "adopt-secret-ids": { kind: "switch", help: "Keep the secret IDs that the client has made, as your own." },
     "adopt-unowned-secret-ids": { kind: "switch", help: "Become the owner of all secret IDs that have none." },
+    accept: {
+      kind: "list",
+      value: "PATH",
+      help: "Accept a login that the client has written and cannot use, or all in a folder such as auth/.",
+    },
     since: { kind: "string", value: "TIME", help: "Search for reads only since then, such as 720h or 2026-01-02." },
     self: { kind: "switch", help: "Go on although the token in use is the client's." },
     yes: { kind: "switch", help: "Do not ask at a terminal." },
@@ -49,8 +54,9 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
       adopt_secret_ids: flags["adopt-secret-ids"] || undefined,
       adopt_unowned_secret_ids: flags["adopt-unowned-secret-ids"] || undefined,
     };
+    const accept = flags.accept.length > 0 && { accept: flags.accept.join() };
     const path = `sys/offboard/${name}`;
-    const plan = () => api.call({ method: "GET", path, query: since === "" ? {} : { since } });
+    const plan = () => api.call({ method: "GET", path, query: { ...(since && { since }), ...accept } });
     if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
       const planned = reportOf((await plan()).json);
       terminal.error(reportText(planned));
@@ -59,7 +65,7 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     }
     const { json } = await (flags.plan
       ? plan()
-      : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self, ...secretIds }) }));
+      : api.call({ method: "PUT", path, body: JSON.stringify({ since, rotate, self, ...secretIds, ...accept }) }));
     const report = reportOf(json);
     await print(context, format, { body: json ?? {}, table: () => reportText(report) });
     return exitCodeOf(report.verdict);

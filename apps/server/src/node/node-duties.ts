@@ -143,23 +143,9 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     keyServiceDuty,
     ...(keyServices.enabled.some(isStaticSeal) ? [staticKeys] : []),
   ];
-  const admission = new JoinService(joinAuthority({ store, barrier, manager, nodes, clock, entropy }), {
-    entropy,
-    logger,
-  });
+  const admission = new JoinService(joinAuthority({ ...parts, nodes }), { entropy, logger });
   cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller).finally(() => autopilot.lookIn(0)));
-  const opening = new JoinOpening({
-    store,
-    cluster,
-    barrier,
-    identity,
-    nodes,
-    open: (rootKey) => host.open(rootKey),
-    clock,
-    timers,
-    entropy,
-    logger,
-  });
+  const opening = new JoinOpening({ ...parts, nodes, logger, open: (rootKey) => host.open(rootKey) });
   const memberUnsealing = new MemberUnsealing({
     random: nodeRandom,
     nodeId: store.nodeId,

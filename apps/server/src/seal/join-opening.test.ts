@@ -32,6 +32,7 @@ let state: MemoryStore;
 let barrier: Barrier;
 let handlers: Map<number, ServedMethod>;
 let asked: number[];
+let hasEnded: boolean;
 
 beforeEach(() => {
   directory = mkdtempSync(join(tmpdir(), "strongroom-joiner-"));
@@ -40,6 +41,7 @@ beforeEach(() => {
   barrier = openTestBarrier().barrier;
   handlers = new Map();
   asked = [];
+  hasEnded = false;
   member(SEALED_MEMBER, { sealed: true } as Barrier);
   member(OPEN_MEMBER, barrier);
 });
@@ -77,6 +79,7 @@ function member(nodeId: number, own: Barrier, opened: Uint8Array[] = []): JoinOp
     identityPublicKey: identity.publicKeySpki,
   }));
   return new JoinOpening({
+    core: { hasJoinEnded: () => hasEnded },
     store,
     cluster: cluster as ClusterClient,
     barrier: own,
@@ -128,6 +131,13 @@ describe("a node with a join token that unseals it", () => {
     const opened: Uint8Array[] = [];
     await member(JOINER, closedBarrier, opened).ask(await token(false));
     await member(JOINER, closedBarrier, opened).ask(await token(true, OTHER));
+    expect(opened).toEqual([]);
+  });
+
+  it("gets nothing once the authority of the token's creator has ended", async () => {
+    const opened: Uint8Array[] = [];
+    hasEnded = true;
+    await member(JOINER, closedBarrier, opened).ask(await token(true));
     expect(opened).toEqual([]);
   });
 

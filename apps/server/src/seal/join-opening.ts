@@ -14,6 +14,7 @@ import {
   type ServedCaller,
   type WorkerStore,
 } from "@strongroom/cluster";
+import type { Core } from "@strongroom/core";
 import {
   asError,
   type Clock,
@@ -32,6 +33,7 @@ import { createRootKeyRequest, sealRootKey, verifyRootKeyRequest } from "./root-
 const OPEN_METHOD = "join.open";
 
 export interface JoinOpeningParts {
+  readonly core: Pick<Core, "hasJoinEnded">;
   readonly store: WorkerStore;
   readonly cluster: ClusterClient;
   readonly barrier: Barrier;
@@ -130,7 +132,7 @@ export class JoinOpening {
    * lost, the node must be unsealed with key shares. Throws `NotOpeningError`, on a state that is proven to be fresh.
    */
   async #spend(idAndSecret: Uint8Array, nodeId: number): Promise<void> {
-    const { store, barrier, clock } = this.#parts;
+    const { core, store, barrier, clock } = this.#parts;
     const key = joinTokenKey(barrier.hashTokenId(idAndSecret));
     idAndSecret.fill(0);
     await runTransaction(
@@ -141,6 +143,7 @@ export class JoinOpening {
         if (row === undefined || !row.open || row.used?.nodeId !== nodeId || row.expiresAtMs <= store.logTimeMs()) {
           throw new NotOpeningError();
         }
+        if (core.hasJoinEnded(tx, key)) throw new NotOpeningError();
         tx.put(key, 0, encodeJoinTokenRow({ ...row, open: false }));
       },
       { mode: "write", deadlineMs: clock.monotonicMs() + TIMEOUT_MS },

@@ -6,17 +6,24 @@ import type { Barrier } from "@strongroom/barrier";
 import {
   decodeJoinTokenRow,
   type JoinAuthority,
-  type JoinTokenRow,
   type MembershipManager,
   type NodeRecord,
   signNodeCertificate,
   type WorkerStore,
 } from "@strongroom/cluster";
+import type { Core } from "@strongroom/core";
 import { type Clock, type Entropy, StrongroomError, toUuid } from "@strongroom/runtime";
-import { CLUSTER_VERSION_KEY, type CommandDraft, decodeClusterVersion, type Revision } from "@strongroom/storage";
+import {
+  CLUSTER_VERSION_KEY,
+  type CommandDraft,
+  decodeClusterVersion,
+  runTransaction,
+  type Transaction,
+} from "@strongroom/storage";
 import type { NodeDirectory } from "./node-directory.ts";
 
 export interface JoinAuthorityParts {
+  readonly core: Core;
   readonly store: WorkerStore;
   readonly barrier: Barrier;
   readonly manager: MembershipManager;
@@ -33,7 +40,8 @@ class UnreadableTokenError extends StrongroomError {
   readonly code = "join_refused";
 }
 
-export function joinAuthority({ store, barrier, manager, nodes, clock, entropy }: JoinAuthorityParts): JoinAuthority {
+export function joinAuthority(parts: JoinAuthorityParts): JoinAuthority {
+  const { core, store, barrier, manager, nodes, clock, entropy } = parts;
   const deadline = () => ({ deadlineMs: clock.monotonicMs() + STEP_TIMEOUT_MS });
   return {
     get sealed() {
@@ -49,20 +57,16 @@ export function joinAuthority({ store, barrier, manager, nodes, clock, entropy }
       }
     },
     hashToken: (idAndSecret) => barrier.hashTokenId(idAndSecret),
-    async readTokenRow(
-      key: Uint8Array,
-    ): Promise<{ readonly row: JoinTokenRow; readonly revision: Revision } | undefined> {
-      const snapshot = await store.linearizableSnapshot(deadline());
-      try {
-        const stored = snapshot.get(key);
-        if (stored === undefined) return undefined;
+    async readTokenRow(key) {
+      const read = (tx: Transaction) => {
+        const stored = tx.get(key);
+        if (stored === undefined || core.hasJoinEnded(tx, key)) return undefined;
         const row = decodeJoinTokenRow(stored.value);
         if (row === undefined)
           throw new UnreadableTokenError("the join token was created by a newer version; create one on this node");
         return { row, revision: stored.revision };
-      } finally {
-        snapshot.release();
-      }
+      };
+      return (await runTransaction(store, read, { mode: "read", ...deadline() })).result;
     },
     addLearner: (nodeId: number, record: NodeRecord, draft: CommandDraft) =>
       manager.addLearner(nodeId, record, draft, deadline()),

@@ -18,7 +18,7 @@ import type { ClusterSummary, ClusterView, JoinTokenOptions, SnapshotForm } from
 import { toNodeId } from "@strongroom/raft";
 import { type Clock, concatBytes, type Entropy, SecretBytes, StrongroomError, toHex, utf8 } from "@strongroom/runtime";
 import { JoinVoucher, type KeyServices } from "@strongroom/seal";
-import { runTransaction } from "@strongroom/storage";
+import { runTransaction, type Transaction } from "@strongroom/storage";
 
 export interface NodeClusterViewParts {
   readonly store: WorkerStore;
@@ -137,10 +137,11 @@ export class NodeClusterView implements ClusterView {
     const secret = concatBytes([made.token.id, made.token.secret]);
     const key = joinTokenKey(barrier.hashTokenId(secret));
     secret.fill(0);
-    await runTransaction(store, (tx) => tx.put(key, 0, encodeJoinTokenRow({ ...made.row, expiresAtMs })), {
-      mode: "write",
-      deadlineMs: options.deadlineMs,
-    });
+    const write = (tx: Transaction): void => {
+      tx.put(key, 0, encodeJoinTokenRow({ ...made.row, expiresAtMs }));
+      options.alongside?.(tx, { key, expiresAtMs });
+    };
+    await runTransaction(store, write, { mode: "write", deadlineMs: options.deadlineMs });
     const token = new SecretBytes(utf8(encodeJoinToken(made.token)));
     made.token.secret.fill(0);
     return { token, expiresAtMs };

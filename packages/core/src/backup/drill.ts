@@ -45,6 +45,7 @@ const PURPOSES: Readonly<Record<number, readonly string[]>> = {
   [KEY_KIND.accessor]: ["accessor"],
   [KEY_KIND.idempotencyKey]: ["request-id", "request-id-fence"],
   [KEY_KIND.index]: ["lease-index", "job", "lease-task"],
+  [KEY_KIND.joinToken]: ["join-origin"],
   [KEY_KIND.feed]: ["change-feed"],
 };
 const SYSTEM_KEY = scopeKey(SYSTEM_SCOPE);

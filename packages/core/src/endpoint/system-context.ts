@@ -47,7 +47,7 @@ export class SystemContext implements RequestContext {
   readonly recordRead: (path: string, namespace: Namespace) => void;
   readonly recordEnd: RequestContext["recordEnd"];
   /** Derives the origin of what the request creates. `uses` says that the handler has relied on `sudo`. Call it before any write. */
-  readonly origin: (uses?: "sudo") => Origin;
+  origin: (uses?: "sudo") => Origin;
   /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
   writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */
@@ -183,7 +183,7 @@ const noTrail = (): never => {
   assert(false, "a path that needs no unsealed node reads no secret");
 };
 const noOrigin = (): never => {
-  assert(false, "only a request in a transaction creates what has an origin");
+  assert(false, "outside of a transaction, only a route that issues a credential has an origin");
 };
 const noStorage = (): never => {
   assert(false, "the server's own paths have no mount to store in");

@@ -4,6 +4,7 @@
  */
 import type { SecretBytes } from "@strongroom/runtime";
 import type { JoinVoucher } from "@strongroom/seal";
+import type { Transaction } from "@strongroom/storage";
 
 /** One member, from the committed configuration and the leader's progress. */
 export interface ClusterMember {
@@ -91,6 +92,8 @@ export const APPROVALS = 9;
 export const RIGHTS_IN_REVISIONS = 9;
 /** The cluster version from which on all members respect the gates and bounds of an origin. */
 export const ORIGINS = 10;
+/** The cluster version from which on all members check join tokens, waiting logins and approved sources again at their use. */
+export const CHECKS_AT_USE = 11;
 
 export interface ClusterSummary {
   readonly nodeId: number;
@@ -127,6 +130,8 @@ export interface JoinTokenOptions {
   readonly cidr?: string;
   /** If true, the joining node gets the root key at once. */
   readonly open: boolean;
+  /** Runs in the transaction that writes the row of the token at `key`. */
+  readonly alongside?: (tx: Transaction, row: { readonly key: Uint8Array; readonly expiresAtMs: number }) => void;
   readonly deadlineMs: number;
 }
 

@@ -12,6 +12,7 @@ export {
   ANY_POLICY_NAME,
   APPROVALS,
   CHANGE_FEED,
+  CHECKS_AT_USE,
   type ClusterMember,
   type ClusterSummary,
   type ClusterView,

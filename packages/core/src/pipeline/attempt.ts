@@ -5,7 +5,7 @@
  *
  * A stage refuses the request by throwing. Every other end is an `Outcome`.
  */
-import { callOf } from "@strongroom/logical";
+import { callOf, effectOf } from "@strongroom/logical";
 import { NEXT_STAGE, StrongroomError } from "@strongroom/runtime";
 import { accountIn, accountOfToken } from "../budgets/budgets.ts";
 import { Meter } from "../budgets/meter.ts";
@@ -88,6 +88,10 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   if (target.kind === "system" && target.declared?.run === "effect") {
     if (admitted.showsKey !== undefined) throw unfilterable();
     const origin = state.request.wrapTtlSeconds === undefined ? undefined : originOf(attempt);
+    if (target.match && effectOf(target.match.route, asked.operation).class === "credential") {
+      const derived = originOf(attempt);
+      SystemContext.of(context).origin = () => derived;
+    }
     const record = changeRecorder(attempt, admitted);
     return { kind: "effect", target, asked, context: SystemContext.of(context), origin, record };
   }

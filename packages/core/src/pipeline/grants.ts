@@ -44,7 +44,7 @@ export function loginResult(
   tx: Transaction,
   grantee: Grantee & Pick<LoginRequest, "mfaHeaders" | "approvals"> & { readonly aliasCase: AliasCase | undefined },
   { grant, warnings = [] }: AuthResponse,
-  services: Pick<CoreServices, "identities" | "tokens" | "dependencies">,
+  services: Pick<CoreServices, "identities" | "mounts" | "tokens" | "dependencies">,
 ): CoreResult | LogicalError | MfaQuestion {
   const { entropy } = services.dependencies;
   const login = logIn(tx, services, grant, { ...grantee, entropy });

@@ -7,7 +7,9 @@ export {
   type InspectorServices,
   mayRead,
   type StoredObject,
+  sourceOf,
   storedObject,
   storedRows,
   systemContextOf,
 } from "./stored-object.ts";
+export { setsUpAccess } from "./timed-change.ts";

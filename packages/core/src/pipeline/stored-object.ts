@@ -6,6 +6,7 @@ import {
   callOf,
   effectOf,
   encodeJson,
+  fieldsOf,
   type JsonNode,
   type JsonObject,
   LogicalError,
@@ -18,6 +19,7 @@ import {
   STORED_JSON_LIMITS,
 } from "@strongroom/logical";
 import { CompiledAcl } from "@strongroom/policy";
+import { fromUtf8 } from "@strongroom/runtime";
 import { enclosingOwner, namespaceOf } from "../common/namespace.ts";
 import { effectPathsOf, objectOn } from "../endpoint/effect-paths.ts";
 import type { Requester } from "../endpoint/gatekeeper.ts";
@@ -69,6 +71,33 @@ export function atObject(write: InspectedWrite, operation: Operation, body: Json
     if (error instanceof LogicalError) return write;
     throw error;
   }
+}
+
+/** Describes the state from which a copy or a rotation takes its values. Undefined for other writes. */
+export async function sourceOf(
+  write: InspectedWrite,
+  operation: Operation,
+  body: JsonObject | undefined,
+): Promise<unknown> {
+  const { services, target, tx } = write;
+  if (target.match === undefined) return undefined;
+  const { route } = target.match;
+  const request = { operation, body, query: new Map() };
+  if (target.kind === "engine" && route.comparison?.source) {
+    const source = await route.comparison.source(engineContext(write, target), fieldsOf(target.match, request));
+    services.dependencies.barrier.answeredList(tx);
+    return source;
+  }
+  const { class: kind, also } = effectOf(route, operation);
+  if (also === undefined || (kind !== "rotation" && kind !== "root-rotation")) return undefined;
+  const object = objectOn(write, { namespace: namespaceOf(tx), target, operation, request }, also);
+  if (object?.match === undefined) return undefined;
+  const stored = await storedObject({ ...write, target: object });
+  if (typeof stored === "string") return stored;
+  const { fields, object: { computed = [] } = {} } = object.match.route;
+  // A group of fields, such as a connection's details, has a name of its own.
+  const settings = stored.members().filter(({ key, value }) => Object.hasOwn(fields, key) || value.isObject());
+  return settings.flatMap(({ key, value }) => (computed.includes(key) ? [] : [key, fromUtf8(value.bytes())]));
 }
 
 /** `watch` gets the path of each row that an engine reads. */

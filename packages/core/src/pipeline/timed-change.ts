@@ -1,5 +1,5 @@
 /** Records what a request sets up with a membership that has an end, since that outlasts the membership. */
-import { effectOf, type LogicalRequest, type LogicalResponse, NEW_NAME } from "@strongroom/logical";
+import { effectOf, type LogicalRequest, type LogicalResponse, NEW_NAME, type Operation } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import { enclosingOwner, inNamespace, type Namespace } from "../common/namespace.ts";
@@ -17,7 +17,7 @@ export type ChangeRecorder = (tx: Transaction, response: LogicalResponse) => voi
 
 /**
  * Decides before the handler runs, which may change the token's own rights. Undefined unless the request needs such a
- * membership, and its route changes who may do what, issues a credential, or configures an auth method.
+ * membership, and sets up access.
  */
 export function changeRecorder(attempt: Attempt, { target, asked, context }: Admitted): ChangeRecorder | undefined {
   const { services, state, tx, bearer, nowMs } = attempt;
@@ -25,10 +25,8 @@ export function changeRecorder(attempt: Attempt, { target, asked, context }: Adm
   const { operation } = asked;
   const route = target.match?.route;
   if (route?.operations[operation] === undefined || !state.changes) return undefined;
-  const { class: kind = "none", asksPolicies } = effectOf(route, operation);
-  const lasts =
-    ["access", "credential", "certificate"].includes(kind) || (kind === "setting" && target.path.startsWith("auth/"));
-  if (!lasts || services.clusterVersion.of(tx) < ORIGINS) return undefined;
+  if (!setsUpAccess(target, operation) || services.clusterVersion.of(tx) < ORIGINS) return undefined;
+  const { asksPolicies } = effectOf(route, operation);
   // The questions of the handler are not known yet, so any membership may be needed.
   const bounds = boundsOf(attempt, (without) => !asksPolicies && isPermittedAs(attempt, without, undefined));
   const { groups, entities, rows } = services.identities;
@@ -51,6 +49,14 @@ export function changeRecorder(attempt: Attempt, { target, asked, context }: Adm
     for (const { home, change } of changes)
       inNamespace(writing, home, () => recordTimedChange(rows.view(writing), { ...change, accessor }));
   };
+}
+
+/** True if the operation changes who may do what, issues a credential, or configures an auth method. */
+export function setsUpAccess({ match, path }: Target, operation: Operation): boolean {
+  const kind = match && effectOf(match.route, operation).class;
+  return (
+    ["access", "credential", "certificate"].includes(kind ?? "") || (kind === "setting" && path.startsWith("auth/"))
+  );
 }
 
 /** Prefers a path with the object's name, if the request has that in its body. */

@@ -110,7 +110,11 @@ export class Cutoffs {
    * True if the token, or one that created it, belongs to a client that was offboarded since. Such a token must not create
    * others, or a chain of orphans could outrun its revocation. Guarded.
    */
-  isOffboarded(tx: Transaction, { accessor, entityId, origin = {}, creationTimeMs }: TokenEntry): boolean {
+  isOffboarded(
+    tx: Transaction,
+    token: Pick<TokenEntry, "accessor" | "entityId" | "origin" | "creationTimeMs">,
+  ): boolean {
+    const { accessor, entityId, origin = {}, creationTimeMs } = token;
     const { role = "", creator, credential } = origin;
     const client = clientSubjects({
       tokens: [accessor, ...(creator?.accessors ?? [])],

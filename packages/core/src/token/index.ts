@@ -3,6 +3,7 @@
 export type { Bearer } from "./authenticator.ts";
 export { cubbyholeOf } from "./cubbyhole.ts";
 export { hasCutoffs } from "./cutoffs.ts";
+export { joinOrigins, putJoinOrigin } from "./join-origins.ts";
 export { liveAccessors, liveTokens } from "./live-accessors.ts";
 export { completeLogin } from "./mfa-login.ts";
 export { cleanPolicies, DEFAULT_POLICY, WRAPPING_POLICY } from "./policy-names.ts";

@@ -2,9 +2,19 @@
  * A login with the token that it results in. If it needs another factor that the client has not sent, the grant is kept
  * for five minutes, and `sys/mfa/validate` completes the login.
  */
-import { type AliasCase, LogicalError, type MountInfo, refused, type TokenGrant } from "@strongroom/logical";
+
+import { createHash } from "node:crypto";
+import {
+  type AliasCase,
+  LogicalError,
+  type MountInfo,
+  type RowReader,
+  refused,
+  type TokenGrant,
+} from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
-import type { Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { namespaceOf, ownedBy } from "../common/namespace.ts";
 import { ExpiringRows } from "../identity/expiring-rows.ts";
 import type { Identities } from "../identity/identities.ts";
 import type { Identity } from "../identity/identity.ts";
@@ -12,9 +22,12 @@ import { entityOfLogin } from "../identity/login-entity.ts";
 import { type Approvals, MfaQuestion } from "../identity/mfa/approvals.ts";
 import type { Passcodes, Requirements } from "../identity/mfa/mfa-store.ts";
 import { withIdentity } from "../identity/token-identity.ts";
+import type { Mounts } from "../mounts/mounts.ts";
+import { CHECKS_AT_USE } from "../node/cluster-view.ts";
 import type { AuthInfo, MfaRequirement } from "../request/request.ts";
 import { issueLogin } from "./login.ts";
-import type { TokenIssuer } from "./token-issuer.ts";
+import { loginSubjects } from "./subjects.ts";
+import type { TokenServices } from "./token-services.ts";
 
 const PENDING_MS = 300_000;
 /** For one pending login; the entity's secret has a limit of its own. */
@@ -22,7 +35,8 @@ const MAX_TRIES = 5;
 
 export interface LoginServices {
   readonly identities: Identities;
-  readonly tokens: { readonly issuer: TokenIssuer };
+  readonly mounts: Mounts;
+  readonly tokens: Pick<TokenServices, "cutoffs" | "issuer">;
 }
 
 export interface LoginRequest {
@@ -54,6 +68,8 @@ interface PendingLogin {
   readonly mountUuid: string;
   readonly path: string;
   readonly tries: number;
+  /** The digest of its user or role, and the latest cutoff, when the first factor was checked. From cluster version 11 on. */
+  readonly basis?: { readonly digest: string; readonly seenMs: number };
 }
 
 const PENDING_WARNING =
@@ -104,34 +120,36 @@ function admit(
     tries: 0,
   };
   const id = ExpiringRows.newId(entropy, nowMs + PENDING_MS);
-  identities.expiring.put(tx, id, pending);
+  const seenMs = services.tokens.cutoffs.latestMs(tx, ownedBy(namespaceOf(tx)));
+  const basis = { digest: roleDigest(tx, services, pending), seenMs };
+  identities.expiring.put(tx, id, clusterVersionOf(tx) < CHECKS_AT_USE ? pending : { ...pending, basis });
   return { auth: pendingAuth({ requestId: id, constraints: requirements }), warnings: [PENDING_WARNING] };
 }
 
-/** Completes a login. `mountOf` finds the auth method by its UUID. Throws `LogicalError` for an unknown or expired login. */
+/** Completes a login. Throws `LogicalError` for an unknown, expired or outdated login. */
 export function completeLogin(
   tx: Transaction,
   services: LoginServices,
   {
     id,
     passcodes,
-    mountOf,
     ...request
   }: Omit<LoginRequest, "mount" | "path" | "mfaHeaders"> & {
     readonly id: string;
     readonly passcodes: Passcodes;
-    readonly mountOf: (uuid: string) => MountInfo | undefined;
   },
 ): LoginOutcome {
   const { identities } = services;
   const { nowMs } = request;
   const pending = identities.expiring.get<PendingLogin>(tx, id, nowMs);
-  const mount = pending === undefined ? undefined : mountOf(pending.mountUuid);
-  if (pending === undefined || mount === undefined) {
+  const mount = pending && services.mounts.table(tx, "read").byUuid.get(pending.mountUuid)?.info;
+  if (pending === undefined || mount === undefined || !services.mounts.isEnabled(tx, mount.uuid)) {
     throw refused("invalid request ID");
   }
   const { entityId, path, tries } = pending;
   const identity = requireEnabled(identities, tx, entityId);
+  if (isOutdated(tx, services, pending))
+    throw refused("the user or role of this login has changed, or its logins were revoked: log in again");
   const requirements = identities.mfa.requirements(tx, mount, identity);
   const name = identities.mfa.unsatisfied(tx, requirements, {
     ...request,
@@ -148,6 +166,35 @@ export function completeLogin(
   identities.expiring.delete(tx, id);
   const grant: TokenGrant = { ...pending.grant, metadata: new Map(Object.entries(pending.grant.metadata)) };
   return issue(tx, services, { grant, identity, request: { ...request, mount, path, mfaHeaders: [] } });
+}
+
+function isOutdated(tx: Transaction, services: LoginServices, pending: PendingLogin): boolean {
+  const { basis, grant, entityId, path, mountUuid: loginMountUuid } = pending;
+  if (basis === undefined) return false;
+  const home = ownedBy(namespaceOf(tx));
+  const login = { ...home, entityId, path, loginMountUuid, origin: { credential: grant.credential?.accessor } };
+  const subjects = loginSubjects(services.mounts.all(tx, "read"), login);
+  return (
+    basis.digest !== roleDigest(tx, services, pending) ||
+    services.tokens.cutoffs.hasEnded(tx, { ...home, subjects, seenMs: basis.seenMs })
+  );
+}
+
+/** Hashes the rows in which the auth method looks up the login's user or role. They also have its password and conditions. */
+function roleDigest(tx: Transaction, { mounts }: LoginServices, { mountUuid, grant }: PendingLogin): string {
+  const mount = mounts.table(tx, "read").byUuid.get(mountUuid);
+  if (mount === undefined || grant.rolePath === undefined) return "";
+  const [storage, hash] = [mounts.storage(tx, mount), createHash("sha256")];
+  const hashed = (path: string): string => {
+    hash.update(path).update(storage.get(path) ?? "");
+    return path;
+  };
+  const reader: RowReader = {
+    get: (path) => storage.get(hashed(path)),
+    decoded: (path, decode) => storage.decoded(hashed(path), decode),
+  };
+  mount.backend.loginRole?.(reader, grant.rolePath);
+  return hash.digest("base64url");
 }
 
 /** A wrong or missing code. */

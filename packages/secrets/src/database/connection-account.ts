@@ -25,10 +25,13 @@ export function shownUrl(row: ConnectionRow): string {
   return redacted(row) ?? HIDDEN;
 }
 
-/** The public part of a `connection_url`, as the driver of the connection reads it. */
+/** The public part of a `connection_url`, as the driver of the connection reads it. That is at least the servers that it dials. */
 export function publicUrl(url: string, { field }: TextPlace): string | undefined {
-  const details = { connection_url: url, username: field("username") ?? "" };
-  return redacted({ ...NEW_CONNECTION, plugin: field("plugin_name") ?? "", details });
+  const details = { connection_url: url, username: field("username") || HIDDEN };
+  const row = { ...NEW_CONNECTION, plugin: field("plugin_name") ?? "", details };
+  const shown = redacted(row);
+  const servers = shown === HIDDEN ? accountOf(row).servers : [];
+  return servers.length === 0 ? shown : `${HIDDEN}@${servers.join(",")}`;
 }
 
 function redacted(row: ConnectionRow): string | undefined {

@@ -46,7 +46,11 @@ export function tokenPath(pattern: string, connect: Connect, source: TokenSource
   return definePath({
     pattern,
     task: title === undefined ? undefined : { title, names: pattern.slice(0, pattern.indexOf("/")) },
-    effect: { class: "credential", ...(pattern === "token/:name" && { sameAs: "roleset/:name/token" }) },
+    effect: {
+      class: "credential",
+      withoutOrigin: "Google accepts the token until it expires",
+      ...(pattern === "token/:name" && { sameAs: "roleset/:name/token" }),
+    },
     returnsSecrets: ["token"],
     fields: NAME_FIELD,
     operations: { read: { ...operation, writes: true }, update: operation },

@@ -5,6 +5,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  flatMapPaced,
   LogicalError,
   type PathDefinition,
   type PrepareContext,
@@ -15,9 +16,11 @@ import {
 } from "@strongroom/logical";
 import { present, trimAround } from "@strongroom/runtime";
 import { LIMITS } from "@strongroom/storage";
+import { digestOf } from "../common/exposures.ts";
 import { creation, touch } from "./capabilities.ts";
 import { requireList, requireShown } from "./copy-access.ts";
 import { copySecrets, type Transfer, versionedMountAt } from "./copy-secrets.ts";
+import { encodeKeyMetadata } from "./key-metadata.ts";
 import { KvRows } from "./kv-rows.ts";
 import { checkKey, PATH_FIELD } from "./secret-key.ts";
 
@@ -63,6 +66,7 @@ function endpointOf<S extends typeof OPTIONS>(
       names: (_context, given) => [{ path: sourceOf(pathOf(given), given as Fields<typeof OPTIONS>) }],
       touches: (context, given) => touchesOf(context, kind, pathOf(given), given as Fields<typeof OPTIONS>),
     },
+    comparison: { source: (context, given) => versionsAt(context, pathOf(given), given.get("recursive") === true) },
     batchable: true,
     operations: {
       update: {
@@ -152,6 +156,16 @@ function destinationOf(
   };
 }
 
+/** Returns the names, versions and settings that a copy would take. The times tell a secret from a later one of its name. */
+async function versionsAt(context: Pick<RequestContext, "storage" | "mount">, path: string, isFolder: boolean) {
+  const rows = KvRows.of(context);
+  const names = isFolder ? (await listBelow(context, path)).names : [checkKey(path)];
+  return await flatMapPaced(context.storage.pacer, names, (name) => {
+    const metadata = rows.metadata(name);
+    return metadata === undefined ? [] : [name, digestOf(encodeKeyMetadata(metadata))];
+  });
+}
+
 interface Listing {
   readonly names: readonly string[];
   /** The folders that were listed, beginning with the one that the client named. */
@@ -160,7 +174,10 @@ interface Listing {
   readonly complete: boolean;
 }
 
-async function listBelow({ storage, mount }: PrepareContext, path: string): Promise<Listing> {
+async function listBelow(
+  { storage, mount }: Pick<PrepareContext, "storage" | "mount">,
+  path: string,
+): Promise<Listing> {
   const rows = KvRows.prepared({ storage, mount });
   const names: string[] = [];
   const folders: string[] = [];

@@ -10,6 +10,12 @@ export const pathRotate: PathDefinition = definePath({
   pattern: "rotate/*path",
   effect: { class: "rotation", also: "data/*path", asksPolicies: true },
   fields: { path: PATH_FIELD },
+  comparison: {
+    source({ storage }, given) {
+      const row = ROTATIONS.read(storage, secretKey(given));
+      return [row?.key, row?.passwordPolicy, row?.webhook?.url, row?.webhook?.caCert];
+    },
+  },
   operations: {
     update: {
       summary: "Give the secret's key a new value now.",

@@ -2,11 +2,13 @@
 import { createHash } from "node:crypto";
 import { inNamespaceAsync } from "@strongroom/core/common";
 import type { SystemBackend, SystemContext } from "@strongroom/core/endpoint";
+import { CHECKS_AT_USE } from "@strongroom/core/node";
 import {
   atObject,
   type InspectedWrite,
   type InspectorServices,
   type StoredObject,
+  sourceOf,
   storedObject,
 } from "@strongroom/core/pipeline";
 import { effectOf } from "@strongroom/logical";
@@ -23,7 +25,7 @@ export interface HeldWrite extends InspectedWrite, Write {
   readonly stored: StoredObject;
   /** Undefined if the write cannot be compared with an object. */
   readonly comparison: Comparison | undefined;
-  /** Changes with the stored values that the write replaces. It is keyed, so it tells nothing about them. */
+  /** Changes with the stored values that the write replaces, and with its source. It is keyed, so it tells nothing about them. */
   readonly basis: string;
 }
 
@@ -73,8 +75,11 @@ export async function heldWrite(
   const whole = wholeWrite(write, object, payload);
   const compared =
     stored === "unknown" ? undefined : compareWrite(whole ?? write, stored === "absent" ? undefined : stored);
+  const source =
+    services.clusterVersion.of(tx) < CHECKS_AT_USE ? undefined : await sourceOf(inspected, write.operation, write.body);
   const digest = createHash("sha256")
     .update(JSON.stringify([held.id, target.mount.uuid, compared?.basis]))
+    .update(JSON.stringify(source) ?? "")
     .digest("hex");
   const basis = toHex(services.tokens.store.hash(utf8(`basis of an approval ${digest}`)).subarray(0, ID_BYTES));
   // A write without fields to another route's object does something that no entry would show.

@@ -41,6 +41,7 @@ export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable"
 export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "config/auditing/request-headers/:header",
+    effect: { sharesRows: "one row has all settings of the audit trail" },
     object: { noun: "audited header", list: "config/auditing/request-headers" },
     caseless: true,
     keepsSpelling: true,

@@ -158,7 +158,7 @@ function cutOverPath({ namespaceKeys }: Services): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "move/cut-over",
-    effect: "access",
+    effect: { class: "access", also: "move" },
     fields: {},
     operations: {
       update: {

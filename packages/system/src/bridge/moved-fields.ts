@@ -2,7 +2,14 @@
 
 import type { ItemOf, KindName } from "@strongroom/core/move";
 import { cleanPolicies, WRAPPING_POLICY } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, invalid, type JsonNode, VaultData } from "@strongroom/logical";
+import {
+  type FieldSchemas,
+  type Fields,
+  invalid,
+  type JsonNode,
+  type TouchContext,
+  VaultData,
+} from "@strongroom/logical";
 
 interface Form<Item, S extends FieldSchemas> {
   /** A plural for the help. */
@@ -11,6 +18,10 @@ interface Form<Item, S extends FieldSchemas> {
   readonly members: S;
   /** Throws `LogicalError`. */
   convert(fields: Fields<S>): Item;
+  /** Returns the paths at which a client would get the same without a move. The item meets their gates. */
+  twins(item: Item, context: TouchContext): readonly string[];
+  /** The pattern of the paths that end such items without a move. */
+  readonly endedAt: string;
 }
 
 export type ItemForm<K extends KindName> = Form<ItemOf<K>, FieldSchemas>;
@@ -60,6 +71,14 @@ export const TOKEN_FORM: ItemForm<"tokens"> = formOf({
   description:
     "A parent must come before its children, and only a root token may send a root token. A token with counted uses is refused until the cut-over.",
   members: TOKEN,
+  twins: ({ parent, role, path, entityId }) => [
+    parent === "" ? "auth/token/create-orphan" : "",
+    "auth/token/create",
+    role && `auth/token/create/${role}`,
+    entityId && `identity/entity/id/${entityId}`,
+    path,
+  ],
+  endedAt: "auth/token/revoke",
   convert: (fields) => ({
     id: fields.get("id"),
     accessor: fields.get("accessor"),
@@ -93,6 +112,8 @@ export const CUBBYHOLE_FORM: ItemForm<"cubbyholes"> = formOf({
   what: "values in cubbyholes",
   description: "A wrapping token has the values `response` and `wrapinfo`.",
   members: VALUE,
+  twins: ({ path }) => [`cubbyhole/${path}`],
+  endedAt: "cubbyhole/*",
   convert(fields) {
     const value = fields.get("value");
     if (!isJsonObject(value)) throw invalid("value must be the text of a JSON object");
@@ -110,6 +131,8 @@ export const LEASE_FORM: ItemForm<"leases"> = formOf({
   what: "leases",
   description: "This cluster neither renews nor revokes them until the cut-over.",
   members: LEASE,
+  twins: ({ id }) => [id.split("/").slice(0, -1).join("/")],
+  endedAt: "sys/leases/revoke-force/*",
   convert: (fields) => ({
     id: fields.get("id"),
     token: fields.get("token"),
@@ -141,6 +164,8 @@ export const SECRET_ID_FORM: ItemForm<"secret-ids"> = formOf({
   what: "secret IDs",
   description: "One with counted uses is refused until the cut-over.",
   members: SECRET_ID,
+  twins: ({ mount, role }, { mountAt }) => [`${mountAt(mount)?.path ?? mount}role/${role}/secret-id`],
+  endedAt: "auth/+/role/+/secret-id/destroy",
   convert: (fields) => ({
     mount: fields.get("mount"),
     role: fields.get("role"),
@@ -168,6 +193,12 @@ export const ALIASES_FORM: ItemForm<"aliases"> = formOf({
   what: "metadata of aliases and members of external groups",
   description: "Otherwise only a login writes these, and the policies of a moved token depend on them.",
   members: ALIASES,
+  twins: ({ entityId, groupIds, metadata }) => [
+    `identity/entity/id/${entityId}`,
+    metadata.size > 0 ? "identity/entity-alias/id/+" : "",
+    ...groupIds.map((id) => `identity/group/id/${id}`),
+  ],
+  endedAt: "identity/group/id/+",
   convert: (fields) => ({
     entityId: fields.get("entity_id"),
     metadata: new Map((fields.get("metadata")?.members() ?? []).map(({ key, value }) => [key, textsOf(value)])),

@@ -32,13 +32,21 @@ const SNAPSHOT_INDEX = {
   default: 0,
 } as const;
 
+const FORMS: { readonly [K in KindName]: ItemForm<K> } = {
+  aliases: ALIASES_FORM,
+  tokens: TOKEN_FORM,
+  cubbyholes: CUBBYHOLE_FORM,
+  leases: LEASE_FORM,
+  "secret-ids": SECRET_ID_FORM,
+};
+
 export function movedPaths(services: MoveServices): readonly SystemPath[] {
   return [
-    itemsPath(services, "aliases", ALIASES_FORM),
-    itemsPath(services, "tokens", TOKEN_FORM, mayBring),
-    itemsPath(services, "cubbyholes", CUBBYHOLE_FORM),
-    itemsPath(services, "leases", LEASE_FORM),
-    itemsPath(services, "secret-ids", SECRET_ID_FORM),
+    itemsPath(services, "aliases"),
+    itemsPath(services, "tokens", mayBring),
+    itemsPath(services, "cubbyholes"),
+    itemsPath(services, "leases"),
+    itemsPath(services, "secret-ids"),
     ledgerPath(services),
     endPath(services),
   ];
@@ -47,9 +55,9 @@ export function movedPaths(services: MoveServices): readonly SystemPath[] {
 function itemsPath<K extends KindName>(
   services: MoveServices,
   kind: K,
-  form: ItemForm<K>,
   check?: (context: SystemContext, item: ItemOf<K>) => void,
 ): SystemPath {
+  const form: ItemForm<K> = FORMS[kind];
   const parse = (context: SystemContext, node: JsonNode): Brought<ItemOf<K>> => {
     const item = form.convert(objectFields(form.members, node).fields);
     check?.(context, item);
@@ -59,12 +67,24 @@ function itemsPath<K extends KindName>(
   return defineSystemPath({
     ...ENDPOINT,
     pattern: `move/${kind}`,
-    effect: "credential",
+    effect: {
+      class: "credential",
+      withoutOrigin: "the old server has issued it, and it must outlast the operator who moves it",
+      sharesRows: "all kinds advance the snapshot index of the move",
+      touches(context, fields) {
+        const paths = namedItems(fields.get("items")).flatMap(([, node]) => {
+          const twins = unlessInvalid(() => form.twins(form.convert(objectFields(form.members, node).fields), context));
+          return "refusal" in twins ? [] : twins.filter((path) => path !== "");
+        });
+        // Most engines issue a lease on a read.
+        const operations = kind === "leases" ? (["read", "update"] as const) : (["update"] as const);
+        return [...new Set(paths)].flatMap((path) => operations.map((operation) => ({ operation, path })));
+      },
+    },
     fields: {
       snapshot_index: SNAPSHOT_INDEX,
       items: {
         type: "json",
-        secret: true,
         size: "body",
         members: { ...NAMING, ...form.members },
         description: `A list of at most ${ITEMS_MAX} objects.`,
@@ -129,7 +149,10 @@ function endPath(services: MoveServices): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "move/end",
-    effect: "revocation",
+    effect: {
+      class: "revocation",
+      touches: (_context, fields) => [{ operation: "update", path: FORMS[kindOf(fields.get("kind"))].endedAt }],
+    },
     fields: {
       snapshot_index: SNAPSHOT_INDEX,
       kind: KIND,

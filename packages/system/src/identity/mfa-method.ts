@@ -23,6 +23,7 @@ interface MethodType<S extends FieldSchemas, M extends MfaMethod> {
 export const METHOD_ID = { type: "string", description: "The method's id.", default: "" } as const;
 
 const METHOD_NAME = { type: "string", description: "A name that clients can use instead of the id." } as const;
+const EFFECT = { class: "access", sharesRows: "one row has all methods and enforcements" } as const;
 const ACCESS = { access: "policy", run: "transaction", reply: "envelope" } as const;
 
 /** The list and the reads that span all types. */
@@ -77,7 +78,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
     defineSystemPath({
       ...ACCESS,
       pattern: `mfa/method/${type}`,
-      effect: { class: "access", sameAs: `mfa/method/${type}/:method_id` },
+      effect: { ...EFFECT, sameAs: `mfa/method/${type}/:method_id` },
       fields: { ...settings, imported_id: IMPORTED_ID },
       form,
       operations: {
@@ -101,7 +102,7 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       ...ACCESS,
       pattern: `mfa/method/${type}/:method_id`,
       object: { noun: `${title} method`, list: `mfa/method/${type}`, dropsSecrets: true },
-      effect: "access",
+      effect: EFFECT,
       fields: { ...settings, method_id: METHOD_ID },
       form,
       operations: {

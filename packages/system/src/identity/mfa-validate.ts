@@ -34,13 +34,10 @@ export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mou
           if (id === "") throw new LogicalError("invalid_request", "missing request ID");
           const passcodes = passcodesOf(fields.get("mfa_payload"));
           if (passcodes.size === 0) throw new LogicalError("invalid_request", "missing mfa_payload");
-          const table = services.mounts.table(transaction, "read");
           const outcome = completeLogin(transaction, services, {
             id,
             passcodes,
             approvals: context.approvals,
-            mountOf: (uuid) =>
-              services.mounts.isEnabled(transaction, uuid) ? table.byUuid.get(uuid)?.info : undefined,
             remoteAddress: request.remoteAddress,
             entropy,
             nowMs,

@@ -10,6 +10,7 @@ import { type ClientRead, readsOf } from "../clients/client-reads.ts";
 /** The path of a link: its mount and its name. */
 const LINK_PATH = /^(.+\/)links\/([^/]+)$/;
 const LINK_WRITES_MAX = 1000;
+const WRITTEN_PATHS_MAX = 50_000;
 
 type Services = Pick<CoreServices, "dependencies" | "namespaces">;
 
@@ -76,6 +77,16 @@ export class History {
       reads.filter(({ path }) => folders.some((folder) => path.startsWith(folder))),
       gaps,
     );
+  }
+
+  /** Returns the client's last write of each path that may have succeeded, oldest first. */
+  async writes(): Promise<readonly FoundRequest[]> {
+    const { name: client, names } = this.client;
+    const asked = { client, names, since: this.#since, operations: ["create", "update", "patch"] };
+    // This selection keeps the last request of each path, whatever its operation.
+    const writes = await this.#search({ ...asked, only: "reads", limit: WRITTEN_PATHS_MAX });
+    if (writes.length >= WRITTEN_PATHS_MAX) this.gaps.add("the client has written more paths than one search can list");
+    return writes;
   }
 
   /** Returns the first request of the client that each member has, at `path` or anywhere. */

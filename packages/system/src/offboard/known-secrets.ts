@@ -113,7 +113,7 @@ async function readPlaces(
   return found.values();
 }
 
-function isOpen(namespace: Namespace): boolean {
+export function isOpen(namespace: Namespace): boolean {
   return !namespace.closing && !isBehindSeal(namespace) && !lockedBy(namespace);
 }
 

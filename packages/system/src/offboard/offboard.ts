@@ -1,7 +1,7 @@
 /** `sys/offboard/CLIENT`: a read is the plan, and a write ends the client's access. `sys/expiring/dismiss` withdraws a mark. */
 
 import { EVERY_REQUEST, parseSearchQuery } from "@strongroom/audit";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { dismissTimedChanges } from "@strongroom/core/expiring";
 import { invalidField, refused } from "@strongroom/logical";
 import type { ReviewServices } from "../policies/review.ts";
@@ -11,13 +11,13 @@ import { markPath } from "./mark.ts";
 import { Offboarding } from "./offboarding.ts";
 import { offboard, plan } from "./steps.ts";
 
-type Services = ReviewServices & Pick<CoreServices, "bounds" | "handle" | "streams">;
+type Services = ReviewServices & Pick<CoreServices, "bounds" | "clusterVersion" | "handle" | "streams">;
 
-export function offboardPaths(services: Services): readonly SystemPath[] {
-  return [offboardPath(services), markPath(services), dismissPath(services)];
+export function offboardPaths(services: Services, systems: () => readonly SystemBackend[]): readonly SystemPath[] {
+  return [offboardPath(services, systems), markPath(services), dismissPath(services)];
 }
 
-function offboardPath(services: Services): SystemPath {
+function offboardPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
   const sinceOf = (since: string): string =>
     parseSearchQuery({ ...EVERY_REQUEST, since }, services.dependencies.clock.wallMs()).since;
   return defineSystemPath({
@@ -39,6 +39,11 @@ function offboardPath(services: Services): SystemPath {
         type: "bool",
         description: 'Go on although the client has the token of this request. The plan then has "needs_self".',
         default: false,
+      },
+      accept: {
+        type: "comma-string-slice",
+        size: "medium",
+        description: "Logins that the client has written and cannot use: their paths, or folders that end in a slash.",
       },
       destroy_secret_ids: {
         type: "bool",
@@ -63,6 +68,7 @@ function offboardPath(services: Services): SystemPath {
           plan(new Offboarding(services, context, fields.schemas), {
             name: fields.get("client") ?? "",
             since: sinceOf(fields.get("since")),
+            setUp: { systems: systems(), accepted: fields.get("accept") ?? [] },
           }),
       },
       update: {
@@ -71,6 +77,7 @@ function offboardPath(services: Services): SystemPath {
           offboard(new Offboarding(services, context, fields.schemas), {
             name: fields.get("client") ?? "",
             since: sinceOf(fields.get("since")),
+            setUp: { systems: systems(), accepted: fields.get("accept") ?? [] },
             rotates: fields.get("rotate"),
             includesSelf: fields.get("self"),
             credentials: {

@@ -11,6 +11,7 @@ import { reportInvitations } from "./invitations.ts";
 import { reportCredentials } from "./issued-credentials.ts";
 import { type KnownSecret, knownSecrets } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
+import { reportJoinTokens } from "./set-up-access.ts";
 import type { Target } from "./target.ts";
 
 export interface Case {
@@ -52,6 +53,8 @@ export async function reportRemains(
   }
   for (const path of await reportInvitations(run, history?.client ?? target.client, holdings.namespaces))
     report.problems.add(`the link of ${path} still works: withdraw the invitation`);
+  if (await reportJoinTokens(run, history?.client ?? target.client))
+    report.problems.add("a join token of the client still works: repeat the request when it has expired");
   for (const secret of await secretsOf(run, history, holdings)) {
     const { path, isDue, rotatePath, obstacle } = secret;
     const detail = rotated?.has(path) ? "the rotation has not replaced these keys" : obstacle;

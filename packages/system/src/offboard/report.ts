@@ -74,9 +74,10 @@ export class Report {
     this.#lists.standing.set(full, { destination, has_owner: owner !== undefined, kind, path: full, state });
   }
 
-  /** Adds access of any other kind. */
+  /** Adds access of any other kind. It replaces the mere write of the same path. */
   grant(item: Readonly<Record<"kind" | "name" | "state" | "detail", string>>): void {
-    this.#lists.grants.set(`${item.kind} ${item.name}`, item);
+    this.#lists.grants.delete(item.name);
+    this.#lists.grants.set(item.name, item);
   }
 
   secret(secret: KnownSecret, state: "current" | "due" | "rotated", detail = ""): void {

@@ -18,6 +18,7 @@ import { type CredentialWish, settleCredentials } from "./issued-credentials.ts"
 import type { Offboarding } from "./offboarding.ts";
 import { type Case, mayLogIn, reportLimits, reportRemains, secretsOf } from "./remains.ts";
 import { markDue, rotate } from "./replace-secrets.ts";
+import { reportJoinTokens, reportSetUp, type SetUpWish } from "./set-up-access.ts";
 import { targetOf } from "./target.ts";
 
 /** The second search reaches back this far before the end of the access, for the clocks of other nodes. */
@@ -32,6 +33,7 @@ export interface Wish {
   /** True if the caller accepts that its own token ends. */
   readonly includesSelf: boolean;
   readonly credentials: CredentialWish;
+  readonly setUp: SetUpWish;
 }
 
 interface Opened extends Case {
@@ -40,7 +42,7 @@ interface Opened extends Case {
 }
 
 /** Changes nothing. */
-export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">): Promise<LogicalResponse> {
+export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since" | "setUp">): Promise<LogicalResponse> {
   const { report } = run;
   const opened = await open(run, wish);
   const { target, history, isSelf, isUpgraded } = opened;
@@ -54,6 +56,8 @@ export async function plan(run: Offboarding, wish: Pick<Wish, "name" | "since">)
   for (const secret of secrets) report.secret(secret, secret.isDue ? "due" : "current", secret.obstacle);
   if (isSelf) report.problems.add("the client has the token of this request");
   if (!isUpgraded) report.problems.add(NEEDS_UPGRADE);
+  await reportSetUp(run, history, wish.setUp);
+  await reportJoinTokens(run, history?.client ?? target.client);
   await reportInvitations(run, history?.client ?? target.client, holdings.namespaces);
   await reportLimits(run, opened, holdings);
   return report.response(target, { isPlan: true, isSelf });
@@ -87,7 +91,8 @@ export async function offboard(run: Offboarding, wish: Wish): Promise<LogicalRes
   }
   const settled = await settleCredentials(run, history?.client ?? target.client, holdings, wish.credentials);
   await markDue(run, await secretsOf(run, history, holdings));
-  const isShutOut = !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
+  const hasNoLogin = await reportSetUp(run, history, wish.setUp);
+  const isShutOut = hasNoLogin && !(await mayLogIn(run, target)) && !holdings.tokens.some(({ isLive }) => isLive);
   const rotates = wish.rotates && isShutOut && settled.isShutOut && target.openAt === undefined;
   if (wish.rotates && !rotates)
     report.problems.add("nothing was rotated, because the client could read the new values");

@@ -20,7 +20,11 @@ const FIELDS = {
 export function ownPasswordPath(services: Services): readonly SystemPath[] {
   const path = defineSystemPath({
     pattern: "password",
-    effect: { class: "access", sharesRows: "an option of the user's mount and the old password decide, and no policy" },
+    effect: {
+      class: "access",
+      withoutObject: "no policy decides, so no gate can hold it",
+      sharesRows: "an option of the user's mount and the old password decide, and no policy",
+    },
     // A stored default policy has no rule for this path.
     access: "authenticated",
     follows: "token",

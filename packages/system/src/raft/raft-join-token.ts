@@ -2,15 +2,16 @@
 
 import { textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { putJoinOrigin } from "@strongroom/core/token";
 import { LogicalError } from "@strongroom/logical";
 
 const DEFAULT_TTL_SECONDS = 600;
 const MAX_TTL_SECONDS = 86_400;
 
-export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
+export function raftJoinTokenPath(services: Pick<CoreServices, "dependencies" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/join-token",
-    effect: "credential",
+    effect: { class: "credential", withoutObject: "no other route lets a token admit a node" },
     access: "sudo",
     run: "effect",
     reply: "envelope",
@@ -34,11 +35,17 @@ export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependen
           }
           const nodeName = fields.get("name");
           const cidr = fields.get("cidr");
-          const { token, expiresAtMs } = await dependencies.cluster.createJoinToken({
+          const { token, expiresAtMs } = await services.dependencies.cluster.createJoinToken({
             ttlSeconds,
             ...(nodeName === undefined ? {} : { nodeName }),
             ...(cidr === undefined ? {} : { cidr }),
             open: fields.get("open"),
+            alongside: (tx, { key, ...end }) =>
+              putJoinOrigin(services, tx, key, {
+                ...end,
+                origin: context.origin(),
+                sinceMs: context.token.creationTimeMs,
+              }),
             deadlineMs: context.request.deadlineMs,
           });
           const data = { token: textJson(token.expose()), expiration: new Date(expiresAtMs).toISOString() };
@@ -48,6 +55,7 @@ export function raftJoinTokenPath({ dependencies }: Pick<CoreServices, "dependen
       },
     },
     synopsis: "Create a join token.",
-    description: "Valid for one node. Only its HMAC is stored.",
+    description:
+      "Valid for one node, and until its creator is offboarded or loses the timed access that allowed it. Only its HMAC is stored.",
   });
 }

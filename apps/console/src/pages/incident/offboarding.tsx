@@ -108,6 +108,9 @@ interface RunProps {
 function Run({ client, since, report, onResult }: RunProps): ReactNode {
   const [rotate, setRotate] = useState(false);
   const [self, setSelf] = useState(false);
+  const [accepts, setAccepts] = useState(false);
+  const logins = (report.grants ?? []).flatMap((each) => (each.kind === "login" ? each.name : []));
+  const accept = accepts ? logins : [];
   const path = `sys/offboard/${client}`;
   const { name } = report.client;
   const rotatable = report.secrets.filter(
@@ -124,8 +127,12 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
       verb="Offboard"
       text={report.clean === undefined ? "Offboard now" : "Repeat"}
       title={`Offboard ${name}?`}
-      command={["offboard", ...flags, client]}
-      run={async () => onResult(await request({ operation: "update", path, body: { since, rotate, self } }))}
+      command={["offboard", ...flags, ...accept.map((each) => `-accept=${each}`), client]}
+      run={async () =>
+        onResult(
+          await request({ operation: "update", path, body: { since, rotate, self, ...(accepts && { accept }) } }),
+        )
+      }
     >
       <p>
         {report.logins.some(({ kind }) => kind === "role") && "The role is deleted. "}
@@ -138,6 +145,9 @@ function Run({ client, since, report, onResult }: RunProps): ReactNode {
           checked={rotate}
           onChange={setRotate}
         />
+      )}
+      {logins.length > 0 && (
+        <Checkbox label={`${name} cannot use the listed logins of others`} checked={accepts} onChange={setAccepts} />
       )}
       {isSelf && <LastAdministrator />}
       {isSelf && <Checkbox label="Go on, although this ends my own login" checked={self} onChange={setSelf} />}

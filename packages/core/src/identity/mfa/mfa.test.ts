@@ -52,6 +52,17 @@ describe("a login with a second factor", () => {
     expect(await wireCode(validate(id, appCode(1)))).toContain("invalid request ID");
   });
 
+  it.each([
+    ["update", "auth/userpass/users/alice/password"],
+    ["delete", "auth/userpass/users/alice"],
+    ["update", "sys/leases/revoke-prefix/auth/userpass/login/alice"],
+  ] as const)("is refused if it has waited during the %s of %s", async (operation, path) => {
+    await world.setVersion();
+    const id = await requestId();
+    await world.call(operation, path, { body: { password: "another one", sync: false } });
+    await expect(validate(id, appCode())).rejects.toThrow("log in again");
+  });
+
   it("can have the code in a header", async () => {
     expect((await pending({ "x-vault-mfa": [`app:${appCode()}`] })).token).not.toBe("");
     const wrong = pending({ "x-vault-mfa": [`${methodId}:1`] });

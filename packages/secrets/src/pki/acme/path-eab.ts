@@ -25,7 +25,11 @@ export const eabPaths: readonly PathDefinition[] = [
   ...DIRECTORY_PATTERNS.map((directory) =>
     definePath({
       pattern: directory + ENDPOINT,
-      effect: { class: "credential", sameAs: `acme/${ENDPOINT}` },
+      effect: {
+        class: "credential",
+        withoutOrigin: "it admits an ACME account, and no client of the API",
+        sameAs: `acme/${ENDPOINT}`,
+      },
       returnsSecrets: ["key"],
       fields: capturesOf(directory),
       operations: { update: { summary: "Create a key for external account binding.", handler: create } },

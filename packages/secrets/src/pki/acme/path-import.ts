@@ -71,7 +71,11 @@ export const importPaths: readonly PathDefinition[] = [
   }),
   definePath({
     pattern: "acme/import/eab/:key_id",
-    effect: { class: "credential", also: "acme/new-eab" },
+    effect: {
+      class: "credential",
+      withoutOrigin: "it admits an ACME account, and no client of the API",
+      also: "acme/new-eab",
+    },
     move: "open",
     fields: {
       ...COMMON,

@@ -37,7 +37,11 @@ const pathConfigIssuers = definePath({
 
 const pathReplaceRoot = definePath({
   pattern: "root/replace",
-  effect: { class: "setting", sameAs: "config/issuers" },
+  effect: {
+    class: "setting",
+    sameAs: "config/issuers",
+    sharesRows: "the row that lists all issuers names the default",
+  },
   fields: { default: { type: "string", description: "The id or name of the new default issuer.", default: "next" } },
   operations: {
     update: {

@@ -37,7 +37,7 @@ export const rootPaths: readonly PathDefinition[] = [
   ...["root/generate", "issuers/generate/root", "root/rotate"].map((prefix) =>
     definePath({
       pattern: `${prefix}/:exported`,
-      effect: { class: "key", sameAs: "root/generate/:exported" },
+      effect: { class: "key", sameAs: "root/generate/:exported", sharesRows: "one row lists all issuers" },
       returnsSecrets: ["private_key"],
       form: {
         required: ["common_name"],

@@ -1,0 +1,54 @@
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import type { MemoryCluster } from "../testing/memory-cluster.ts";
+import { approvalScene } from "../testing/scenes/approvals.ts";
+
+let cluster: MemoryCluster;
+beforeEach(async () => {
+  cluster = await approvalScene();
+  await cluster.policy("more", { "*": "create read update delete sudo" });
+});
+afterEach(() => cluster.close());
+
+const asEve = (path: string, body: object) => cluster.callAs("eve", "update", path, { body });
+
+async function offboard(body: object = {}) {
+  cluster.time.jumpWall(10_000);
+  const report = await cluster.write<{ grants: Record<string, string>[] }>("sys/offboard/eve", body);
+  return { ...report, grants: report.grants.map(({ kind, name, state }) => `${kind} ${name} ${state}`).sort() };
+}
+
+describe("what a leaver has set up for others", () => {
+  it("is listed, and a login prevents a clean result and the rotation until it is deleted or accepted", async () => {
+    await cluster.write("secret/rotation/db", { period: "720h", key: "password" });
+    await cluster.callAs("eve", "read", "secret/data/db");
+    await asEve("auth/userpass/users/ann/password", { password: "known to eve" });
+    await asEve("auth/userpass/users/spare", { password: "known to eve" });
+    await asEve("identity/group", { name: "friends" });
+    await asEve("secret/data/note", { data: { a: "b" } });
+    await expect(asEve("auth/userpass/users/bob", { token_ttl: "soon" })).rejects.toThrow();
+    const wish = { rotate: true, accept: "auth/userpass/users/ann" };
+    expect(await offboard()).toMatchObject({
+      verdict: { answer: "unknown" },
+      grants: [
+        "access identity/group stays",
+        "login auth/userpass/users/ann stays",
+        "login auth/userpass/users/spare stays",
+      ],
+    });
+    expect(await offboard(wish)).toMatchObject({ clean: false, secrets: [{ state: "due" }] });
+    await cluster.call("delete", "auth/userpass/users/spare");
+    expect(await offboard(wish)).toMatchObject({
+      clean: true,
+      grants: ["access identity/group stays", "login auth/userpass/users/ann accepted"],
+      secrets: [{ state: "rotated" }],
+    });
+  });
+
+  it("is found in a namespace, and after its mount has moved", async () => {
+    await cluster.fill({ "sys/namespaces/team": {}, "team/sys/auth/old": { type: "userpass" } });
+    await asEve("team/auth/old/users/spare", { password: "known to eve" });
+    await cluster.write("team/sys/remount", { from: "auth/old", to: "auth/new" });
+    expect(await offboard()).toMatchObject({ clean: false, grants: ["login team/auth/new/users/spare stays"] });
+    expect(await offboard({ accept: "team/" })).toMatchObject({ clean: true });
+  });
+});

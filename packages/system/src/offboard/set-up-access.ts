@@ -1,0 +1,101 @@
+/**
+ * The access that a client has set up for others. It stays, because they depend on it. The client may be able to use a login
+ * that it has written, as with a password that it has chosen, so such a login is a doubt until the operator accepts it.
+ */
+import type { FoundRequest } from "@strongroom/audit";
+import { inNamespaceAsync, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { type SystemBackend, type Target, targetOf } from "@strongroom/core/endpoint";
+import { refsOf } from "@strongroom/core/lease";
+import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline";
+import { joinOrigins } from "@strongroom/core/token";
+import { effectOf, formatTimestamp, type Operation } from "@strongroom/logical";
+import { type Client, isCreatorOf } from "../clients/client.ts";
+import type { Review } from "../policies/review.ts";
+import type { History } from "./history.ts";
+import { isOpen } from "./known-secrets.ts";
+import type { Offboarding } from "./offboarding.ts";
+
+export interface SetUpWish {
+  readonly systems: readonly SystemBackend[];
+  /** The paths of logins that the client cannot use, or folders of them with a slash at the end. */
+  readonly accepted: readonly string[];
+}
+
+const NAMED_MAX = 10;
+
+/** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
+export async function reportSetUp(run: Offboarding, history: History | undefined, wish: SetUpWish): Promise<boolean> {
+  const writes = (await history?.writes()) ?? [];
+  const open = new Set<string>();
+  await run.review(async (review) => {
+    for (const write of writes) {
+      await review.pacer.step();
+      for await (const { name, admits } of objectsOf(run, review, wish.systems, write)) {
+        const isAccepted = wish.accepted.some((each) => (each.endsWith("/") ? name.startsWith(each) : name === each));
+        if (admits && !isAccepted) open.add(name);
+        const detail = `written at ${formatTimestamp(Date.parse(write.time))}`;
+        run.report.grant({ kind: admits ? "login" : "access", name, state: isAccepted ? "accepted" : "stays", detail });
+      }
+    }
+  });
+  if (open.size === 0) return true;
+  const more = open.size > NAMED_MAX ? ` and ${open.size - NAMED_MAX} more` : "";
+  run.report.doubts.add(
+    `the client may get in through what it has written at ${[...open].slice(0, NAMED_MAX).join(", ")}${more}: delete each, or replace its credentials and repeat with -accept=PATH`,
+  );
+  return false;
+}
+
+/** Lists the client's join tokens that have not expired. Returns true if one of them has not ended. */
+export function reportJoinTokens(run: Offboarding, client: Client): Promise<boolean> {
+  return run.review(async ({ services, tx, nowMs }) => {
+    let isLive = false;
+    if (run.within.id !== ROOT_NAMESPACE.id) return isLive;
+    for await (const { origin, expiresAtMs, hasEnded } of joinOrigins(services, tx, nowMs)) {
+      if (!isCreatorOf(services, client, origin.creator, ROOT_NAMESPACE.id)) continue;
+      const [name, detail] = [`until ${formatTimestamp(expiresAtMs)}`, "a node that it has admitted stays a member"];
+      run.report.grant({ kind: "join token", name, state: hasEnded ? "ended" : "live", detail });
+      isLive ||= !hasEnded;
+    }
+    return isLive;
+  });
+}
+
+/** Yields what a write has set up, unless it is gone. Its mount may have moved. The holdings report closed namespaces. */
+async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetUpWish["systems"], write: FoundRequest) {
+  const { services, context } = run;
+  const { namespace, path } = services.namespaces.tree(tx, "read").resolve(run.within, write.path);
+  if (!isOpen(namespace)) return;
+  const operation = write.operation as Operation;
+  const table = services.mounts.all(tx, "read").of(namespace.id);
+  const moved = refsOf(table, path).flatMap(
+    (ref) => table.byUuid.get(ref.mountUuid)?.entry.path.concat(ref.path) ?? [],
+  );
+  for (const each of new Set([path, ...moved])) {
+    const target = targetOf(systems, table, each);
+    const reach = target && reachOf(target, operation);
+    if (target === undefined || reach === undefined) continue;
+    yield* await inNamespaceAsync(tx, namespace, async () => {
+      const asked = {
+        services,
+        tx,
+        nowMs,
+        target,
+        bearer: context.bearer,
+        request: { ...context.request, path: each },
+      };
+      // The trail does not show a name that was in the body.
+      const object = target.match?.captures.size ? atObject(asked, operation, undefined) : asked;
+      if (object.target.match?.captures.size && (await storedObject(object)) === "absent") return [];
+      return [{ name: run.report.pathOf(namespace, object.target.path), ...reach }];
+    });
+  }
+}
+
+/** Undefined for a write that leaves no access, and for a credential that is found by its origin. */
+function reachOf(target: Target, operation: Operation): { readonly admits: boolean } | undefined {
+  if (target.match === undefined || !setsUpAccess(target, operation)) return undefined;
+  const { class: kind, as, withoutOrigin } = effectOf(target.match.route, operation);
+  if (as === "delete" || (kind === "credential" && withoutOrigin === undefined)) return undefined;
+  return { admits: target.kind === "engine" ? target.path.startsWith("auth/") : kind === "credential" };
+}
