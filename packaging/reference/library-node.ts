@@ -88,7 +88,7 @@ interface File {
 
 function membersOf(file: File, members: Members): Pick<Declaration, "fields" | "methods"> {
   const [fields, methods]: [Member[], Member[]] = [[], []];
-  for (const member of members) {
+  for (const member of members.filter((each) => docBefore(file, each) !== "@internal")) {
     if (!("key" in member) || member.key.type === "PrivateIdentifier") continue;
     // Users call no constructor, and symbols have their standard meaning.
     if (member.computed || ("kind" in member && member.kind === "constructor")) continue;

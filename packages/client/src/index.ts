@@ -19,10 +19,11 @@ export {
   UnavailableError,
 } from "./errors.ts";
 export { ExactNumber } from "./exact-number.ts";
-export type { Database, DatabaseCredentials } from "./services/database.ts";
+export type { Database } from "./services/database.ts";
 export type { Kv } from "./services/kv.ts";
 export type { KeepOptions, KeptLease, Leases } from "./services/leases.ts";
 export type { ApiResponse, Logical, RawResponse, RequestOptions } from "./services/logical.ts";
+export type { RotatedCredentials, Rotating, RotatingOptions } from "./services/rotating.ts";
 export type { Sys } from "./services/sys.ts";
 export type { CreateTokenOptions, Tokens } from "./services/tokens.ts";
 export type { CipherOptions, SignatureOptions, Transit } from "./services/transit.ts";
@@ -31,6 +32,7 @@ export type {
   CacheOptions,
   CallOptions,
   ConnectOptions,
+  DatabaseCredentials,
   DeleteOptions,
   GetOptions,
   JsonObject,

@@ -64,15 +64,16 @@ export async function openServices(
   }
   const consumer = name && new Consumer(session, name, await claimProcessSlot(name));
   const logical = new Logical(session);
+  const leases = new Leases(session, logical);
   return {
     addresses: () => caller.addresses,
     sys: new Sys(caller),
     logical,
-    leases: new Leases(session, logical),
+    leases,
     tokens: new Tokens(session),
     kv: (mount) => new Kv(session, mount, settings.cache, consumer),
     transit: (mount) => new Transit(session, mount),
-    database: (mount) => new Database(session, mount, consumer),
+    database: (mount) => new Database(session, mount, leases, consumer),
     withdraw: async () => consumer?.close({ withdraw: true }),
     close: () => session.close(),
   };

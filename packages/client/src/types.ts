@@ -319,3 +319,15 @@ export interface SealState {
   /** The cluster's id, which a restore changes. */
   readonly clusterId: string;
 }
+
+/** Fields that the role's credential type does not use are empty. */
+export interface DatabaseCredentials {
+  /** The name of the database user. */
+  readonly username: string;
+  /** The user's password. */
+  readonly password: string;
+  /** The user's private key, in PEM. */
+  readonly privateKey: string;
+  /** The user's certificate, in PEM. */
+  readonly clientCertificate: string;
+}

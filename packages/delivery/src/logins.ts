@@ -1,7 +1,6 @@
 /** The login methods of the commands, the agent and the Kubernetes programs, by their type. */
 import { auth, type LoginMethod, type SecretSource } from "@strongroom/client/http";
 import { present } from "@strongroom/runtime";
-import { awsLogin } from "./aws-login.ts";
 
 /** The settings of a login, under the keys of its type. */
 export interface LoginSettings {
@@ -75,7 +74,7 @@ export const LOGIN_TYPES: Readonly<Record<string, LoginType>> = {
       const [role, region, headerValue] = [text("role"), text("region"), text("header_value")];
       const [accessKey, secretKey] = [text("aws_access_key_id"), text("aws_secret_access_key")];
       const sessionToken = text("aws_security_token");
-      return awsLogin({ mount, role, region, headerValue, accessKey, secretKey, sessionToken }, environment);
+      return auth.aws({ mount, role, region, headerValue, accessKey, secretKey, sessionToken, environment });
     },
   },
   azure: {

@@ -112,7 +112,8 @@ export async function tryClient(specifier: string, folder: string, address: stri
   await writeFile(
     script,
     `import assert from "node:assert/strict";
-    import { StrongroomClient } from "${specifier}";
+    import { auth, StrongroomClient } from "${specifier}";
+    assert.ok((await auth.aws({ accessKey: "id", secretKey: "key" })()).data.iam_request_headers);
     const client = await StrongroomClient.connect();
     const secret = await client.kv("secret").get("app");
     const digits = '{"€":"€","id":9007199254740993}';

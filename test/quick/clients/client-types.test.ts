@@ -13,7 +13,8 @@ const APPLICATION = `
 declare const client: import("@strongroom/client").StrongroomClient;
 declare const kv: import("@strongroom/client").Kv;
 declare const publicKey: string, roleId: string, secretId: string, signal: AbortSignal;
-declare function switchPool(username: string, password: string): Promise<void>;
+declare function reconnect(data: unknown): Promise<void>;
+declare const pg: typeof import("pg");
 declare function apply(path: string, data: unknown): void;
 declare function remove(path: string): void;
 declare function readEverything(): Promise<void>;

@@ -2,6 +2,7 @@
 import { utf8 } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import { stringifyJson } from "../json.ts";
+import { TIMER_MS_MAX } from "../transport/signals.ts";
 
 const UINT32_MAX = 2 ** 32 - 1;
 
@@ -29,4 +30,10 @@ export function bytes(value: string | Uint8Array, name: string): Uint8Array {
 /** Bytes pass unchanged. */
 export function jsonBytes(data: object | Uint8Array): Uint8Array {
   return data instanceof Uint8Array ? data : utf8(stringifyJson(data));
+}
+
+/** Returns a time that one timer can wait. */
+export function delayMs(value: number, name: string): number {
+  if (typeof value === "number" && value >= 0 && value <= TIMER_MS_MAX) return Math.ceil(value);
+  throw new ClientOptionsError(`${name} must be a number from 0 to ${TIMER_MS_MAX}`);
 }

@@ -45,8 +45,13 @@ export class Consumer {
     else if (data !== undefined && version > 0) this.#reporter.hold(this, path, { path, version });
   }
 
-  usesCredential(path: string, username: string, password: string): void {
-    this.#reporter.hold(this, path, { path, username, digest: valueDigest(password) });
+  /** A `holder`, such as a pool, keeps its credential whatever else the application reads. */
+  usesCredential(path: string, username: string, password: string, holder: object = this): void {
+    this.#reporter.hold(holder, path, { path, username, digest: valueDigest(password) });
+  }
+
+  releases(path: string, holder: object = this): void {
+    this.#reporter.hold(holder, path, undefined);
   }
 
   close(options: { readonly withdraw: boolean }): Promise<void> {

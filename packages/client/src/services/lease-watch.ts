@@ -116,7 +116,7 @@ export class LeaseWatch {
       if (Number(lease?.ttlSeconds) > 0) return "live";
     } catch (error) {
       held.isChecked = !isRetryable(error);
-      if (!isInvalidToken(error) && !(error instanceof CallError && error.code === "invalid_request")) return undefined;
+      if (!isEndOfLease(error)) return undefined;
     }
     this.#end(keyOf(held.id));
     return undefined;
@@ -127,6 +127,11 @@ export class LeaseWatch {
     this.#held.delete(key);
     held?.onEnd();
   }
+}
+
+/** Whether the error of a look-up shows that the lease, or its token, has ended. */
+export function isEndOfLease(error: unknown): boolean {
+  return isInvalidToken(error) || (error instanceof CallError && error.code === "invalid_request");
 }
 
 /** The last segment of a lease's ID. The part before it changes when the mount moves. */

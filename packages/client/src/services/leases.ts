@@ -6,9 +6,9 @@ import { type Grant, Keeper } from "../session/keeper.ts";
 import type { Session } from "../session/session.ts";
 import { linkedController } from "../transport/signals.ts";
 import type { CallOptions, JsonObject, Lease, Leased } from "../types.ts";
-import { uint32 } from "./arguments.ts";
+import { delayMs, uint32 } from "./arguments.ts";
 import { dateFrom, leaseFrom } from "./convert.ts";
-import { LeaseWatch } from "./lease-watch.ts";
+import { isEndOfLease, LeaseWatch } from "./lease-watch.ts";
 import type { Logical } from "./logical.ts";
 
 /** `deadlineMs` limits each request for a credential. `signal` aborts only the wait for the first one. */
@@ -55,9 +55,18 @@ export class Leases {
         throw new ResponseError(`${path} returned no lease: it is not a dynamic secret`);
       return { data: response.data, lease: response.lease };
     };
+    return this.keepIssued(issue, options);
+  }
+
+  /** @internal */
+  async keepIssued<Data>(
+    issue: LeaseSource<Data>["issue"],
+    options: KeepOptions<Data> & Pick<LeaseSource<Data>, "overlapMs">,
+  ): Promise<KeptLease<Data>> {
     const kept = new KeptLease(this.#session, this, {
       issue,
-      onRotate,
+      onRotate: options.onRotate,
+      overlapMs: delayMs(options.overlapMs ?? 0, "overlapMs"),
       follow: (id, onEnd) => this.#watch.follow(id, onEnd),
     });
     try {
@@ -93,6 +102,8 @@ export class Leases {
 
 interface LeaseSource<Data> extends Pick<KeepOptions<Data>, "onRotate"> {
   readonly issue: (signal: AbortSignal) => Promise<Leased<Data>>;
+  /** The time from `onRotate` until the previous lease is revoked. Default: 0. */
+  readonly overlapMs?: number;
   /** Calls `onEnd` if the lease ends early. */
   readonly follow: (leaseId: string, onEnd: () => void) => Cancel;
 }
@@ -102,6 +113,8 @@ export class KeptLease<Data = JsonObject> {
   readonly #session: Session;
   readonly #leases: Leases;
   readonly #keeper: Keeper;
+  /** The previous credentials that are not yet revoked, with the timers that will do so. */
+  readonly #overlapping = new Map<Leased<Data>, Cancel>();
   #current: Leased<Data> | undefined;
   #unfollow: Cancel = () => {};
 
@@ -122,18 +135,29 @@ export class KeptLease<Data = JsonObject> {
     return waitFor(this.#session.context, this.#keeper.replace(), options);
   }
 
+  /** @internal */
+  async check(options: CallOptions): Promise<void> {
+    const held = this.current;
+    const hasEnded = await this.#leases
+      .lookup(held.lease.id, options)
+      .then(({ ttlSeconds }) => ttlSeconds === 0, isEndOfLease);
+    if (hasEnded && held === this.#current) await this.rotate();
+  }
+
   /** Stops renewing, and revokes the lease unless the client is closed. Idempotent. */
   async close(options: CallOptions = {}): Promise<void> {
     const stopped = this.#keeper.stop().then(() => this.#unfollow());
     await waitFor(this.#session.context, stopped, options);
-    await this.#revoke(this.#current, options);
+    for (const cancel of this.#overlapping.values()) cancel();
+    await Promise.all([...this.#overlapping.keys(), this.#current].map((leased) => this.#revoke(leased, options)));
+    this.#overlapping.clear();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
 
-  async #acquire({ issue, onRotate, follow }: LeaseSource<Data>, signal: AbortSignal): Promise<Grant> {
+  async #acquire({ issue, onRotate, overlapMs = 0, follow }: LeaseSource<Data>, signal: AbortSignal): Promise<Grant> {
     // A lease ends with the token that requested it, so a new login needs a new lease.
     const { tokenReplaced } = this.#session;
     const next = await issue(signal);
@@ -152,8 +176,7 @@ export class KeptLease<Data = JsonObject> {
         [unfollow, this.#unfollow] = [this.#unfollow, unfollow];
       } finally {
         unfollow();
-        // A lease that cannot be revoked still expires.
-        await this.#revoke(unused, {}).catch(this.#session.context.report);
+        if (unused !== undefined) await this.#retire(unused, unused === next ? 0 : overlapMs);
       }
     };
     return {
@@ -162,6 +185,21 @@ export class KeptLease<Data = JsonObject> {
       adopt,
       renew: (options) => this.#leases.renew(next.lease.id, options),
     };
+  }
+
+  /** Waits for the revocation only if there is no overlap. */
+  async #retire(leased: Leased<Data>, overlapMs: number): Promise<void> {
+    const { backgroundTimers, report } = this.#session.context;
+    if (overlapMs > 0) {
+      this.#overlapping.set(
+        leased,
+        backgroundTimers.after(overlapMs, () => void this.#retire(leased, 0)),
+      );
+      return;
+    }
+    // A lease that cannot be revoked still expires.
+    await this.#revoke(leased, {}).catch(report);
+    this.#overlapping.delete(leased);
   }
 
   async #revoke(leased: Leased<Data> | undefined, options: CallOptions): Promise<void> {

@@ -6,7 +6,7 @@ import type { WatchEvent, WatchOptions } from "../types.ts";
 import type { Consumer } from "./consumer.ts";
 import { eventFrom } from "./convert.ts";
 
-interface Watch extends WatchOptions, Pick<ResumeOptions, "onDisconnect"> {
+interface Watch extends WatchOptions, Pick<ResumeOptions, "onDisconnect" | "inBackground"> {
   readonly mount: string;
   readonly path: string;
   /** Reports the values that the watch hands over. */

@@ -1,8 +1,9 @@
 /** The login methods for the option `auth`. */
 import { readFile, realpath, rm } from "node:fs/promises";
-import { asError, decodeText } from "@strongroom/runtime";
+import { asError, decodeText, trimAround } from "@strongroom/runtime";
 import { ClientOptionsError } from "../errors.ts";
 import type { JsonObject, LoginMethod, LoginTools } from "../types.ts";
+import type { AwsProofOptions } from "./aws-proof.ts";
 import type { AzureProofOptions, GcpProofOptions } from "./cloud-proofs.ts";
 
 /** A credential, a file that contains it, or a function that returns it. Each login reads it again. */
@@ -25,7 +26,7 @@ interface Mounted {
   readonly mount?: string | undefined;
 }
 
-/** The credentials for `auth.userpass` and `auth.ldap`. */
+/** The credentials for the methods that take a password. */
 interface PasswordOptions extends Mounted {
   /** The name to log in with. */
   readonly username: string;
@@ -41,6 +42,12 @@ interface AppRoleOptions extends Mounted {
   readonly secretId?: SecretSource | undefined;
   /** `secretId` is a wrapping token that was created at this path, such as `auth/approle/role/app/secret-id`. */
   readonly wrappedBy?: string | undefined;
+}
+
+/** The role and the proof for `auth.aws`. */
+interface AwsOptions extends Mounted, AwsProofOptions {
+  /** The role to log in with. Default: the name of the IAM user or role. */
+  readonly role?: string | undefined;
 }
 
 /** The role and the proof for `auth.gcp`. */
@@ -73,6 +80,8 @@ export interface LoginMethods {
   kubernetes(options: Mounted & { readonly role: string; readonly jwt?: SecretSource }): LoginMethod;
   /** Logs in with a JSON Web Token. Without `role`, the method's default role applies. */
   jwt(options: Mounted & { readonly role?: string; readonly jwt: SecretSource }): LoginMethod;
+  /** Logs in as an IAM user or role of AWS. The first login loads the SDK of AWS, which finds the credentials. */
+  aws(options?: AwsOptions): LoginMethod;
   /** Logs in as a workload of Google Cloud. By default, it shows the identity token of its machine. */
   gcp(options: GcpOptions): LoginMethod;
   /** Logs in as a workload of Azure. By default, it shows a token of its managed identity. */
@@ -85,6 +94,10 @@ export interface LoginMethods {
   userpass(options: PasswordOptions): LoginMethod;
   /** Logs in with the password of a directory's user. */
   ldap(options: PasswordOptions): LoginMethod;
+  /** Logs in with the password of a user of Okta. */
+  okta(options: PasswordOptions): LoginMethod;
+  /** Logs in with a password that a RADIUS server checks. */
+  radius(options: PasswordOptions): LoginMethod;
   /** Renews an existing token, and reads `source` again when the token ends. */
   token(source: SecretSource): LoginMethod;
 }
@@ -111,6 +124,12 @@ export const auth: LoginMethods = {
   },
   jwt({ mount = "jwt", role, jwt }) {
     return post(`${mount}/login`, async () => ({ role, jwt: await read(jwt) }));
+  },
+  aws({ mount = "aws", role = "", ...options } = {}) {
+    return post(`${trimAround(mount, "/")}/login`, async () => ({
+      role,
+      ...(await (await import("./aws-proof.ts")).awsProof(options)),
+    }));
   },
   gcp({ mount = "gcp", jwt, credentials, ...options }) {
     const obtain = async (): Promise<string> =>
@@ -139,6 +158,12 @@ export const auth: LoginMethods = {
     return post(`${mount}/login/${username}`, async () => ({ password: await read(password) }));
   },
   ldap({ mount = "ldap", username, password }) {
+    return auth.userpass({ mount, username, password });
+  },
+  okta({ mount = "okta", username, password }) {
+    return auth.userpass({ mount, username, password });
+  },
+  radius({ mount = "radius", username, password }) {
     return auth.userpass({ mount, username, password });
   },
   token(source) {

@@ -175,14 +175,17 @@ async function explained<T>(
     ends.push(`status ${response.status}`);
     return response;
   };
-  const late = Promise.withResolvers<never>();
+  let listener: Disposable | undefined;
   // No signal ends the SDK's pause between two attempts, or its search for credentials.
-  const listener = addAbortListener(signal, () =>
-    late.reject(new NetworkError("the server did not answer in time", { unsent: false })),
-  );
+  // The client library also runs this on Node 20, which lacks `Promise.withResolvers`.
+  const late = new Promise<never>((_, reject) => {
+    listener = addAbortListener(signal, () =>
+      reject(new NetworkError("the server did not answer in time", { unsent: false })),
+    );
+  });
   try {
     const config = { ...settings, credentials: credentials.provider, requestHandler: awsRequestHandler(send) };
-    return await Promise.race([calls(config), late.promise]);
+    return await Promise.race([calls(config), late]);
   } catch (thrown) {
     if (thrown instanceof AwsError) throw thrown;
     const error: Error & { $metadata?: { httpStatusCode?: number; attempts?: number } } = asError(thrown);
@@ -202,6 +205,6 @@ async function explained<T>(
     const refused = status >= 400 && status < 500 && attempts === 1;
     throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused });
   } finally {
-    listener[Symbol.dispose]();
+    listener?.[Symbol.dispose]();
   }
 }

@@ -84,7 +84,7 @@ export class S3Client {
     let [bytes, breaks] = [0, 0];
     let tag: string | undefined;
     for (;;) {
-      const headers = bytes === 0 ? {} : { range: `bytes=${bytes}-` };
+      const headers: Record<string, string> = bytes === 0 ? {} : { range: `bytes=${bytes}-` };
       const { stream } = await this.#call({ method: "GET", key, headers, signal }, { streams: true });
       const response = present(stream, "a success has a stream");
       let skipped = overlap(response, { bytes, tag });
