@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"strings"
+	"sync/atomic"
 	"time"
 	"unicode/utf16"
 
@@ -24,11 +25,18 @@ func Text(text string) Source {
 
 // File is the source of a credential in a file, without the line break at its end.
 func File(path string) Source {
-	return func(context.Context) (string, error) {
+	return func(ctx context.Context) (string, error) {
+		if isFile, ok := ctx.Value(fileNotice{}).(*atomic.Bool); ok {
+			isFile.Store(true)
+		}
 		data, err := os.ReadFile(path)
 		return strings.TrimRight(textOf(data), "\r\n"), err
 	}
 }
+
+// fileNotice is the key of a flag in a context, by which a Source shows that it reads a file. Other sources may be too
+// costly to poll.
+type fileNotice struct{}
 
 // textOf decodes a file as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark.
 func textOf(data []byte) string {
@@ -52,14 +60,13 @@ type Auth interface {
 }
 
 // Token renews an existing token, and reads the source again when the token ends. Token(File(path)) follows the file
-// of an agent.
+// of an agent, and adopts a new token there within two seconds.
 type Token Source
 
-// AppRole logs in with a role ID and, unless SecretID is nil, a secret ID.
-type AppRole struct {
-	RoleID   string // Selects the role.
-	SecretID Source // Each login reads it again.
-	Mount    string // The method's path below auth/. The default is its type.
+// GitHub logs in with a token of GitHub.
+type GitHub struct {
+	Token Source // Each login reads it again.
+	Mount string // The method's path below auth/. The default is its type.
 }
 
 // Kubernetes logs in as a service account, by default that of the pod.
@@ -85,8 +92,8 @@ type Cert struct {
 // Login returns the path and the body of any login request, such as "auth/userpass/login/ada".
 type Login func(context.Context) (path string, body any, err error)
 
-func (a AppRole) logIn(ctx context.Context, c *Client) (grant[token], error) {
-	return c.logInAt(ctx, cmp.Or(a.Mount, "approle"), map[string]string{"role_id": a.RoleID}, "secret_id", a.SecretID)
+func (a GitHub) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	return c.logInAt(ctx, cmp.Or(a.Mount, "github"), map[string]string{}, "token", a.Token)
 }
 
 func (a Kubernetes) logIn(ctx context.Context, c *Client) (grant[token], error) {
@@ -110,7 +117,7 @@ func (c *Client) logInAt(ctx context.Context, mount string, body map[string]stri
 		if source != nil {
 			body[field], err = source(ctx)
 		}
-		return "auth/" + strings.Trim(mount, "/") + "/login", body, err
+		return loginPath(mount), body, err
 	}).logIn(ctx, c)
 }
 
@@ -121,10 +128,19 @@ func (a Login) logIn(ctx context.Context, c *Client) (grant[token], error) {
 	if err != nil {
 		return grant[token]{}, unreadable(err)
 	}
-	response, err := execute(ctx, c.rpcAs(""), pb.Operation_OPERATION_WRITE, path, body, nil)
-	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrNotCommitted || e.Code == ErrOutcomeUnknown) {
-		e.Code = ErrUnavailable // A login whose response is lost only leaves an unused token.
+	return c.logInWith(ctx, path, body)
+}
+
+func (c *Client) logInWith(ctx context.Context, path string, body any) (grant[token], error) {
+	encoded, err := encode(body)
+	if err != nil {
+		return grant[token]{}, err
 	}
+	var response Response
+	err = c.refusals.attempt(path, dataOf(encoded), func() (err error) {
+		response, err = c.postLogin(ctx, "", path, body)
+		return err
+	})
 	if err != nil {
 		return grant[token]{}, err
 	}
@@ -140,17 +156,53 @@ func (a Login) logIn(ctx context.Context, c *Client) (grant[token], error) {
 	return c.renewable(auth.Token, &pb.TokenInfo{TtlSeconds: auth.TTL, Renewable: auth.Renewable, NumUses: auth.Uses}), nil
 }
 
-func (a Token) logIn(ctx context.Context, c *Client) (grant[token], error) {
+// postLogin makes a request that is a step of a login.
+func (c *Client) postLogin(ctx context.Context, token, path string, body any) (Response, error) {
+	response, err := execute(ctx, c.rpcAs(token), pb.Operation_OPERATION_WRITE, path, body, nil)
+	if e, ok := errors.AsType[*Error](err); ok && (e.Code == ErrNotCommitted || e.Code == ErrOutcomeUnknown) {
+		e.Code = ErrUnavailable // A login whose response is lost only leaves an unused token.
+	}
+	return response, err
+}
+
+func loginPath(mount string) string { return "auth/" + strings.Trim(mount, "/") + "/login" }
+
+func (c *Client) readSource(ctx context.Context, source Source) (string, error) {
+	if source == nil {
+		return "", invalid("a credential of the login method is nil")
+	}
 	limited, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	text, err := a(limited)
+	text, err := source(limited)
 	if err != nil {
-		return grant[token]{}, unreadable(err)
+		return "", unreadable(err)
+	}
+	return text, nil
+}
+
+// followToken adopts each new token in a file, until the client is closed. The previous one is renewed until then.
+func (c *Client) followToken(source Source) {
+	for sleep(c.life, 2*time.Second) {
+		held := c.token.current.Load()
+		if text, err := c.readSource(c.life, source); err == nil && text != "" && text != held.value.text {
+			c.token.attempt(held)
+		}
+	}
+}
+
+func (a Token) logIn(ctx context.Context, c *Client) (grant[token], error) {
+	text, err := c.readSource(ctx, Source(a))
+	if err != nil {
+		return grant[token]{}, err
 	}
 	if g, err := fixedToken(text); err != nil {
 		return g, err
 	}
-	response, err := pb.NewTokenServiceClient(c.rpcAs(text)).LookupSelf(ctx, &pb.LookupSelfRequest{})
+	var response *pb.LookupSelfResponse
+	err = c.refusals.attempt(text, Data{}, func() (err error) {
+		response, err = pb.NewTokenServiceClient(c.rpcAs(text)).LookupSelf(ctx, &pb.LookupSelfRequest{})
+		return err
+	})
 	if err != nil {
 		return grant[token]{}, err
 	}

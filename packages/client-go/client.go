@@ -12,6 +12,7 @@ import (
 	"log/slog"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -24,6 +25,8 @@ type Client struct {
 	log      *slog.Logger
 	cache    *CacheLimits
 	token    *keeper[token]
+	refusals refusals
+	wrapped  wrappedSecretID
 	reporter *reporter // Nil without WithConsumer.
 	mounts   sync.Map  // Holds one *KV for each mount, because it owns the mount's cache.
 
@@ -57,14 +60,18 @@ func (c *Client) open(ctx context.Context, s *settings) error {
 	if err := c.members.open(c.life, s); err != nil {
 		return err
 	}
+	var readsFile atomic.Bool
 	c.token = newKeeper(c.life, c.log, "token", func(ctx context.Context) (grant[token], error) {
 		if s.auth == nil {
-			return fixedToken(s.token)
+			return s.givenToken()
 		}
-		return s.auth.logIn(ctx, c)
+		return s.auth.logIn(context.WithValue(ctx, fileNotice{}, &readsFile), c)
 	})
 	if err := c.token.start(ctx); err != nil {
 		return err
+	}
+	if source, ok := s.auth.(Token); ok && readsFile.Load() {
+		go c.followToken(Source(source))
 	}
 	if s.discovers && c.token.get().text != "" {
 		c.discover(ctx)

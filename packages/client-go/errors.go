@@ -23,6 +23,9 @@ const (
 	ErrResponse         Code = "unexpected_response"    // The response lacks what the method needs.
 )
 
+// untrusted is the subcode for a node whose certificate cannot be verified.
+const untrusted = "untrusted"
+
 func (c Code) Error() string { return string(c) }
 
 // An Error describes a failed call. If the context ended the call, the error also matches the context's error.
@@ -35,6 +38,7 @@ type Error struct {
 
 	cause     error
 	uncertain bool // The node may have executed the request.
+	rejected  bool // The node has found fault with the request or its credential.
 }
 
 func (e *Error) Error() string { return fmt.Sprintf("strongroom: %s (%s)", e.Message, string(e.Code)) }

@@ -98,8 +98,9 @@ func (c *Client) failOver(ctx context.Context, call *call) error {
 		if err.Address = n.address; err.uncertain {
 			doubt = err
 		}
-		// An attempt that the deadline has cut short says less than the one before it.
-		if last == nil || time.Now().Before(deadline) {
+		// An attempt that the deadline has cut short says less than the one before it. A node that is down says less
+		// than one that is not trusted.
+		if last == nil || time.Now().Before(deadline) && !(last.Subcode == untrusted && err.Code == ErrUnavailable) {
 			last = err
 		}
 		if !err.failsOver() {

@@ -22,6 +22,7 @@ type grant[T comparable] struct {
 	end      context.CancelFunc
 	failure  error // Of the last attempt to replace it.
 	failedAt time.Time
+	logged   causes // Of the attempts to replace it. The keeper's mutex guards them.
 }
 
 // A keeper renews a grant, and replaces it before it expires.
@@ -33,6 +34,7 @@ type keeper[T comparable] struct {
 	changed  signal
 	gate     chan struct{} // Held during a replacement.
 	current  atomic.Pointer[grant[T]]
+	mu       sync.Mutex
 }
 
 func newKeeper[T comparable](life context.Context, log *slog.Logger, kind string, acquire func(context.Context) (grant[T], error)) *keeper[T] {
@@ -97,10 +99,18 @@ func (k *keeper[T]) succeed(old *grant[T]) error {
 func (k *keeper[T]) keep(g *grant[T]) {
 	k.renewUntilDue(g)
 	for failures := 0; g.term.Err() == nil; failures++ {
-		if err := k.replace(g.term, g); err != nil && g.term.Err() == nil {
-			k.log.Warn("strongroom: replacement failed", "error", err)
-			sleep(g.term, time.Second+backoff(failures, 10*time.Second))
-		}
+		k.attempt(g)
+		sleep(g.term, time.Second+backoff(failures, 9*time.Second))
+	}
+}
+
+// attempt tries once to replace a grant, for which no caller waits.
+func (k *keeper[T]) attempt(g *grant[T]) {
+	err := k.replace(g.term, g)
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if err != nil && g.term.Err() == nil && g.logged.isNew(err) {
+		k.log.Warn("strongroom: replacement failed", "error", err)
 	}
 }
 
@@ -112,6 +122,7 @@ func (k *keeper[T]) renewUntilDue(g *grant[T]) {
 	if g.follow != nil {
 		revoked = g.follow(g.term)
 	}
+	var logged causes
 	for failures := 0; ; {
 		var due <-chan time.Time
 		if g.ttl > 0 {
@@ -135,12 +146,12 @@ func (k *keeper[T]) renewUntilDue(g *grant[T]) {
 		ttl, err := renew(ctx)
 		cancel()
 		if err == nil {
-			if failures, expiry = 0, start.Add(ttl); ttl < g.ttl {
+			if failures, logged, expiry = 0, nil, start.Add(ttl); ttl < g.ttl {
 				renew = nil // It has reached its maximum TTL.
 			}
 			continue
 		}
-		if failures++; g.term.Err() == nil {
+		if failures++; g.term.Err() == nil && logged.isNew(err) {
 			k.log.Warn("strongroom: renewal failed", "error", err)
 		}
 		if !isRetryable(err) {

@@ -3,6 +3,8 @@ package strongroom
 import (
 	"context"
 	"log/slog"
+	"regexp"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -38,6 +40,29 @@ func TestKeeperReplacesEachGrantBeforeItExpires(t *testing.T) {
 		}
 		if count := k.get(); count != 6 {
 			t.Errorf("a day took %d grants, want 6", count)
+		}
+	})
+}
+
+func TestKeeperLogsEachCauseOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		down := func(node string) error { return &Error{Code: ErrUnavailable, Message: node} }
+		ca := &Error{Code: ErrUnavailable, Message: "ca", Subcode: untrusted}
+		answers := []error{nil, down("n1"), down("n2"), ca, down("n2"), ca, invalid("a"), invalid("a"), invalid("b"), nil, down("n3")}
+		var log strings.Builder
+		k := newKeeper(t.Context(), slog.New(slog.NewTextHandler(&log, nil)), "test", func(context.Context) (grant[int], error) {
+			if len(answers) == 0 {
+				return grant[int]{}, nil
+			}
+			err := answers[0]
+			answers = answers[1:]
+			return grant[int]{ttl: time.Minute}, err
+		})
+		k.start(t.Context())
+		time.Sleep(time.Hour)
+		synctest.Wait()
+		if got := regexp.MustCompile(`.*: (\w+) \(.*\n`).ReplaceAllString(log.String(), "$1 "); got != "n1 ca a b n3 " {
+			t.Errorf("the log has %q", got)
 		}
 	})
 }

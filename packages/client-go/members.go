@@ -44,9 +44,10 @@ type members struct {
 
 type member struct {
 	*node
-	isGiven bool
-	proven  atomic.Pointer[time.Time] // Its last sign that it serves this cluster.
-	streams atomic.Int32              // Open or opening there. Each notices by itself if the node hangs.
+	isGiven   bool
+	proven    atomic.Pointer[time.Time] // Its last sign that it serves this cluster.
+	streams   atomic.Int32              // Open or opening there. Each notices by itself if the node hangs.
+	untrusted atomic.Bool               // The log has said that its certificate cannot be verified.
 
 	// The mutex of members guards these.
 	distance time.Duration // The time of a round trip. It is unmeasured at first, and after a failure.
@@ -116,7 +117,7 @@ func (m *members) pickPatiently(ctx context.Context) *member {
 		n.streams.Add(1)
 		waiting, cancel := context.WithCancel(ctx)
 		stop := whileAlive(probeLimit, func(ctx context.Context) bool { return knock(ctx, n.address) }, cancel)
-		h := n.awaitHealth(waiting)
+		h := n.awaitHealth(waiting, n.node)
 		stop()
 		cancel()
 		n.streams.Add(-1)
@@ -183,7 +184,7 @@ func (m *members) probe(ctx context.Context, n *member, routine bool) *health {
 		n.probing = p
 		go func() {
 			defer close(p.done)
-			p.health = n.health()
+			p.health = n.health(n.node)
 			m.mu.Lock()
 			defer m.mu.Unlock()
 			if n.probing = nil; p.health != nil || !routine || n.streams.Load() == 0 {
@@ -217,7 +218,9 @@ func (m *members) learnFrom(source *member, token string) (bool, error) {
 		return false, err
 	}
 	listed := map[string]bool{}
+	var announced []string
 	for _, each := range body.Data.Members {
+		announced = append(announced, each.Address)
 		if host, _, err := net.SplitHostPort(each.Address); err == nil && (!m.settings.plain || isLoopback(host)) {
 			listed[strings.ToLower(each.Address)] = true
 		}
@@ -225,7 +228,15 @@ func (m *members) learnFrom(source *member, token string) (bool, error) {
 	isListed := func(n *member) bool { return listed[strings.ToLower(n.address)] }
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.life.Err() != nil || m.clusterID == "" && !slices.ContainsFunc(m.all, isListed) {
+	if m.life.Err() != nil {
+		return false, nil
+	}
+	if m.clusterID == "" && !slices.ContainsFunc(m.all, isListed) {
+		if len(announced) > 1 {
+			m.settings.log.Warn("strongroom: no members were learned: none of the given addresses is one that the members announce. "+
+				"Give one of those, or turn discovery off if this is a load balancer",
+				"code", "discovery", "given", m.settings.addresses, "announced", announced)
+		}
 		return false, nil
 	}
 	m.all = slices.DeleteFunc(m.all, func(n *member) bool {
@@ -283,7 +294,7 @@ func (m *members) measure() bool {
 	distances := make([]time.Duration, len(due))
 	var running sync.WaitGroup
 	for i, n := range due {
-		running.Go(func() { distances[i] = m.distanceTo(n.address, clusterID) })
+		running.Go(func() { distances[i] = m.distanceTo(n, clusterID) })
 	}
 	running.Wait()
 
@@ -308,16 +319,16 @@ func (m *members) measure() bool {
 }
 
 // distanceTo uses a connection of its own, so that the client keeps no idle socket at each node.
-func (m *members) distanceTo(address, clusterID string) time.Duration {
-	n, err := newNode(m.life, address, m.settings)
+func (m *members) distanceTo(n *member, clusterID string) time.Duration {
+	trial, err := newNode(m.life, n.address, m.settings)
 	if err != nil {
 		return unmeasured
 	}
-	defer n.close()
+	defer trial.close()
 	least := unmeasured
 	for range 3 { // The first includes the handshake.
 		start := time.Now()
-		if h := n.health(); !h.serves() || h.ClusterID != clusterID {
+		if h := n.health(trial); !h.serves() || h.ClusterID != clusterID {
 			return unmeasured
 		}
 		least = min(least, time.Since(start))
@@ -325,18 +336,25 @@ func (m *members) distanceTo(address, clusterID string) time.Duration {
 	return least
 }
 
-func (n *node) health() *health {
+func (n *member) health(via *node) *health {
 	ctx, cancel := context.WithTimeout(n.life, probeLimit)
 	defer cancel()
-	return n.awaitHealth(ctx)
+	return n.awaitHealth(ctx, via)
 }
 
-func (n *node) awaitHealth(ctx context.Context) *health {
+// awaitHealth reads the member's health on the given connection. No call would show that the certificate of a learned
+// member cannot be verified, so it logs that.
+func (n *member) awaitHealth(ctx context.Context, via *node) *health {
 	var h health
-	if n.read(ctx, "sys/health", "", &h) != nil {
-		return nil
+	err := via.read(ctx, "sys/health", "", &h)
+	if err == nil {
+		n.untrusted.Store(false)
+		return &h
 	}
-	return &h
+	if failure := via.failure(err, nil, false); failure.Subcode == untrusted && !n.isGiven && !n.untrusted.Swap(true) {
+		n.settings.log.Warn("strongroom: the member "+n.address+" is not used", "code", "discovery", "error", failure)
+	}
+	return nil
 }
 
 // read makes one attempt, and decodes the body of the response.

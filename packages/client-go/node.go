@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,7 +40,7 @@ func newNode(life context.Context, address string, s *settings) (n *node, err er
 	if s.certificate != nil {
 		n.certificate = s.certificate()
 	}
-	n.conn, err = dial(address, s.transport(address))
+	n.conn, err = dial(address, s)
 	return n, err
 }
 
@@ -53,10 +54,10 @@ func (n *node) connection() *grpc.ClientConn {
 	}
 	n.checked = time.Now()
 	certificate := n.settings.certificate()
-	if len(certificate) == 0 || bytes.Equal(certificate, n.certificate) {
+	if bytes.Equal(certificate, n.certificate) {
 		return n.conn
 	}
-	if conn, err := dial(n.address, n.settings.transport(n.address)); err == nil {
+	if conn, err := dial(n.address, n.settings); err == nil {
 		old := n.conn
 		grace, cancel := context.WithTimeout(n.life, time.Minute)
 		context.AfterFunc(grace, func() { cancel(); old.Close() })
@@ -72,9 +73,10 @@ func (n *node) close() error {
 	return n.conn.Close()
 }
 
-func dial(address string, transport credentials.TransportCredentials) (*grpc.ClientConn, error) {
+func dial(address string, s *settings) (*grpc.ClientConn, error) {
+	transport := func() credentials.TransportCredentials { return s.transport(address) }
 	return grpc.NewClient("passthrough:///"+address,
-		grpc.WithTransportCredentials(patientCredentials{transport}),
+		grpc.WithTransportCredentials(patientCredentials{transport(), transport}),
 		grpc.WithContextDialer(func(ctx context.Context, address string) (net.Conn, error) {
 			return (&net.Dialer{Timeout: connectLimit}).DialContext(ctx, "tcp", address)
 		}),
@@ -121,7 +123,9 @@ func (n *node) failure(err error, trailer metadata.MD, sent bool) *Error {
 	s := status.Convert(err)
 	get := func(name string) string { return strings.Join(trailer.Get("strongroom-"+name), "") }
 	if code := get("code"); code != "" {
-		return refusal(code, get("subcode"), s.Message(), get("request-id"))
+		e := refusal(code, get("subcode"), s.Message(), get("request-id"))
+		e.rejected = slices.Contains([]codes.Code{codes.InvalidArgument, codes.Unauthenticated, codes.PermissionDenied, codes.NotFound}, s.Code())
+		return e
 	}
 	code := s.Code()
 	// Node's HTTP/2 server can reset a stream that opens just as another closes at the connection's limit.
@@ -131,7 +135,12 @@ func (n *node) failure(err error, trailer metadata.MD, sent bool) *Error {
 	switch code {
 	case codes.Unavailable, codes.DeadlineExceeded, codes.Canceled, codes.Unknown, codes.Internal:
 		if !strings.Contains(s.Message(), "error while marshaling") {
-			return &Error{Code: ErrUnavailable, Message: n.address + " did not respond: " + s.Message(), uncertain: sent}
+			e := &Error{Code: ErrUnavailable, Message: n.address + " did not respond: " + s.Message(), uncertain: sent}
+			// gRPC keeps only the text of a tls.CertificateVerificationError.
+			if strings.Contains(s.Message(), "tls: failed to verify certificate") {
+				e.Subcode = untrusted
+			}
+			return e
 		}
 		return invalid("a path or a name is not UTF-8")
 	}

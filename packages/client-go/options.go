@@ -43,7 +43,7 @@ func WithTLS(config *tls.Config) Option { return func(s *settings) { s.tls = con
 func WithoutTLS() Option { return func(s *settings) { s.plain = true } }
 
 // WithAuth makes the client log in, renew its token, and log in again when the token ends. Without it, the client uses
-// VAULT_TOKEN or ~/.vault-token as it is.
+// VAULT_TOKEN or ~/.vault-token as it is, and reads that file again when its token is refused.
 func WithAuth(auth Auth) Option { return func(s *settings) { s.auth = auth } }
 
 // WithNamespace sets the namespace of logins and paths. The default is VAULT_NAMESPACE.
@@ -72,10 +72,12 @@ type settings struct {
 	discovers       bool
 	tls             *tls.Config
 	fingerprint     []byte
-	certificate     func() []byte // Returns the client certificate that is now in its file, or nil if it is unusable.
+	certificate     func() []byte         // Returns the client certificate that is now in its file.
+	authorities     func() *x509.CertPool // Returns the CAs that are now in their file or folder.
 	plain, consumer bool
 	auth            Auth
 	token           string
+	tokenFile       string // Set if the token is that of the last "strongroom login".
 	namespace       string
 	timeout         time.Duration
 	cache           *CacheLimits
@@ -90,8 +92,7 @@ func newSettings(options []Option) (*settings, error) {
 		option(s)
 	}
 	if home, err := os.UserHomeDir(); err == nil && s.token == "" && s.auth == nil {
-		stored, _ := os.ReadFile(filepath.Join(home, ".vault-token"))
-		s.token = strings.TrimSpace(textOf(stored))
+		s.tokenFile = filepath.Join(home, ".vault-token")
 	}
 	switch {
 	case s.timeout <= 0:
@@ -105,6 +106,17 @@ func newSettings(options []Option) (*settings, error) {
 		return s, err
 	}
 	return s, s.tlsFromEnv()
+}
+
+// givenToken returns the token of a client without a login method. A stored one is read again at each call.
+func (s *settings) givenToken() (grant[token], error) {
+	if s.tokenFile != "" {
+		stored, _ := os.ReadFile(s.tokenFile)
+		s.token = cmp.Or(strings.TrimSpace(textOf(stored)), s.token)
+	}
+	g, err := fixedToken(s.token)
+	g.value.fixed = s.tokenFile == ""
+	return g, err
 }
 
 func (s *settings) resolveAddresses() error {
@@ -140,6 +152,9 @@ func (s *settings) transport(address string) credentials.TransportCredentials {
 		return insecure.NewCredentials()
 	}
 	config := s.tls.Clone()
+	if s.authorities != nil {
+		config.RootCAs = s.authorities()
+	}
 	if s.fingerprint != nil {
 		host, _, _ := net.SplitHostPort(address)
 		config.InsecureSkipVerify = true // VerifyConnection verifies the chain and the name instead.
@@ -148,22 +163,17 @@ func (s *settings) transport(address string) credentials.TransportCredentials {
 	return credentials.NewTLS(config)
 }
 
-func (s *settings) tlsFromEnv() error {
+func (s *settings) tlsFromEnv() (err error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13, ServerName: env("TLS_SERVER_NAME")}
 	s.tls = config
 	if cert, key := env("CLIENT_CERT"), env("CLIENT_KEY"); cert != "" || key != "" {
 		// Each handshake reads the files, because they may have been renewed.
-		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			pair, err := tls.LoadX509KeyPair(cert, key)
-			return &pair, err
-		}
-		s.certificate = func() []byte {
-			pair, _ := config.GetClientCertificate(nil)
-			return slices.Concat(pair.Certificate...)
-		}
-		if _, err := config.GetClientCertificate(nil); err != nil {
+		pair, err := followed(func() (tls.Certificate, error) { return tls.LoadX509KeyPair(cert, key) })
+		if err != nil {
 			return invalid("VAULT_CLIENT_CERT and VAULT_CLIENT_KEY cannot be used: %v", err)
 		}
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return new(pair()), nil }
+		s.certificate = func() []byte { return slices.Concat(pair().Certificate...) }
 	}
 	if text := os.Getenv("STRONGROOM_CA_FINGERPRINT"); text != "" {
 		digest, err := hex.DecodeString(strings.ReplaceAll(text, ":", ""))
@@ -173,21 +183,12 @@ func (s *settings) tlsFromEnv() error {
 		s.fingerprint = digest
 		return nil
 	}
-	pem, source := []byte(env("CACERT_BYTES")), "VAULT_CACERT_BYTES"
-	if len(pem) == 0 {
-		if source = cmp.Or(env("CACERT"), env("CAPATH")); source == "" {
-			return nil
-		}
-		files, _ := filepath.Glob(filepath.Join(source, "*"))
-		for _, file := range append(files, source) {
-			data, _ := os.ReadFile(file)
-			pem = append(append(pem, data...), '\n')
-		}
+	if pem := env("CACERT_BYTES"); pem != "" {
+		config.RootCAs, err = parseAuthorities([]byte(pem), "VAULT_CACERT_BYTES")
+	} else if path := cmp.Or(env("CACERT"), env("CAPATH")); path != "" {
+		s.authorities, err = followed(func() (*x509.CertPool, error) { return readAuthorities(path) })
 	}
-	if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
-		return invalid("no CA certificate can be read from %s", source)
-	}
-	return nil
+	return err
 }
 
 // pinnedTo verifies a chain against its own member with the given SHA-256.
@@ -202,11 +203,14 @@ func pinnedTo(digest [sha256.Size]byte, host string) func(tls.ConnectionState) e
 				pinned = true
 			}
 		}
-		if !pinned {
-			return errors.New("the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT")
-		}
 		_, err := state.PeerCertificates[0].Verify(options)
-		return err
+		if !pinned {
+			err = errors.New("the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT")
+		}
+		if err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: state.PeerCertificates, Err: err}
+		}
+		return nil
 	}
 }
 

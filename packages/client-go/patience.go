@@ -62,12 +62,13 @@ func whileAlive(limit time.Duration, isAlive func(context.Context) bool, giveUp 
 // patientCredentials limit the time until a new connection's first bytes of HTTP/2, unless its node answers knocks.
 type patientCredentials struct {
 	credentials.TransportCredentials
+	current func() credentials.TransportCredentials // Each handshake trusts the CAs that are then in their file.
 }
 
 func (p patientCredentials) ClientHandshake(ctx context.Context, authority string, raw net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	isAlive := func(ctx context.Context) bool { return knock(ctx, raw.RemoteAddr().String()) }
 	stop := whileAlive(connectLimit, isAlive, func() { raw.SetDeadline(time.Now()) })
-	conn, info, err := p.TransportCredentials.ClientHandshake(ctx, authority, raw)
+	conn, info, err := p.current().ClientHandshake(ctx, authority, raw)
 	if err != nil {
 		stop()
 		return nil, nil, err

@@ -23,6 +23,7 @@ type stream[T any] struct {
 // run returns nil when yield has returned false.
 func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 	c := s.c
+	var logged causes
 	for failures := 1; ; failures++ {
 		n := c.members.pickPatiently(ctx)
 		if n == nil {
@@ -30,7 +31,7 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 		}
 		held, wasOpen := c.token.current.Load(), false
 		failure := s.read(withHeaders(ctx, held.value.text, c.sender), n, func(message *T) bool {
-			failures, wasOpen = 1, true
+			failures, logged, wasOpen = 1, nil, true
 			return yield(message)
 		})
 		if failure == nil {
@@ -52,8 +53,8 @@ func (s stream[T]) run(ctx context.Context, yield func(*T) bool) error {
 			return errClosed()
 		case err != errNewToken && !isRetryable(err):
 			return err
-		case failures == 2*len(*c.members.usable.Load()):
-			c.log.Warn("strongroom: a watch reaches no node, and keeps trying", "of", s.subject, "error", err)
+		case (failures >= 2*len(*c.members.usable.Load()) || failure.Subcode == untrusted) && logged.isNew(err):
+			c.log.Warn("strongroom: a watch has no connection, and keeps trying", "of", s.subject, "error", err)
 		}
 		sleep(ctx, backoff(failures, 2*time.Second))
 	}
@@ -67,7 +68,7 @@ func (s stream[T]) read(ctx context.Context, n *member, yield func(*T) bool) *Er
 	defer cancel(nil)
 	silent := &Error{Code: ErrUnavailable, Message: n.address + " sends no more messages"}
 	giveUp := func() { cancel(silent) }
-	isAlive := func(ctx context.Context) bool { return knock(ctx, n.address) || n.awaitHealth(ctx).serves() }
+	isAlive := func(ctx context.Context) bool { return knock(ctx, n.address) || n.awaitHealth(ctx, n.node).serves() }
 	opened := whileAlive(silenceLimit, isAlive, giveUp)
 	defer opened()
 	silence := time.AfterFunc(longestWait, giveUp)

@@ -90,9 +90,10 @@ func (w watch) run(ctx context.Context, yield func(Event) bool) error {
 
 // follow runs a watch for the library itself until the context ends, and pauses after each refusal.
 func (w watch) follow(ctx context.Context, handle func(Event)) {
+	var logged causes
 	for {
-		err := w.run(ctx, func(e Event) bool { handle(e); return true })
-		if ctx.Err() == nil {
+		err := w.run(ctx, func(e Event) bool { logged = nil; handle(e); return true })
+		if ctx.Err() == nil && logged.isNew(err) {
 			w.c.log.Warn("strongroom: a watch was refused", "mount", w.mount, "error", err)
 		}
 		if !sleep(ctx, 30*time.Second) {

@@ -9,7 +9,10 @@ const FOLDER = "packages/client-go";
 const STANDARD = new Set(["Error", "Unwrap", "String", "GoString", "Format", "LogValue"]);
 
 export function goLibrary(): Library {
-  const packages = Map.groupBy(sourceFiles(`${FOLDER}/*.go`, `${FOLDER}/pgxauth/*.go`), dirname);
+  const packages = Map.groupBy(
+    sourceFiles(`${FOLDER}/*.go`, `${FOLDER}/awsauth/*.go`, `${FOLDER}/pgxauth/*.go`),
+    dirname,
+  );
   const declarations = [...packages].flatMap(([folder, files]) => {
     const prefix = folder === FOLDER ? "" : `${basename(folder)}.`;
     return goDeclarations(files.map(read).join("\n")).map((each) => ({ ...each, name: prefix + each.name }));

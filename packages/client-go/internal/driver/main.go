@@ -20,6 +20,7 @@ import (
 	"github.com/jackc/pgx/v5/stdlib"
 
 	"strongroom"
+	"strongroom/awsauth"
 	"strongroom/pgxauth"
 )
 
@@ -31,7 +32,7 @@ type command struct {
 	CAS                                        *uint64
 	Version                                    uint64
 	Env                                        map[string]string
-	Login                                      struct{ Method, Role, Secret, File, Account, Endpoint string }
+	Login                                      struct{ Method, Role, Secret, File, Account, Endpoint, RoleFile, WrappedBy, Region, HeaderValue string }
 	Cache, Static, Stays                       bool
 	TimeoutMs, OverlapMs                       time.Duration
 }
@@ -246,20 +247,32 @@ func connect(c command) (*strongroom.Client, error) {
 		os.Setenv(name, value)
 	}
 	login := c.Login
-	source := strongroom.Text(login.Secret)
+	var source, roleID strongroom.Source
 	if login.File != "" {
 		source = strongroom.File(login.File)
+	} else if login.Secret != "" {
+		source = strongroom.Text(login.Secret)
 	}
+	if login.RoleFile != "" {
+		roleID = strongroom.File(login.RoleFile)
+	}
+	user := strongroom.Userpass{Username: login.Role, Password: source}
 	options := []strongroom.Option{
 		strongroom.WithTimeout(c.TimeoutMs * time.Millisecond),
 		strongroom.WithAuth(map[string]strongroom.Auth{
 			"token":      strongroom.Token(source),
-			"approle":    strongroom.AppRole{RoleID: login.Role, SecretID: source},
+			"approle":    strongroom.AppRole{RoleID: login.Role, RoleIDSource: roleID, SecretID: source, WrappedBy: login.WrappedBy},
 			"kubernetes": strongroom.Kubernetes{Role: login.Role, JWT: source},
 			"jwt":        strongroom.JWT{Role: login.Role, JWT: source},
 			"cert":       strongroom.Cert{},
-			"gcp":        strongroom.GCP{Role: login.Role, ServiceAccount: login.Account, IAMEndpoint: login.Endpoint},
-			"azure":      strongroom.Azure{Role: login.Role},
+			"gcp":        strongroom.GCP{Role: login.Role, ServiceAccount: login.Account, IAMEndpoint: login.Endpoint, Credentials: source},
+			"azure":      strongroom.Azure{Role: login.Role, FederatedToken: source},
+			"aws":        awsauth.Login(awsauth.Options{Role: login.Role, Region: login.Region, HeaderValue: login.HeaderValue}),
+			"github":     strongroom.GitHub{Token: source},
+			"userpass":   user,
+			"ldap":       strongroom.LDAP(user),
+			"okta":       strongroom.Okta(user),
+			"radius":     strongroom.RADIUS(user),
 		}[login.Method]),
 	}
 	if c.Stays {

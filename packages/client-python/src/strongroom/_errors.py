@@ -21,6 +21,8 @@ class StrongroomError(Exception):
     request_id = ""
     #: Whether the node may have executed the request.
     _uncertain = False
+    #: Whether the node has found fault with the request or its credential.
+    _rejected = False
 
     @property
     def retryable(self) -> bool:
@@ -104,9 +106,9 @@ def refusal(code: str, message: str, subcode: str = "", request_id: str = "") ->
     return error
 
 
-def no_response(address: str, reason: str, *, sent: bool) -> UnavailableError:
+def no_response(address: str, reason: str, *, sent: bool, untrusted: bool = False) -> UnavailableError:
     error = UnavailableError(f"{address} did not respond: {reason}")
-    error._uncertain = sent
+    error._uncertain, error.subcode = sent, "untrusted" if untrusted else ""
     return error
 
 

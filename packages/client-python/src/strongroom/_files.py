@@ -16,6 +16,34 @@ def read_text(path: str | os.PathLike[str]) -> str:
     return data.decode("utf-16" if is_utf16 else "utf-8-sig", errors="replace")
 
 
+class Authorities:
+    """CA certificates: a text, or a file or folder that another program may change at any time."""
+
+    def __init__(self, source: bytes | str | os.PathLike[str]) -> None:
+        self._source = source if isinstance(source, bytes) else Path(source).absolute()
+        try:
+            self._pem = self._read()
+        except OSError as error:
+            raise OptionsError(f"the CA certificate cannot be read: {error}") from error
+        # For gRPC, an empty text would stand for the public authorities.
+        if b"-----BEGIN CERTIFICATE-----" not in self._pem:
+            raise OptionsError("the CA is not a certificate in PEM")
+
+    def current(self) -> bytes:
+        """Returns the previous certificates while the files are missing or cannot be parsed."""
+        with contextlib.suppress(OSError, ValueError):
+            if (pem := self._read()) != self._pem:
+                ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem.decode("ascii", "ignore"))
+                self._pem = pem
+        return self._pem
+
+    def _read(self) -> bytes:
+        if isinstance(source := self._source, bytes):
+            return source
+        files = sorted(filter(Path.is_file, source.iterdir())) if source.is_dir() else [source]
+        return b"\n".join(file.read_bytes() for file in files)
+
+
 class KeyPairFiles:
     """A client certificate and its key, which another program may renew at any time."""
 

@@ -1,6 +1,7 @@
 """Keeps a token or a database credential valid: renews it, and replaces it before it expires."""
 
 import asyncio
+import collections
 import contextlib
 import contextvars
 import itertools
@@ -29,6 +30,23 @@ async def wait(event: asyncio.Event, seconds: float | None) -> bool:
         async with asyncio.timeout(seconds):
             await event.wait()
     return event.is_set()
+
+
+class Causes:
+    """The reasons for which background work has failed since its last success. Each is logged once."""
+
+    def __init__(self) -> None:
+        # A message that differs each time must not fill the memory.
+        self._known = collections.deque[tuple[str, str, str]](maxlen=16)
+
+    def warn(self, what: str, error: StrongroomError, *, code: str = "") -> None:
+        # The messages of an outage name nodes, so they do not count.
+        if (cause := (error.code, error.subcode, "" if error.retryable else str(error))) not in self._known:
+            self._known.append(cause)
+            log.warning("%s: %s", what, error, extra={"code": code or error.code})
+
+    def clear(self) -> None:
+        self._known.clear()
 
 
 class Tasks:
@@ -88,6 +106,7 @@ class Keeper(Generic[T]):
         self._replacing: asyncio.Task[StrongroomError | None] | None = None
         self._keeping: asyncio.Task[None] | None = None
         self._not_before = 0.0
+        self._causes = Causes()
         self.stopped = False
 
     async def replace(self, old: Grant[T] | None) -> Grant[T]:
@@ -103,6 +122,15 @@ class Keeper(Generic[T]):
                 raise without_frames(error)
         assert self.current is not None
         return self.current
+
+    async def attempt(self, old: Grant[T] | None) -> bool:
+        """Tries once to replace a grant, for which no caller waits. Returns whether that has succeeded."""
+        try:
+            await self.replace(old)
+        except StrongroomError as error:
+            self._causes.warn(f"the {self._kind} could not be replaced", error)
+            return False
+        return True
 
     async def stop(self) -> None:
         """Returns once no replacement is running."""
@@ -121,6 +149,7 @@ class Keeper(Generic[T]):
             self._not_before = time.monotonic() + 1
             return without_frames(error)
         previous, self.current = self.current, grant
+        self._causes.clear()
         if self._keeping is not None:
             self._keeping.cancel()
         self._keeping = self._tasks.start(self._keep(grant, start))
@@ -138,19 +167,16 @@ class Keeper(Generic[T]):
             for task in ends:
                 task.cancel()
         for failures in itertools.count():
-            try:
-                await self.replace(grant)
+            if await self.attempt(grant):
                 return
-            except StrongroomError as error:
-                log.warning("the %s could not be replaced: %s", self._kind, error)
-            await asyncio.sleep(1 + backoff(failures, 10))
+            await asyncio.sleep(1 + backoff(failures, 9))
 
     async def _renew_until_due(self, grant: Grant[T], start: float) -> None:
         """Renews when about a third of the TTL is left. Returns when the grant must be replaced."""
         if grant.ttl is None:
             await grant.superseded.wait()
             return
-        expiry, renew, failures = start + grant.ttl, grant.renew, 0
+        expiry, renew, failures, causes = start + grant.ttl, grant.renew, 0, Causes()
         reserve = grant.ttl * random.uniform(0.33, 0.43)
         while not await wait(grant.superseded, max(expiry - reserve - time.monotonic(), 0.2, backoff(failures, 10))):
             # In an outage, the end of the lifetime is kept for a replacement.
@@ -163,10 +189,11 @@ class Keeper(Generic[T]):
             except TimeoutError:
                 return
             except StrongroomError as error:
-                log.warning("the %s could not be renewed: %s", self._kind, error)
+                causes.warn(f"the {self._kind} could not be renewed", error)
                 if not error.retryable:
                     return
                 failures += 1
             else:
                 expiry, failures = start + ttl, 0
+                causes.clear()
                 renew = renew if ttl >= grant.ttl else None  # A shorter TTL means that the maximum is reached.

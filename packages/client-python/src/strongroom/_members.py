@@ -15,7 +15,7 @@ from collections.abc import Callable, Generator
 from typing import Any
 
 from ._errors import StrongroomError
-from ._keeper import Tasks, backoff, wait
+from ._keeper import Causes, Tasks, backoff, log, wait
 from ._node import Node
 from ._patience import LONGEST_SECONDS, while_alive
 from ._settings import Settings, is_loopback
@@ -46,6 +46,13 @@ class Member(Node):
         #: The streams that are open or opening there. Each notices by itself if the node hangs.
         self.streams = 0
         self.probing: asyncio.Task[Body | None] | None = None
+        self._causes = Causes()
+
+    def trial(self) -> "Member":
+        """Returns the same member with a connection of its own."""
+        trial = Member(self.address, self._settings, given=self.given)
+        trial._causes = self._causes
+        return trial
 
     @property
     def needs_proof(self) -> bool:
@@ -70,8 +77,14 @@ class Member(Node):
         try:
             reply = await self.call(method, request, headers, seconds, batchable=False)
             body = json.loads(pb.ExecuteResponse.FromString(reply).body)
-        except (StrongroomError, ValueError):
+        except StrongroomError as error:
+            # No call goes to such a member, so none would show the reason.
+            if error.subcode == "untrusted" and not self.given:
+                self._causes.warn(f"the member {self.address} is not used", error, code="discovery")
             return None
+        except ValueError:
+            return None
+        self._causes.clear()
         return body if isinstance(body, dict) else None
 
 
@@ -206,6 +219,14 @@ class Members:
         # A load balancer or a forwarded port must not be bypassed.
         self._behind_proxy = not self._cluster_id and listed.isdisjoint(settings.addresses)
         if self._behind_proxy:
+            if len(addresses) > 1:
+                log.warning(
+                    "no members were learned: none of the given addresses (%s) is one that the members announce (%s). "
+                    "Give one of those, or turn discovery off if this is a load balancer",
+                    ", ".join(settings.addresses),
+                    ", ".join(addresses),
+                    extra={"code": "discovery"},
+                )
             return
         kept = [n for n in self._all if n.given or (cluster_id == self._cluster_id and n.address in listed)]
         for node in set(self._all).difference(kept):
@@ -223,7 +244,7 @@ class Members:
             return True
         self.called = False
         # Connections of their own keep no idle socket at each node.
-        trials = {node: Member(node.address, self._settings) for node in self._all if node.distance == math.inf}
+        trials = {node: node.trial() for node in self._all if node.distance == math.inf}
         try:
             # All handshakes end first, so that they delay no timed request.
             healths = await asyncio.gather(*(trial.read("sys/health") for trial in trials.values()))

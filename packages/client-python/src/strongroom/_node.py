@@ -46,6 +46,9 @@ _OPTIONS = {
 _BROKEN = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "INTERNAL"}
 #: Only these texts show that gRPC had no connection for a call. After any other, the node may have received it.
 _NOT_SENT = ("failed to connect to all addresses", "errors resolving", "DNS resolution failed")
+#: gRPC's texts for a certificate of another CA, and for one without the node's name.
+_UNTRUSTED = ("CERTIFICATE_VERIFY_FAILED", "Hostname Verification", "is not in peer certificate")
+_REJECTED = {"INVALID_ARGUMENT", "UNAUTHENTICATED", "PERMISSION_DENIED", "NOT_FOUND"}
 _NO_CONNECTION = "it completes no handshake"
 _IDLE, _CONNECTING, _READY = range(3)
 
@@ -66,9 +69,10 @@ class Node:
         self.address = address
         self._settings = settings
         self._channel: grpc.Channel | None = None
-        #: The client certificate and key of the channel, and the time of the next look at their files.
+        #: The client certificate, its key and the CAs of the channel, and the time of the next look at their files.
         self._pair: tuple[bytes, bytes] | None = None
-        self._pair_due = 0.0
+        self._ca: bytes | None = None
+        self._files_due = 0.0
         #: Channels with an earlier certificate, on which calls may still run.
         self._retired: set[grpc.Channel] = set()
         self._batch: _Batch | None = None
@@ -164,11 +168,13 @@ class Node:
             self._retired.pop().close()
 
     def _current(self) -> grpc.Channel | None:
-        """Returns no channel if the client certificate was renewed: a connection keeps that of its handshake."""
-        identity, old = self._settings.identity, self._channel
-        if identity is not None and old is not None and time.monotonic() >= self._pair_due:
-            self._pair_due = time.monotonic() + 1
-            if identity.current() != self._pair:
+        """Returns no channel if its files have changed: a channel keeps the certificates that it was made with."""
+        identity, ca, old = self._settings.identity, self._settings.ca, self._channel
+        if (identity or ca) and old is not None and time.monotonic() >= self._files_due:
+            self._files_due = time.monotonic() + 1
+            is_renewed = identity is not None and identity.current() != self._pair
+            # Only the next handshake needs the new CAs.
+            if is_renewed or (ca is not None and _state_of(old, connect=False) != _READY and ca.current() != self._ca):
                 self._channel = self._batch = None
                 self._retired.add(old)
                 asyncio.get_running_loop().call_later(_RETIRED_SECONDS, self._close_retired, old)
@@ -202,14 +208,14 @@ class Node:
 
     async def _connect(self, timeout: float) -> grpc.Channel:
         settings = self._settings
-        ca = settings.ca
+        ca = settings.ca.current() if settings.ca else None
         if settings.fingerprint and not settings.insecure and not self._closed:
             ca = await asyncio.to_thread(self._pinned_ca, timeout)
         if self._closed:
             raise UnavailableError("the client is closed")
         if self._channel is None:
             _forks.connected.add(self)
-            self._heard = None
+            self._heard, self._ca = None, ca
             options: list[tuple[str, int | str]] = list(_OPTIONS.items())
             self._pair = settings.identity.current() if settings.identity else None
             if settings.insecure:
@@ -237,16 +243,19 @@ class Node:
             if hashlib.sha256(ssl.PEM_cert_to_DER_cert(pem)).hexdigest() == self._settings.fingerprint:
                 return pem.encode()
         reason = "the certificate is not from the CA with the fingerprint in STRONGROOM_CA_FINGERPRINT"
-        raise no_response(self.address, reason, sent=False)
+        raise no_response(self.address, reason, sent=False, untrusted=True)
 
     def _failure(self, call: Any) -> StrongroomError:
         trailer, details = dict(call.trailing_metadata() or ()), call.details() or "the stream ended"
         code, subcode, request_id = (trailer.get(f"strongroom-{n}", "") for n in ("code", "subcode", "request-id"))
         if code:
-            return refusal(code, details, subcode, request_id)
+            error = refusal(code, details, subcode, request_id)
+            error._rejected = call.code().name in _REJECTED
+            return error
         # Node's HTTP/2 server can reset a stream that opens just as another closes at the connection's limit.
         if call.code().name in _BROKEN or call.code() == grpc.StatusCode.OK or "RST_STREAM" in details:
-            return no_response(self.address, details, sent=not details.startswith(_NOT_SENT))
+            untrusted = any(text in details for text in _UNTRUSTED)
+            return no_response(self.address, details, sent=not details.startswith(_NOT_SENT), untrusted=untrusted)
         return StrongroomError(details)
 
 
@@ -333,13 +342,13 @@ class _Batch:
             result.set_exception(no_response(self._address, reason, sent=True))
 
 
-def _state_of(channel: grpc.Channel) -> int | None:
-    """Begins to connect an idle channel. Returns None for a closed one.
+def _state_of(channel: grpc.Channel, *, connect: bool = True) -> int | None:
+    """By default, begins to connect an idle channel. Returns None for a closed one.
 
     The public `subscribe` would start a thread that polls, and that fails if the channel is closed meanwhile.
     """
     try:
-        return int(channel._channel.check_connectivity_state(True))  # type: ignore[attr-defined]
+        return int(channel._channel.check_connectivity_state(connect))  # type: ignore[attr-defined]
     except ValueError:
         return None
 

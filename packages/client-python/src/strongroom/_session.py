@@ -7,9 +7,9 @@ import os
 import re
 import time
 import uuid
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from contextvars import ContextVar
-from typing import NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 from google.protobuf.message import Message
 
@@ -30,8 +30,10 @@ from ._errors import (
 )
 from ._keeper import Grant, Keeper, Tasks, backoff, wait
 from ._members import Member, Members
+from ._methods import TokenFile, WrappedAppRole
 from ._node import Headers
 from ._paths import NODE_PATH, REPEATABLE
+from ._refusals import Refusals
 from ._settings import Settings, checked_token
 from ._types import Response, encode
 from .v1 import logical_pb2, token_pb2
@@ -43,6 +45,7 @@ _SETTLING = {"check_and_set_mismatch", "check_and_set_required", "invalid_reques
 #: The server might execute a repeated write to these paths twice.
 _IGNORES_KEY = re.compile(rf"(?!sys/({REPEATABLE}))(?is:(.*/)?sys/)")
 _NODE_PATH = re.compile(NODE_PATH)
+_TOKEN_FILE_SECONDS = 2
 
 _timeout: ContextVar[float | None] = ContextVar("timeout", default=None)
 
@@ -82,6 +85,7 @@ class Session:
         if settings.auth is None:
             self.token.current = Grant(Token(settings.token))
         self.closed = False
+        self._refusals = Refusals()
         self._discovers = settings.discovers and bool(settings.auth or settings.token)
         #: Set by the reporter of a consumer.
         self.consumer_headers: Callable[[], Headers] = tuple
@@ -103,6 +107,8 @@ class Session:
             self._loop, self._pid = asyncio.get_running_loop(), os.getpid()
             if self._discovers:
                 self.tasks.start(self._discover())
+            if isinstance(self.settings.auth, TokenFile):
+                self.tasks.start(self._follow(self.settings.auth))
         elif self._loop is not asyncio.get_running_loop():
             raise OptionsError("this client belongs to another event loop: create one for each loop")
 
@@ -121,8 +127,10 @@ class Session:
     def headers(self, token: str) -> Headers:
         return (("x-vault-token", token), ("x-vault-namespace", self.settings.namespace), *self.consumer_headers())
 
-    def needs_login(self, error: StrongroomError) -> bool:
-        return error.subcode == "invalid_token" and self.settings.auth is not None
+    def needs_login(self, error: StrongroomError, held: Grant[Token]) -> bool:
+        if error.subcode != "invalid_token":
+            return False
+        return self.settings.auth is not None or self.settings.reload_token() != held.value.text
 
     async def call(self, method: str, request: Message, reply: type[M], *, token: str | None = None) -> M:
         """Calls a method such as "KvService/Get". If the client's token has ended, it logs in and calls again."""
@@ -141,7 +149,7 @@ class Session:
         try:
             return await self._fail_over(method, request, held.value.text, deadline)
         except StrongroomError as error:
-            if not self.needs_login(error):
+            if not self.needs_login(error, held):
                 raise
         held = await self._next_token(held, deadline)
         return await self._fail_over(method, request, held.value.text, deadline)
@@ -184,8 +192,7 @@ class Session:
                 error.address = node.address
                 doubt = error if error._uncertain else doubt
                 final = error.code not in FAILS_OVER and error.code != "outcome_unknown"
-                # An attempt that the deadline has cut short says less than the one before it.
-                last = error if last is None or final or time.monotonic() < deadline else last
+                last = error if last is None or final else _more_telling(last, error, deadline)
             if final:
                 break
             members.leave(node)
@@ -241,27 +248,45 @@ class Session:
         except TimeoutError:
             raise UnavailableError("the login did not finish in time") from None
 
+    async def _follow(self, file: TokenFile) -> None:
+        """Adopts each new token in the file. The previous one is renewed until then."""
+        while True:
+            await asyncio.sleep(_TOKEN_FILE_SECONDS)
+            with contextlib.suppress(OSError):
+                if (held := self.token.current) is not None and file() not in ("", held.value.text):
+                    await self.token.attempt(held)
+
     async def _log_in(self) -> Grant[Token]:
-        assert self.settings.auth is not None
+        if self.settings.auth is None:
+            return Grant(Token(self.settings.token))
         try:
             given = await asyncio.wait_for(asyncio.to_thread(self.settings.auth), self.settings.timeout)
         except Exception as error:
             raise OptionsError(f"the login credential cannot be read: {type(error).__name__}: {error}") from error
         if isinstance(given, str):
             lookup, text = token_pb2.LookupSelfRequest(), checked_token(given)
-            found = await self.call("TokenService/LookupSelf", lookup, token_pb2.LookupSelfResponse, token=text)
+            with self._refusals.attempt(text, {}):
+                found = await self.call("TokenService/LookupSelf", lookup, token_pb2.LookupSelfResponse, token=text)
             ttl = found.info.ttl_seconds if found.HasField("expire_time") else None
             return self._grant(Token(text, found.info.num_uses != 0), ttl, found.info.renewable)
         path, body = given
-        request = logical_pb2.ExecuteRequest(operation=logical_pb2.OPERATION_WRITE, path=path, body=encode(body))
-        try:
-            auth = (await self.execute(request, token="")).auth
-        except (NotCommittedError, OutcomeUnknownError) as error:  # A lost response only leaves an unused token.
-            raise UnavailableError(str(error.__cause__ or error)) from error
+        if isinstance(method := self.settings.auth, WrappedAppRole):
+            body = {**body, "secret_id": await method.unwrap(checked_token(body["secret_id"]), self._post_login)}
+        with self._refusals.attempt(path, body):
+            auth = (await self._post_login(path, body, "")).auth
         if not auth or not auth["client_token"]:
             raise ResponseError(f"{path} returned no token: it is not a login, or it requires a second factor")
         token = Token(auth["client_token"], bool(auth.get("num_uses")))
         return self._grant(token, auth["lease_duration"] or None, auth["renewable"])
+
+    async def _post_login(self, path: str, body: Mapping[str, Any], token: str) -> Response:
+        request = logical_pb2.ExecuteRequest(operation=logical_pb2.OPERATION_WRITE, path=path, body=encode(body))
+        try:
+            return await self.execute(request, token=token)
+        except (NotCommittedError, OutcomeUnknownError) as error:  # A lost response only leaves an unused token.
+            failure = UnavailableError(str(error.__cause__ or error))
+            failure.subcode = error.subcode
+            raise failure from error
 
     def _grant(self, token: Token, ttl: float | None, renewable: bool) -> Grant[Token]:
         async def renew() -> float:
@@ -270,6 +295,12 @@ class Session:
             return reply.info.ttl_seconds
 
         return Grant(token, ttl, renew if renewable else None)
+
+
+def _more_telling(before: StrongroomError, error: StrongroomError, deadline: float) -> StrongroomError:
+    """An attempt that the deadline has cut short says little. A node that is down says less than an untrusted one."""
+    hides_certificate = before.subcode == "untrusted" and error.code == "unavailable"
+    return before if hides_certificate or time.monotonic() >= deadline else error
 
 
 def _ignores_key(request: Message) -> bool:
@@ -288,6 +319,7 @@ def _verdict(request: Message, last: StrongroomError, doubt: StrongroomError | N
         error, last = OutcomeUnknownError(f"the write may have taken effect; read before you repeat it: {doubt}"), doubt
     elif last.code in FAILS_OVER and last.code != "sealed":
         error = NotCommittedError(str(last))
+        error.subcode = last.subcode
     else:
         return last
     error.address, error.request_id, error.__cause__ = last.address, last.request_id, last

@@ -7,12 +7,11 @@ import re
 import socket
 from collections.abc import Sequence
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import TypedDict
 from urllib.parse import urlsplit
 
 from ._errors import OptionsError
-from ._files import KeyPairFiles, read_text
+from ._files import Authorities, KeyPairFiles, read_text
 from .auth import Method
 
 _GRPC_PORT = 8202
@@ -75,7 +74,9 @@ class Settings:
         if unknown := options.keys() - Options.__optional_keys__:
             raise TypeError(f"there is no option {min(unknown)}")
         self.auth, self.cache, self.consumer = options.get("auth"), options.get("cache"), options.get("consumer")
-        self.token = "" if self.auth else checked_token(_env("TOKEN") or _stored_token())
+        self.token = "" if self.auth else checked_token(_env("TOKEN"))
+        self._token_file = None if self.auth or self.token else os.path.expanduser("~/.vault-token")
+        self.reload_token()
         self.namespace = options.get("namespace", _env("NAMESPACE"))
         self.timeout = options.get("timeout", 10)
         if not (self.namespace.isascii() and self.namespace.isprintable()):
@@ -101,6 +102,12 @@ class Settings:
         cert, key = options.get("client_cert", (_env("CLIENT_CERT"), _env("CLIENT_KEY")))
         self.identity = KeyPairFiles(cert, key) if cert or key else None
 
+    def reload_token(self) -> str:
+        """Reads ~/.vault-token again, if the token is from there."""
+        if self._token_file is not None:
+            self.token = checked_token(_stored_token(self._token_file)) or self.token
+        return self.token
+
 
 def checked_token(token: str) -> str:
     """Refuses a token that cannot be sent. gRPC's own error would quote it."""
@@ -113,9 +120,9 @@ def _env(name: str) -> str:
     return os.getenv(f"STRONGROOM_{name}") or os.getenv(f"BAO_{name}") or os.getenv(f"VAULT_{name}", "")
 
 
-def _stored_token() -> str:
-    with contextlib.suppress(OSError, RuntimeError):
-        return read_text(Path.home() / ".vault-token").strip()
+def _stored_token(path: str) -> str:
+    with contextlib.suppress(OSError):
+        return read_text(path).strip()
     return ""
 
 
@@ -138,17 +145,6 @@ def is_loopback(host: str) -> bool:
     return host == "localhost"
 
 
-def _authorities(given: str | os.PathLike[str] | None) -> bytes | None:
-    pem = b"" if given else _env("CACERT_BYTES").encode()
-    if not pem:
-        if not (source := given or _env("CACERT") or _env("CAPATH")):
-            return None
-        files = filter(Path.is_file, Path(source).iterdir()) if os.path.isdir(source) else [Path(source)]
-        try:
-            pem = b"\n".join(file.read_bytes() for file in files)
-        except OSError as error:
-            raise OptionsError(f"the CA certificate cannot be read: {error}") from error
-    # For gRPC, an empty text would stand for the public authorities.
-    if b"-----BEGIN CERTIFICATE-----" not in pem:
-        raise OptionsError("the CA is not a certificate in PEM")
-    return pem
+def _authorities(given: str | os.PathLike[str] | None) -> Authorities | None:
+    source = given or _env("CACERT_BYTES").encode() or _env("CACERT") or _env("CAPATH")
+    return Authorities(source) if source else None

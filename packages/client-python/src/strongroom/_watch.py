@@ -8,7 +8,7 @@ from typing import Literal
 from google.protobuf.message import Message
 
 from ._errors import StrongroomError, without_frames
-from ._keeper import backoff, log
+from ._keeper import Causes, backoff
 from ._session import Session
 from ._types import Data, Event
 from .v1 import watch_pb2
@@ -20,7 +20,7 @@ async def resume(
     session: Session, method: str, request: Message, subject: str, on_disconnect: Callable[[StrongroomError], None]
 ) -> AsyncGenerator[bytes]:
     """Yields the messages of one connection after another. Each sends the request as it is then."""
-    failures, expired = 0, None
+    failures, expired, causes = 0, None, Causes()
     while True:
         session.check_loop()
         node = held = None
@@ -34,18 +34,19 @@ async def resume(
                 async with contextlib.aclosing(stream):
                     async for message in stream:
                         failures, was_open = 0, True
+                        causes.clear()
                         yield message
         except StrongroomError as error:
             on_disconnect(without_frames(error))
-            if held is not None and session.needs_login(error):
+            if held is not None and session.needs_login(error, held):
                 expired = held
             elif not error.retryable:
                 raise
             elif node is not None:
                 # A whole fleet loses its open streams at once, and the other nodes have enough to do with those.
                 session.members.leave(node, quietly=was_open)
-            if (failures := failures + 1) == 2 * len(session.members.usable):
-                log.warning("a watch of %s reaches no node, and keeps trying: %s", subject, error)
+            if (failures := failures + 1) >= 2 * len(session.members.usable) or error.subcode == "untrusted":
+                causes.warn(f"a watch of {subject} has no connection, and keeps trying", error)
         session.check_usable()
         await asyncio.sleep(backoff(failures, 2))
 
@@ -66,12 +67,14 @@ async def follow(
     session: Session, mount: str, path: str, handle: Callable[[Event], None], on_disconnect: Callable[[], None]
 ) -> None:
     """Runs a watch for the library itself until it is cancelled, and pauses after each refusal."""
+    causes = Causes()
     while True:
         try:
             async for event in watch(session, watch_pb2.WatchRequest(mount=mount, path=path), on_disconnect):
+                causes.clear()
                 handle(event)
         except StrongroomError as error:
-            log.warning("a watch of %s was refused: %s", mount, error)
+            causes.warn(f"a watch of {mount} was refused", error)
         finally:
             on_disconnect()  # Also when the end of its event loop cancels the task.
         await asyncio.sleep(30)

@@ -38,16 +38,24 @@ async def enter(stack, manager):
     return value
 
 
-def login_of(method, role="", secret="", file="", account="", endpoint=""):
+def login_of(
+    method, role="", secret="", file="", account="", endpoint="", roleFile="", wrappedBy="", region="", headerValue=""
+):
     source = Path(file) if file else secret
     return {
         "token": auth.token(source),
-        "approle": auth.approle(role, source),
+        "approle": auth.approle(Path(roleFile) if roleFile else role, source, wrapped_by=wrappedBy),
         "kubernetes": auth.kubernetes(role, source),
         "jwt": auth.jwt(role, source),
         "cert": auth.cert(),
-        "gcp": auth.gcp(role, service_account=account, iam_endpoint=endpoint),
-        "azure": auth.azure(role),
+        "gcp": auth.gcp(role, service_account=account, iam_endpoint=endpoint, credentials=source),
+        "azure": auth.azure(role, federated_token=source),
+        "aws": auth.aws(role, region=region, header_value=headerValue),
+        "github": auth.github(source),
+        "userpass": auth.userpass(role, source),
+        "ldap": auth.ldap(role, source),
+        "okta": auth.okta(role, source),
+        "radius": auth.radius(role, source),
     }[method]
 
 

@@ -2,10 +2,16 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
+import type { LoginMethods } from "@strongroom/client";
 
 export interface Login {
-  readonly method: "token" | "approle" | "kubernetes" | "jwt" | "cert" | "gcp" | "azure";
+  readonly method: keyof LoginMethods;
+  /** The role, its ID or the user. `roleFile` has a role ID. */
   readonly role?: string;
+  readonly roleFile?: string;
+  readonly wrappedBy?: string;
+  readonly region?: string;
+  readonly headerValue?: string;
   /** The credential, or a file that has it. */
   readonly secret?: string;
   readonly file?: string;
@@ -81,17 +87,18 @@ export interface Client {
   release(): Promise<unknown>;
   /** Prints and logs the client, a secret, a response and the credential in all usual ways. */
   print(at: At): Promise<string>;
-}
-
-/** A client of a library that plugs a rotating credential into pools. */
-export interface PoolClient extends Client {
+  /** Opens the pool for `query`, with the rotating credential. */
   pool(of: { kind: string; url: string }): Promise<unknown>;
   query(of: { sql: string }): Promise<string>;
 }
 
-export interface Library<C extends Client = Client> {
+export interface Library {
   readonly name: string;
-  connect(connection: Connection): Promise<C>;
+  /** The kinds of pools that it can open. */
+  readonly pools: readonly string[];
+  /** What its clients have logged, one line each. */
+  readonly log: string;
+  connect(connection: Connection): Promise<Client>;
 }
 
 interface Reply {
@@ -101,9 +108,8 @@ interface Reply {
 }
 
 /** A library in another process, which reads one command a line as JSON and prints one reply for each. */
-export class Driver implements Library<PoolClient> {
+export class Driver implements Library {
   readonly name: string;
-  /** The kinds of pools that it can open. */
   readonly pools: readonly string[];
   /** Its standard error, with the library's log. */
   log = "";
@@ -127,12 +133,12 @@ export class Driver implements Library<PoolClient> {
     this.#ended = once(this.#child, "close");
   }
 
-  async connect(connection: Connection): Promise<PoolClient> {
+  async connect(connection: Connection): Promise<Client> {
     const client = String(++this.#lastId);
     await this.#send({ ...connection, client, op: "connect" });
     const method = (op: string | symbol) => (args?: object) => this.#send({ ...args, client, op });
     // An object with `then` would be taken for a promise.
-    return new Proxy({} as PoolClient, { get: (_, op) => (op === "then" ? undefined : method(op)) });
+    return new Proxy({} as Client, { get: (_, op) => (op === "then" ? undefined : method(op)) });
   }
 
   async stop(): Promise<void> {

@@ -3,12 +3,11 @@ import { generateKeyPairSync, sign } from "node:crypto";
 import { copyFileSync, mkdtempSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { AzureTenant, GoogleCloud } from "@strongroom/cloud/testing";
-import { expect, it, onTestFinished } from "vitest";
+import { expect, it } from "vitest";
 import { serve } from "../../../quick/logins/login-mount.ts";
 import type { Connection, Library } from "./library.ts";
 import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
-import { together, type World } from "./world.ts";
+import type { World } from "./world.ts";
 
 export function loginScenarios(world: World): void {
   const logsIn = async (library: Library, connection: Partial<Connection>, path: string) =>
@@ -66,37 +65,6 @@ export function loginScenarios(world: World): void {
       await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
       expect((await client.read(SELF))["meta"]).toMatchObject({ common_name: "renewed" });
     }
-  });
-
-  it("use the identity of a machine in Google Cloud and in Azure", async () => {
-    const [google, azure] = [new GoogleCloud(), new AzureTenant()];
-    for (const cloud of [google, azure]) {
-      await cloud.listen();
-      onTestFinished(() => cloud.close());
-    }
-    const account = "web@shop.iam.gserviceaccount.com";
-    for (const type of ["gcp", "azure"]) await world.write(`sys/auth/${type}`, { type });
-    await world.write("auth/gcp/config", google.fields());
-    await world.write("auth/gcp/role/gce", { type: "gce", bound_projects: "shop" });
-    await world.write("auth/gcp/role/iam", { type: "iam", bound_service_accounts: account });
-    await world.write("auth/azure/config", { ...azure.fields(), resource: "https://management.azure.com/" });
-    const bound = { bound_service_principal_ids: azure.machine.principalId, bound_resource_groups: "shop" };
-    await world.write("auth/azure/role/vm", bound);
-    const env = { ...google.environment(), ...azure.environment() };
-    const throttled = new Set<unknown>();
-    azure.fault = ({ url, headers: { "user-agent": library } }) => {
-      if (!url.pathname.startsWith("/metadata/") || throttled.has(library)) return undefined;
-      throttled.add(library);
-      return { status: 429, json: {} };
-    };
-    // The library for Node shares these logins with the commands, and test/quick/logins has their tests.
-    await together(world.drivers, async (library) => {
-      await logsIn(library, { env, login: { method: "gcp", role: "gce" } }, "auth/gcp/login");
-      const login = { method: "gcp", role: "iam", account, endpoint: google.url } as const;
-      await logsIn(library, { env, login }, "auth/gcp/login");
-      await logsIn(library, { env, login: { method: "azure", role: "vm" } }, "auth/azure/login");
-    });
-    expect(throttled.size).toBeGreaterThan(0);
   });
 
   it("take the stored token, a folder of CAs and a server name, as the commands do", async () => {

@@ -1,27 +1,52 @@
 /** The driver of the library for Node, which runs in the test's process. */
 import { inspect } from "node:util";
-import { auth, type KeptLease, type LoginMethod, StrongroomClient } from "@strongroom/client";
+import { auth, type LoginMethod, type Rotating, StrongroomClient } from "@strongroom/client";
 import { fromUtf8, present, utf8 } from "@strongroom/runtime";
-import type { Client, Event, Library, Login } from "./library.ts";
+import pg from "pg";
+import { WITHOUT_METADATA_SERVERS } from "../../../programs/metadata-servers.ts";
+import type { Client, Connection, Event, Library, Login } from "./library.ts";
+
+const logged: string[] = [];
+const onError = ({ message }: Error): void => void logged.push(message);
+const ignore = (): void => {};
 
 export const nodeLibrary: Library = {
   name: "node",
+  pools: ["query", "connect"],
+  get log() {
+    return logged.join("\n");
+  },
   async connect({ env, timeoutMs, login, cache, stays, consumer }) {
-    const options = { cache, deadlineMs: timeoutMs, onError: () => {}, ...(stays && { discover: false }) };
+    const options = { cache, deadlineMs: timeoutMs, onError, ...(stays && { discover: false }) };
     const name = consumer === undefined ? undefined : { host: "host", instance: consumer };
     const client = await StrongroomClient.connect(
-      { ...options, consumer: name, auth: login && methodOf(login) },
+      { ...options, consumer: name, auth: login && methodOf(login, env) },
       { environment: env },
     );
     return callsOf(client);
   },
 };
 
-function methodOf({ method, role = "", secret = "", file }: Login): LoginMethod {
+function methodOf(login: Login, env: Connection["env"]): LoginMethod {
+  const { method, role = "", roleFile, secret = "", file, wrappedBy, region, headerValue, account, endpoint } = login;
   const source = file === undefined ? secret : { file };
-  if (method === "token") return auth.token(source);
-  if (method === "approle") return auth.approle({ roleId: role, secretId: source });
-  return method === "cert" ? auth.cert() : auth[method]({ role, jwt: source });
+  const environment = { ...WITHOUT_METADATA_SERVERS, GCE_METADATA_HOST: "127.0.0.1:1", ...env };
+  const user = { username: role, password: source };
+  return {
+    token: auth.token(source),
+    approle: auth.approle({ roleId: roleFile === undefined ? role : { file: roleFile }, secretId: source, wrappedBy }),
+    kubernetes: auth.kubernetes({ role, jwt: source }),
+    jwt: auth.jwt({ role, jwt: source }),
+    cert: auth.cert(),
+    aws: auth.aws({ role, region, headerValue, environment }),
+    gcp: auth.gcp({ role, serviceAccount: account, iamEndpoint: endpoint, credentials: source, environment }),
+    azure: auth.azure({ role, federatedToken: source || undefined, environment }),
+    github: auth.github({ token: source }),
+    userpass: auth.userpass(user),
+    ldap: auth.ldap(user),
+    okta: auth.okta(user),
+    radius: auth.radius(user),
+  }[method];
 }
 
 /** This library returns undefined where the others have the error `not_found`. */
@@ -34,7 +59,9 @@ function callsOf(client: StrongroomClient): Client {
   const { logical, leases } = client;
   const kv = client.kv("secret");
   const events: Event[] = [];
-  let kept: KeptLease<{ username: string; password: string }> | undefined;
+  let kept: Rotating | undefined;
+  let pool: pg.Pool | undefined;
+  let checksOut = false;
   const rotating = () => present(kept, "the scenario keeps a credential");
   const collect = async (path: string): Promise<void> => {
     for await (const event of kv.watch(path, { values: true })) {
@@ -95,15 +122,33 @@ function callsOf(client: StrongroomClient): Client {
       await leases.revoke(lease.id);
       return { username: data.username, renewed: renewed.ttlSeconds, found: ttlSeconds };
     },
-    async keep({ role }) {
-      kept = await leases.keep(`database/creds/${role}`, { onRotate: () => {} });
+    async keep({ role, overlapMs, static: isStatic }) {
+      kept = await client.database()[isStatic ? "rotatingStatic" : "rotating"](role, { overlapMs });
     },
     async credential() {
-      const { data, lease } = rotating().current;
-      return { user: data.username, password: data.password, lease: lease.id };
+      const { username, password, lease } = rotating().current;
+      return { user: username, password, lease: lease?.id ?? "" };
     },
     rotate: () => rotating().rotate(),
-    release: () => rotating().close(),
+    async release() {
+      await pool?.end();
+      await rotating().close();
+    },
+    async pool({ kind, url }) {
+      pool = rotating().pgPool(pg, { connectionString: url });
+      checksOut = kind === "connect";
+    },
+    async query({ sql }) {
+      const opened = present(pool, "the scenario has a pool");
+      const connection = checksOut ? await opened.connect() : undefined;
+      // As with any pool of pg, the errors of a connection that is checked out go to its user.
+      connection?.once("error", ignore);
+      try {
+        return String((await (connection ?? opened).query({ text: sql, rowMode: "array" })).rows[0]?.[0]);
+      } finally {
+        connection?.off("error", ignore).release();
+      }
+    },
     // Its results are plain objects, so only the objects with a token or a state are printed.
     print: async () => inspect([client, kv, rotating()], { depth: null }),
   };

@@ -19,6 +19,9 @@ import { gunicornScenarios } from "./gunicorn-scenarios.ts";
 import type { Client, Connection } from "./library.ts";
 import { loginScenarios } from "./login-scenarios.ts";
 import { memberScenarios, scriptedMemberScenarios } from "./member-scenarios.ts";
+import { endOneSecretId, mendingScenarios } from "./mending-scenarios.ts";
+import { methodScenarios } from "./method-scenarios.ts";
+import { rotatingScenarios } from "./rotating-scenarios.ts";
 import { changes, codeOf, SELF, startWatch, times, upTo } from "./steps.ts";
 import { GO_LIBRARY, go } from "./toolchains.ts";
 import { IS_FULL, POLICY, together, World } from "./world.ts";
@@ -33,8 +36,6 @@ const OLD_SERVERS = RELEASES.filter(
 const world = new World();
 const { postgres } = world;
 const oldPort = portBlock({ nodes: 1 });
-
-const exists = async (user: string) => (await postgres.users()).includes(user);
 
 /** Writes and reads a secret under a watch, with enough calls at once that they share a stream. */
 async function roundTrip(client: Client, path: string): Promise<void> {
@@ -122,7 +123,7 @@ describe("calls", () => {
       expect(await codeOf(client.read({ path: `${path}/a` }))).toBe("not_found");
       expect(await client.transit({ path: "rsa", json: "ü" })).toEqual({ plaintext: "ü", valid: [true, true, false] });
       const { username, renewed, found } = await client.lease({ role: "reader" });
-      expect([renewed, found > 3600, await exists(username)]).toEqual([7200, true, false]);
+      expect([renewed, found > 3600, await world.hasUser(username)]).toEqual([7200, true, false]);
     });
   });
 
@@ -167,6 +168,7 @@ describe("calls", () => {
 });
 
 describe("logins", () => loginScenarios(world));
+describe("login methods", () => methodScenarios(world));
 
 describe("with one address, a library", () => memberScenarios(world));
 describe("revocations", () => revocationScenarios(world));
@@ -174,6 +176,7 @@ describe("revocations", () => revocationScenarios(world));
 describe.concurrent("background work", () => {
   waitingScenarios(world);
   scriptedMemberScenarios(world);
+  mendingScenarios(world);
   if (IS_FULL) busyScenarios(world);
 });
 describe("under Gunicorn, the library for Python", { timeout: SERVICE_START_MS }, () => gunicornScenarios(world));
@@ -238,84 +241,7 @@ describe("a cache", () => {
     }));
 });
 
-describe("a rotating credential", () => {
-  const pools = () =>
-    world.drivers.flatMap((driver) => driver.pools.map((kind) => ({ driver, kind, name: `${driver.name}_${kind}` })));
-  const url = () => `postgresql://127.0.0.1:${postgres.port}/postgres?sslmode=disable`;
-  const WHO = { sql: "SELECT current_user::text" };
-
-  it("is replaced after a new login, because a lease ends with its token", () =>
-    world.each(async (library) => {
-      const client = await world.connect(library, { login: await world.approle() });
-      await client.keep({ role: "reader", overlapMs: 0 });
-      const first = await client.credential();
-      await world.write("auth/token/revoke-accessor", { accessor: (await client.read(SELF))["accessor"] });
-      await client.read(SELF);
-      await expect.poll(() => client.credential()).not.toEqual(first);
-      await client.release();
-    }));
-
-  it("moves a pool to the next user, while a query of the previous one finishes", () =>
-    together(pools(), async ({ driver, kind, name }) => {
-      const client = await world.connect(driver);
-      await client.keep({ role: "reader", overlapMs: 600_000 });
-      await client.pool({ kind, url: url() });
-      const first = await client.credential();
-      const superuser = await postgres.connect({ user: "postgres", password: "parts" });
-      const lock = `pg_advisory_xact_lock(hashtext('${name}'))`;
-      await superuser.query(`BEGIN; SELECT ${lock}`);
-      const running = client.query({ sql: `${WHO.sql} FROM ${lock}` });
-      const waiting = `SELECT pid FROM pg_stat_activity WHERE usename = '${first.user}' AND wait_event = 'advisory'`;
-      await expect.poll(() => postgres.query(waiting), { interval: 250 }).toHaveLength(1);
-      expect(await client.query(WHO)).toBe(first.user);
-
-      await client.rotate();
-      const second = await client.credential();
-      expect(await client.query(WHO)).toBe(second.user);
-      await superuser.end();
-      expect(await running).toBe(first.user);
-      expect(await times(3, () => client.query(WHO))).toEqual(Array(3).fill(second.user));
-
-      // The revocation ends the sessions. A new connection then finds the lease gone, long before its renewal.
-      await world.root.leases.revoke(second.lease);
-      await expect.poll(() => client.query(WHO)).toMatch(/^v-/);
-      const third = await client.credential();
-      expect([third.user === second.user, await exists(first.user)]).toEqual([false, true]);
-      await client.release();
-      expect([await exists(first.user), await exists(third.user)]).toEqual([false, false]);
-    }));
-
-  it("revokes the previous lease after the overlap", () =>
-    together(world.drivers, async (driver) => {
-      const client = await world.connect(driver);
-      await client.keep({ role: "reader", overlapMs: 200 });
-      const { user } = await client.credential();
-      await client.rotate();
-      await expect.poll(() => exists(user), { interval: 250 }).toBe(false);
-      await client.release();
-    }));
-
-  it("follows a static role in a pool, and is reported as outdated during the overlap", async () => {
-    for (const user of ["shop_a", "shop_b"]) await postgres.query(`CREATE ROLE ${user} LOGIN`);
-    const role = { db_name: "main", username: "shop_a", alternate_username: "shop_b", rotation_period: "1h" };
-    await world.write("database/static-roles/shop", role);
-    const clients = await together(pools(), async ({ driver, kind, name }) => {
-      const client = await world.connect(driver, { consumer: name });
-      await client.keep({ role: "shop", static: true, overlapMs: kind === driver.pools[0] ? 0 : 600_000 });
-      await client.pool({ kind, url: url() });
-      return client;
-    });
-    const users = async () => new Set(await Promise.all(clients.map((client) => client.query(WHO))));
-    const states = async () => (await consumersOf("database/shop")).sort().join(" ");
-    expect(await users()).toEqual(new Set(["shop_b"]));
-    await expect.poll(states).toBe("current current current current current current");
-    await world.write("database/rotate-role/shop");
-    await expect.poll(users).toEqual(new Set(["shop_a"]));
-    await expect.poll(states).toBe("current current current outdated outdated outdated");
-    for (const client of clients) await client.release().then(() => client.close());
-    await expect.poll(states).toBe("stopped stopped stopped stopped stopped stopped");
-  });
-});
+describe("a rotating credential", () => rotatingScenarios(world));
 
 describe("faults", () => {
   it("killed leaders lose no write and double none, and a watch sees each once and in order", async () => {
@@ -452,6 +378,7 @@ describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE
       if (release.clusterVersion < BATCH_VERSION) expect(await codeOf(batch)).toMatch(/^(refused|bad_batch)$/);
       else expect(await batch).toEqual([1]);
     });
+    if (release === RELEASES.at(-1)) await endOneSecretId(world, old);
   });
 });
 

@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { type handleUnaryCall, Server, ServerCredentials } from "@grpc/grpc-js";
 import { create, type ExecuteRequest, LogicalService, serviceDefinition } from "@strongroom/proto";
 import { utf8 } from "@strongroom/runtime";
+import type { Issued } from "@strongroom/x509/testing";
 import type { TestContext } from "vitest";
 
 export interface ScriptedNode {
@@ -16,6 +17,11 @@ export interface ScriptedNode {
   isListed?: boolean;
   /** It answers nothing. */
   hangs?: boolean;
+  /** Default: it has no TLS. */
+  certificate?: Issued;
+  stop(): void;
+  /** Ends its connections, and listens again at its address. */
+  restart(certificate: Issued | undefined): Promise<void>;
 }
 
 /** Any path other than the health and the list returns the node's address. `slow` does so after two seconds. */
@@ -24,7 +30,9 @@ export async function scriptedCluster<Name extends string>(
   onTestFinished: TestContext["onTestFinished"],
 ): Promise<Record<Name, ScriptedNode>> {
   const entries = Object.entries<Partial<ScriptedNode>>(settings);
-  const nodes = new Map(entries.map(([name, node]) => [name, { address: "", paths: [], ...node } as ScriptedNode]));
+  const nodes = new Map(
+    entries.map(([name, node]) => [name, { address: "127.0.0.1:0", paths: [], stop() {}, ...node } as ScriptedNode]),
+  );
   const bodyOf = (node: ScriptedNode, path: string): object => {
     const members = [...nodes.values()].flatMap((each) =>
       each.isListed === false ? [] : { grpc_address: each.address },
@@ -41,16 +49,28 @@ export async function scriptedCluster<Name extends string>(
         reply(null, create(LogicalService.method.execute.output, response)),
       );
     };
-    const server = new Server();
-    server.addService(serviceDefinition(LogicalService), { execute });
-    onTestFinished(() => server.forceShutdown());
-    const port = await promisify(server.bindAsync.bind(server))("127.0.0.1:0", ServerCredentials.createInsecure());
-    node.address = `127.0.0.1:${port}`;
+    node.restart = async (certificate) => {
+      node.stop();
+      const server = new Server();
+      server.addService(serviceDefinition(LogicalService), { execute });
+      node.stop = () => server.forceShutdown();
+      const port = await promisify(server.bindAsync.bind(server))(node.address, credentialsOf(certificate));
+      node.address = `127.0.0.1:${port}`;
+    };
+    onTestFinished(() => node.stop());
+    await node.restart(node.certificate);
   }
   return Object.fromEntries(nodes) as Record<Name, ScriptedNode>;
 }
 
 /** The variables that lead a library to one node. */
-export function variablesOf({ address }: ScriptedNode): Record<string, string> {
-  return { VAULT_ADDR: `http://${address.replace(/\d+$/, (port) => String(Number(port) - 2))}`, VAULT_CACERT: "" };
+export function variablesOf({ address }: ScriptedNode, caFile = ""): Record<string, string> {
+  const api = address.replace(/\d+$/, (port) => String(Number(port) - 2));
+  return { VAULT_ADDR: `${caFile === "" ? "http" : "https"}://${api}`, VAULT_CACERT: caFile };
+}
+
+function credentialsOf(certificate: Issued | undefined): ServerCredentials {
+  if (certificate === undefined) return ServerCredentials.createInsecure();
+  const { cert, key } = certificate;
+  return ServerCredentials.createSsl(null, [{ cert_chain: Buffer.from(cert), private_key: Buffer.from(key) }]);
 }

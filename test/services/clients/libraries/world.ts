@@ -58,6 +58,10 @@ export class World {
     return present(this.#up, "the cluster is up").cluster;
   }
 
+  get libraries(): Library[] {
+    return [nodeLibrary, ...this.drivers];
+  }
+
   get root(): StrongroomClient {
     return present(this.#up, "the cluster is up").root;
   }
@@ -77,11 +81,11 @@ export class World {
   }
 
   /** Connects for one test. By default the client has all nodes and the token of `app`. A concurrent test passes its own hook. */
-  async connect<C extends Client>(
-    library: Library<C>,
+  async connect(
+    library: Library,
     connection: Partial<Connection> = {},
     onFinished: (end: () => Promise<void>) => void = onTestFinished,
-  ): Promise<C> {
+  ): Promise<Client> {
     const env = { ...this.variables(), ...connection.env };
     const client = await library.connect({ timeoutMs: 60_000, ...connection, env });
     onFinished(async () => void (await client.close()));
@@ -90,7 +94,7 @@ export class World {
 
   /** Runs a scenario with all libraries at the same time. */
   each<T>(scenario: (library: Library) => Promise<T>): Promise<T[]> {
-    return together([nodeLibrary, ...this.drivers], scenario);
+    return together(this.libraries, scenario);
   }
 
   async write(path: string, body: object = {}): Promise<JsonObject> {
@@ -101,6 +105,11 @@ export class World {
   async consumersOf(path: string): Promise<string[]> {
     const listing = await this.root.logical.read<{ consumers: Record<string, string>[] }>(`sys/consumers/${path}`);
     return listing?.data.consumers.map(({ state }) => String(state)) ?? [];
+  }
+
+  /** Whether PostgreSQL has a leased user of this name. */
+  async hasUser(user: string): Promise<boolean> {
+    return (await this.postgres.users()).includes(user);
   }
 
   async reopen(node: number): Promise<void> {

@@ -1,0 +1,1 @@
+"""Obtains the proofs with which a workload of a cloud logs in."""
