@@ -1,5 +1,6 @@
 /** The values that a `Masker` hides, and the search for them. In searched text, each character is one byte. */
 import { NeedleIndex } from "../search/needle-index.ts";
+import { SortedNeedles } from "../search/sorted-needles.ts";
 import { EscapeFilter } from "./escape-filter.ts";
 import { printedForms } from "./printed-forms.ts";
 import { type Span, WordFilter } from "./word-filter.ts";
@@ -17,11 +18,11 @@ export class MaskedValues {
   /** The number of bytes by which an occurrence may reach into the lines around it. */
   lineMargin = 0;
   escapes: EscapeFilter = new EscapeFilter([]);
+  needles: SortedNeedles = new SortedNeedles([]);
   readonly #histories = new Map<string, readonly string[]>();
   #long: { readonly filter: WordFilter; readonly index: NeedleIndex<undefined> } | undefined;
   /** Set if there are needles below the wide window. They need a slower pass over the whole text. */
   #short: NeedleIndex<undefined> | undefined;
-  #sorted: readonly string[] = [];
 
   /** Adds values by name. The values that they replace stay masked. */
   add(values: ReadonlyMap<string, string>): void {
@@ -35,10 +36,10 @@ export class MaskedValues {
     const forms = [...this.#histories].flatMap(([name, history]) =>
       [...new Set(history)].flatMap((value) => printedForms(name, value, MASKED_BYTES_MIN)),
     );
-    const needles = new Set(forms.flatMap(piecesOf));
-    this.#sorted = [...needles].filter(({ length }) => length >= MASKED_BYTES_MIN).sort();
-    this.escapes = new EscapeFilter(this.#sorted);
-    const { long, short } = Object.groupBy(this.#sorted, ({ length }) => (length < WIDE_WINDOW ? "short" : "long"));
+    const needles = [...new Set(forms.flatMap(piecesOf))].filter(({ length }) => length >= MASKED_BYTES_MIN);
+    this.needles = new SortedNeedles(needles);
+    this.escapes = new EscapeFilter(needles);
+    const { long, short } = Object.groupBy(needles, ({ length }) => (length < WIDE_WINDOW ? "short" : "long"));
     const unlabeled = (text: string) => ({ text, label: undefined });
     this.#long = long && { filter: new WordFilter(long), index: new NeedleIndex(long.map(unlabeled), WIDE_WINDOW) };
     this.#short = short && new NeedleIndex(short.map(unlabeled), 3);
@@ -57,20 +58,9 @@ export class MaskedValues {
   /** Returns the first offset at which further text could complete an occurrence, or the length of the text. */
   unfinishedFrom(text: string): number {
     let start = Math.max(0, text.length - PIECE_BYTES + 1);
-    while (start < text.length && !(this.escapes.mayBegin(text, start) && this.#isBeginning(text.slice(start))))
+    while (start < text.length && !(this.escapes.mayBegin(text, start) && this.needles.isBeginning(text.slice(start))))
       start++;
     return start;
-  }
-
-  /** The needles that continue a text follow it directly in sorted order. */
-  #isBeginning(text: string): boolean {
-    let [low, high] = [0, this.#sorted.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#sorted[middle] as string) <= text) low = middle + 1;
-      else high = middle;
-    }
-    return this.#sorted[low]?.startsWith(text) === true;
   }
 }
 

@@ -69,6 +69,13 @@ const LAYERS: readonly Layer[] = [
   (text) => Buffer.from(`a command for PowerShell with ${text}`, "utf16le").toString("base64"),
 ];
 
+function encoded(value: string, layers: readonly Layer[], seed: number): string {
+  const choices = Buffer.from(noise(seed, 4096), "base64url");
+  let next = 0;
+  const choice = (count: number): number => (choices[next++ % choices.length] as number) % count;
+  return layers.reduce((text, layer) => layer(text, choice), value);
+}
+
 describe("Masker", () => {
   it("hides what the scan would find, in any spelling of each character and in nested encodings", async () => {
     const unit = fc.constantFrom(...Array.from("anuxZ019 $@:/\\\"'&<%+;#é😀"));
@@ -76,10 +83,7 @@ describe("Masker", () => {
     const layers = fc.array(fc.constantFrom(...LAYERS), { minLength: 1, maxLength: 3 });
     const chunkBytes = fc.constantFrom(7, 61, 300, 65_536);
     const property = fc.asyncProperty(secrets, layers, fc.nat(), chunkBytes, async (password, chosen, seed, size) => {
-      const choices = Buffer.from(noise(seed, 4096), "base64url");
-      let next = 0;
-      const choice = (count: number): number => (choices[next++ % choices.length] as number) % count;
-      const input = `[${chosen.reduce((text, layer) => layer(text, choice), password)}]\nnext line\n`;
+      const input = `[${encoded(password, chosen, seed)}]\nnext line\n`;
       fc.pre((await found(input, { password })).some((each) => each.endsWith(" password")));
       const cuts = Array.from({ length: Math.min(200, Math.floor(input.length / size)) }, () => size);
       const output = masked(valuesOf(password), input, cuts).toString();
@@ -89,6 +93,55 @@ describe("Masker", () => {
     });
     await fc.assert(property, { seed: SEED, numRuns: 150 });
   }, 120_000);
+
+  it("hides an escaped value between any texts, and the scan finds it once", async () => {
+    const textOf = (units: readonly string[], maxLength: number) =>
+      fc.string({ unit: fc.constantFrom(...units), maxLength });
+    const rests = ["n", "t", "4", "41", "101", "x41", "u00e9", "lt;", "#65;", ";", '"', "é", "😀"];
+    const starts = ["\\", "\\", "%", "&", "%4", "\\x", "\\u00", "\\ud83d", "\\1", "&#", "&am", "&lt"];
+    const around = fc.oneof({ arbitrary: textOf([...starts, ...starts, ...rests], 3), weight: 5 }, fc.string());
+    const edge = textOf([...rests, ...rests, ...starts], 3);
+    const secrets = fc.tuple(edge, edge, edge).map(([head, middle, tail]) => `${head}Q7@<"${middle}zKw${tail}`);
+    const layers = fc.array(fc.constantFrom(...LAYERS.slice(0, 3)), { minLength: 1, maxLength: 2 });
+    const cases = fc.record({
+      password: secrets,
+      before: around,
+      after: around,
+      layers,
+      seed: fc.nat(),
+      cuts: cutsUpTo(9),
+    });
+    const property = fc.asyncProperty(cases, async ({ password, before, after, cuts, ...spelling }) => {
+      const input = `[${before}${encoded(password, spelling.layers, spelling.seed)}${after}]\n`;
+      expect(
+        (await found(input, { password })).filter((each) => each.endsWith(" password")),
+        input,
+      ).toEqual(["f:1 password"]);
+      const output = masked(valuesOf(password), input, cuts).toString();
+      // The backslash of the value's first escape may pair with one before it.
+      const [head, tail] = [
+        output.slice(0, output.indexOf("***")).replace(/\\+$/, ""),
+        output.slice(output.lastIndexOf("***") + 3),
+      ];
+      const isHidden = `[${before}`.startsWith(head) && `${after}]\n`.endsWith(tail) && !/\*{3}[^*]+\*{3}/.test(output);
+      expect(isHidden, input + output).toBe(true);
+    });
+    await fc.assert(property, { seed: SEED, numRuns: 200 });
+  }, 120_000);
+
+  it.each([
+    ["CORP\\", 'new"Gate47', String.raw`new\"Gate47`],
+    ["CORP\\", "é\\tGate47", String.raw`\u00e9\\tGate47`],
+    ["100%", "4f@Gate-47", "4f%40Gate-47"],
+    ["a&", "lt;<Gate47", "lt;&lt;Gate47"],
+  ])("masks and finds an escaped value after %s, and no similar one", async (before, password, written) => {
+    expect(masked(valuesOf(password), before + written).toString()).toBe(`${before}***`);
+    expect(await found(before + written, { password, other: `b${password.slice(1)}` })).toEqual(["f:1 password"]);
+  });
+
+  it("masks a value whose last percent sign forms an escape with the text after it", () => {
+    expect(masked(valuesOf("tulip@47%"), "tulip%4047%ab").toString()).toBe("***%ab");
+  });
 
   it.each(["tulip$Gate@47x", "a b+c%41@d'e(f)"])("masks %s as the encoders of URLs write it", (password) => {
     const url = Object.assign(new URL("postgres://app@db"), { password }).href;

@@ -4,6 +4,7 @@
  */
 import { base64Needles, jsonForms, spellingsOf } from "../search/spellings.ts";
 import { partsOf } from "../search/value-parts.ts";
+import { percentDecoded } from "../text/escapings.ts";
 import { secretKindOf } from "../text/names.ts";
 
 /** OpenSSL and coreutils wrap base64 at these widths. */
@@ -32,10 +33,17 @@ export function printedForms(name: string, value: string, bytesMin: number): rea
 function otherForms(bytes: string): readonly string[] {
   return [
     ...spellingsOf(bytes),
+    ...withoutOpenPercent(bytes),
     hexOf(bytes),
     hexOf(bytes).toUpperCase(),
     ...[bytes, ...jsonForms(bytes)].flatMap(base64Needles).map(({ text }) => text),
   ];
+}
+
+/** Some encoders of URLs leave a percent sign alone. At the end of a value, it would form an escape with the text that follows. */
+function withoutOpenPercent(bytes: string): readonly string[] {
+  const rest = bytes.replace(/%[\da-fA-F]?$/, "");
+  return rest !== bytes && /[^\w.-]/.test(rest) ? [percentDecoded(rest)] : [];
 }
 
 /** Returns what encoders print for the bytes alone, also with the line break that `echo` appends. */

@@ -2,7 +2,7 @@
 import { boundedGunzip, DEPTH_MAX } from "../text/decoded-views.ts";
 import { ESCAPINGS } from "../text/escapings.ts";
 import type { MaskedValues } from "./masked-values.ts";
-import { base64Views, GAP, unescapedView } from "./views.ts";
+import { base64Views, GAP, unescapedViews } from "./views.ts";
 import type { Span } from "./word-filter.ts";
 
 /** The end of a prompt often begins some form of some value by chance, but hardly with more bytes than this. */
@@ -29,8 +29,8 @@ export function searchStream(values: MaskedValues, stream: string, state: Stream
     if (state === "paused" && text.length - heldFrom <= RELEASED_BYTES_MAX) heldFrom = text.length;
     let neededFrom = heldFrom;
     if (layers === 0) return { spans, heldFrom, neededFrom };
-    const choice = { chosen: values.escapes.lines(text), margin: values.lineMargin, isOpen };
-    const escaped = ESCAPINGS.map((escaping) => unescapedView(text, escaping, choice));
+    const choice = { chosen: values.escapes.lines(text), margin: values.lineMargin, needles: values.needles, isOpen };
+    const escaped = ESCAPINGS.flatMap((escaping) => unescapedViews(text, escaping, choice));
     for (const view of [...escaped, ...base64Views(text, isOpen, gunzip)]) {
       const { openFrom, spanOf } = view;
       if (state === "flowing") heldFrom = Math.min(heldFrom, openFrom ?? heldFrom);

@@ -2,6 +2,8 @@
  * The decoded views of a stream's text, made with the scan's decoders. Unlike the scan's pieces, a view knows where each of
  * its bytes came from, and whether the next chunk may continue it.
  */
+import { afterFalseEscapes } from "../search/false-escapes.ts";
+import type { SortedNeedles } from "../search/sorted-needles.ts";
 import { base64Runs, contentIn, type Gunzip, isOpenRun, type Run, shortRunAtEnd } from "../text/decoded-views.ts";
 import { decoded, type Escaping, openSequenceAt } from "../text/escapings.ts";
 import type { Span } from "./word-filter.ts";
@@ -27,12 +29,22 @@ export interface View extends Part {
   readonly isFinal?: boolean;
 }
 
-/** Decodes the `chosen` lines if they have the escaping's marker, and the lines within `margin` bytes of them. */
-export function unescapedView(
+interface Choice {
+  readonly chosen: readonly Span[];
+  readonly margin: number;
+  readonly isOpen: boolean;
+  readonly needles: SortedNeedles;
+}
+
+/**
+ * Decodes the `chosen` lines if they have the escaping's marker, and the lines within `margin` bytes of them. Each place among them at
+ * which a needle may begin inside a sequence gets a further view.
+ */
+export function unescapedViews(
   source: string,
   escaping: Escaping,
-  { chosen, margin, isOpen }: { readonly chosen: readonly Span[]; readonly margin: number; readonly isOpen: boolean },
-): View {
+  { chosen, margin, isOpen, needles }: Choice,
+): readonly View[] {
   const text = isOpen ? source.slice(0, openSequenceAt(source, escaping)) : source;
   const lines = chosen.filter(([start, end]) =>
     text.slice(Math.max(0, start - margin), end + margin).includes(escaping.marker),
@@ -40,6 +52,7 @@ export function unescapedView(
   if (text.length < source.length) lines.push([text.lastIndexOf("\n") + 1, text.length]);
   const nextLine = (offset: number): number => text.indexOf("\n", offset) + 1 || text.length;
   const parts: Part[] = [];
+  const again: Span[] = [];
   let done = 0;
   for (const [start, end] of lines) {
     const from = Math.max(done, margin === 0 ? start : text.lastIndexOf("\n", start - margin) + 1);
@@ -48,9 +61,18 @@ export function unescapedView(
     const to = text.includes("\n", after) ? after : text.length;
     if (from > done && parts.length > 0) parts.push(whole(GAP, [done, done]));
     if (to > from) parts.push(unescaped(text.slice(from, to), from, escaping));
+    for (const span of afterFalseEscapes(source, [from, to], escaping, needles)) again.push(span);
     done = to;
   }
-  return { ...joined(parts), openFrom: isOpen && lines.length > 0 && done === text.length ? done : undefined };
+  const openFrom = isOpen && lines.length > 0 && done === text.length ? done : undefined;
+  return [{ ...joined(parts), openFrom }, ...again.map((span) => viewOfSpan(source, span, escaping, isOpen))];
+}
+
+function viewOfSpan(source: string, [start, end]: Span, escaping: Escaping, isOpen: boolean): View {
+  const text = source.slice(start, end);
+  if (!isOpen || end < source.length) return { ...unescaped(text, start, escaping), openFrom: undefined };
+  const length = openSequenceAt(text, escaping);
+  return { ...unescaped(text.slice(0, length), start, escaping), openFrom: start + length };
 }
 
 /** Returns wrapped base64 without its line breaks, and the content of base64 that encodes text or gzip. */

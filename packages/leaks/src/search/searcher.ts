@@ -51,9 +51,15 @@ export class Searcher {
 
   #find(text: string, depth: number, gunzip: Gunzip): readonly Hit[] {
     const plain = [...this.#byForm(text, depth), ...(this.#values?.find(text) ?? [])];
-    const pieces = depth < DEPTH_MAX ? decodedPieces(text, gunzip) : [];
-    const decoded = pieces.length === 0 ? [] : this.#find(pieces.map((each) => each.text).join(""), depth + 1, gunzip);
-    return [...plain, ...revealed(decoded, pieces, plain)].sort(byOffset);
+    if (depth === DEPTH_MAX) return plain.sort(byOffset);
+    const hitsIn = (pieces: readonly Piece[]): readonly Hit[] =>
+      pieces.length === 0 ? [] : this.#find(pieces.map((each) => each.text).join(""), depth + 1, gunzip);
+    const pieces = decodedPieces(text, gunzip);
+    const hits = [...plain, ...revealed(hitsIn(pieces), pieces, plain)];
+    // These pieces end anywhere, so a form could match a part of a token in them.
+    const further = this.#values?.piecesAfterFalseEscapes(text) ?? [];
+    const stored = hitsIn(further).filter(({ rule }) => rule === STORED_RULE);
+    return [...hits, ...revealed(stored, further, hits)].sort(byOffset);
   }
 
   #byForm(text: string, depth: number): readonly Hit[] {

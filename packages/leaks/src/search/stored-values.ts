@@ -1,8 +1,12 @@
 /** The values of a cluster's secrets, and the search for them and their secret parts in many spellings. */
 import type { StoredSecret } from "../finding.ts";
 import { isCommon, VALUE_BYTES_MIN } from "../text/common-values.ts";
+import type { Piece } from "../text/decoded-views.ts";
+import { decoded, ESCAPINGS, escapedLines } from "../text/escapings.ts";
+import { afterFalseEscapes } from "./false-escapes.ts";
 import { type Hit, STORED_RULE } from "./hit.ts";
 import { NeedleIndex } from "./needle-index.ts";
+import { SortedNeedles } from "./sorted-needles.ts";
 import { base64Needles, jsonForms, spellingsOf } from "./spellings.ts";
 import { isPem, partsOf } from "./value-parts.ts";
 
@@ -28,7 +32,9 @@ export class StoredValues {
   readonly #wholes: Places = new Map();
   readonly #parts: Places = new Map();
   readonly #values = new Set<string>();
-  #index: NeedleIndex<Spelling> | undefined;
+  #needles:
+    | { readonly index: NeedleIndex<Spelling>; readonly texts: readonly string[]; sorted?: SortedNeedles }
+    | undefined;
   /** The number of values that are searched, including repeated ones. */
   added = 0;
   /** The number of values that are too short or too common to be searched. */
@@ -53,11 +59,7 @@ export class StoredValues {
   find(text: string): Hit[] {
     const hits: Hit[] = [];
     if (this.size === 0) return hits;
-    this.#index ??= new NeedleIndex(
-      [...new Set([...this.#wholes.keys(), ...this.#parts.keys()])].flatMap(needlesOf),
-      VALUE_BYTES_MIN,
-    );
-    this.#index.search(text, ({ value, encoded, after }, offset, length) => {
+    this.#prepared().index.search(text, ({ value, encoded, after }, offset, length) => {
       // The characters at both ends also encode neighbouring bytes, so only decoding tells similar values apart.
       const around =
         encoded && Buffer.from(text.slice(Math.max(0, offset - encoded.lead), offset + length + 1), "base64");
@@ -68,6 +70,30 @@ export class StoredValues {
       hits.push({ rule: STORED_RULE, offset, value, secrets, partOf });
     });
     return hits;
+  }
+
+  /** Decodes the places at which a value may begin inside what looks like an escape. */
+  piecesAfterFalseEscapes(text: string): readonly Piece[] {
+    if (this.size === 0) return [];
+    const needles = this.#prepared();
+    return ESCAPINGS.flatMap((escaping) =>
+      escapedLines(text, escaping).flatMap(([start, end]) => {
+        needles.sorted ??= new SortedNeedles(needles.texts);
+        return afterFalseEscapes(text, [start, end], escaping, needles.sorted).map(([offset, to]) => ({
+          text: `${decoded(text.slice(offset, Math.min(to, end)), escaping)}\n`,
+          offset,
+          start,
+          end,
+        }));
+      }),
+    );
+  }
+
+  #prepared() {
+    if (this.#needles !== undefined) return this.#needles;
+    const all = [...new Set([...this.#wholes.keys(), ...this.#parts.keys()])].flatMap(needlesOf);
+    this.#needles = { index: new NeedleIndex(all, VALUE_BYTES_MIN), texts: all.map(({ text }) => text) };
+    return this.#needles;
   }
 
   #addValue(secret: StoredSecret, value: string): void {
@@ -81,7 +107,7 @@ export class StoredValues {
     this.#values.add(value);
     if (isSearched) addPlace(this.#wholes, value, secret);
     for (const part of parts) addPlace(this.#parts, part, secret);
-    this.#index = undefined;
+    this.#needles = undefined;
   }
 }
 
