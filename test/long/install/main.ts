@@ -6,7 +6,15 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { tryPackagedMachine, tryThreeMachines } from "./setup-trials.ts";
-import { tryAuditor, tryClient, tryClientPackage, tryDrivers, trySecrets, tryTour } from "./trials.ts";
+import {
+  tryAuditor,
+  tryClient,
+  tryClientFromGit,
+  tryClientPackage,
+  tryDrivers,
+  trySecrets,
+  tryTour,
+} from "./trials.ts";
 import { type Installation, WAYS, type Way } from "./ways.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
@@ -34,6 +42,7 @@ async function run(name: string, install: Way): Promise<void> {
       if (name === "tarball") await tryDrivers(command, home, address);
       if (name === "tarball") await tryClientPackage(root, folder, address);
       if (name === "tarball" || name === "git") await tryClient("strongroom/client", folder, address);
+      if (name === "git") await tryClientFromGit(root, folder, address);
       if (name === "tarball") await tryAuditor(root, { command, home, address });
     });
     const onMachines = process.getuid?.() === 0 ? ON_MACHINES[name] : undefined;

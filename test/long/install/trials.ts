@@ -6,7 +6,9 @@ import { once } from "node:events";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { eventually } from "@strongroom/runtime/testing";
+import { argumentsOf, blocksOf, replaced } from "../../services/docs/guide.ts";
 import { run, start } from "./command.ts";
 import { released } from "./ways.ts";
 
@@ -104,6 +106,17 @@ export async function tryClientPackage(root: string, folder: string, address: st
     cwd: folder,
   });
   await tryClient("@strongroom/client", folder, address);
+}
+
+/** Installs the client library into an application of its own with the manual's command for git, and uses it. */
+export async function tryClientFromGit(root: string, folder: string, address: string): Promise<void> {
+  const application = join(folder, "application");
+  await mkdir(application);
+  await writeFile(join(application, "package.json"), "{}");
+  const [command = ""] = blocksOf("clients/client.md", { heading: "Install from git" });
+  const line = replaced(command, { "https://git.example.com/ops/strongroom.git": pathToFileURL(root).href });
+  await run("npm", [...argumentsOf(line), "--prefer-offline"], { cwd: application });
+  await tryClient("@strongroom/client", application, address);
 }
 
 /** Imports the client library by `specifier`, and uses it with the Node in the PATH. */
