@@ -5,10 +5,7 @@ set -- . 0
 version=5.0.9
 need java openjdk-17-jre-headless
 
-install_jars() {
-  need mvn maven
-  mkdir -p "$1"
-  cat >"$1/pom.xml" <<XML
+cached "cassandra-$version" lib maven_jars "$cache/cassandra-$version" <<XML
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>strongroom.test</groupId>
@@ -24,9 +21,4 @@ install_jars() {
   </dependencies>
 </project>
 XML
-  MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}" \
-    mvn --quiet --batch-mode --file "$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$1/lib"
-}
-
-cached "cassandra-$version" lib install_jars "$cache/cassandra-$version"
 echo "$cache/cassandra-$version/lib"

@@ -61,6 +61,15 @@ cached() {
   ) 8>"$target.lock"
 }
 
+# maven_jars FOLDER: copies the dependencies of the pom.xml on standard input to FOLDER/lib
+maven_jars() {
+  mkdir -p "$1"
+  cat >"$1/pom.xml"
+  need mvn maven
+  MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}" \
+    mvn --quiet --batch-mode --file "$1/pom.xml" dependency:copy-dependencies -DoutputDirectory="$1/lib"
+}
+
 # forge COMMAND PACKAGE...: installs packages from conda-forge, and sets $bin to the command's folder
 forge() {
   cached "$2" "bin/$1" forge_install "${@:2}"
