@@ -71,6 +71,19 @@ async function enrolment(table: RouteTable): Promise<Body> {
   return { ...(await method(table)), entity_id: await idOf(table, "entity") };
 }
 
+async function share(table: RouteTable): Promise<Body> {
+  const name = newName();
+  await made(table, `sys/mounts/${name}`, { type: "kv" });
+  return { path: `${name}/viewer:policy:default`, folder: `${name}/` };
+}
+
+async function formerShare(table: RouteTable): Promise<Body> {
+  const [name, { folder }] = [`share/${newName()}`, await share(table)];
+  const header = JSON.stringify({ folder, role: "viewer", to: { kind: "application", name: "web" } });
+  await made(table, `sys/policies/acl/${name}`, { policy: `# Share: ${header}` });
+  return { name };
+}
+
 /** By the name of the route, or by an operation and that name. A deletion takes only the latter. */
 export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/policy/*name": { policy: 'path "b" { capabilities = ["read"] }' },
@@ -94,6 +107,8 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   "sys/mounts/*path": { path: "other", type: "kv" },
   "sys/bridge/policy": { mounts: ["auth/sample/"] },
   "sys/import-record-stamp": { path: "auth/sample/users/a" },
+  ...each(["sys/shares/*path", "delete sys/shares/*path"], share),
+  ...each(["sys/former-shares/*name", "delete sys/former-shares/*name"], formerShare),
   "sys/move": MOVE,
   "sys/move/cut-over": async (table) => {
     await openMove(table);

@@ -112,6 +112,7 @@ export const PEOPLE_STEPS: readonly StepKind[] = [
     async run(world, { name }) {
       await administer(world, "group", { action: "delete", names: { name, id: world.state.groups.get(name)?.id } });
       world.state.groups.delete(name);
+      world.state.shares = world.state.shares.filter(({ holder }) => holder !== name);
     },
   }),
   defineStep("replace auth method", {
