@@ -13,6 +13,7 @@ import {
   StrongroomClient,
 } from "@strongroom/client";
 import { Postgres } from "@strongroom/secrets/testing";
+import pg from "pg";
 import { afterAll, describe, expect, it, onTestFinished } from "vitest";
 import { mountDatabase } from "../../long/chaos/database-users.ts";
 import { threeNodes } from "../three-nodes.ts";
@@ -245,6 +246,22 @@ describe("a kept lease", { timeout: 180_000 }, () => {
     expect(users.map((user) => existing.includes(user))).toEqual([true, false]);
     await kept.close();
     await expect(root.leases.keep("sys/mounts", { onRotate: () => {} })).rejects.toThrow("no lease");
+  });
+
+  it("fails a transaction that outlasts the overlap, and does not end the process", async () => {
+    const errors: Error[] = [];
+    const client = await connect({ token: cluster.rootToken, onError: (error) => errors.push(error) });
+    const rotating = await client.database().rotating("reader", { overlapMs: 0 });
+    const pool = rotating.pgPool(pg, { host: "127.0.0.1", port: postgres.port, database: "postgres" });
+    const connection = await pool.connect();
+    await connection.query("BEGIN");
+    await rotating.rotate();
+    await expect.poll(() => errors, SOON).toContainEqual(expect.objectContaining({ code: "57P01" }));
+    await expect(connection.query("COMMIT")).rejects.toThrow("not queryable");
+    connection.release();
+    expect((await pool.query("SELECT current_user")).rows).toEqual([{ current_user: rotating.current.username }]);
+    await pool.end();
+    await rotating.close();
   });
 
   it("lets the example application change its database user under load, and no query fails", async () => {

@@ -24,6 +24,8 @@ interface Logins {
 interface Connection {
   readonly connectionParameters: object;
   release(destroy?: boolean): void;
+  on(event: "error", listener: (error: Error) => void): unknown;
+  listenerCount(event: string): number;
 }
 
 type Connected = (error: Error | undefined, connection: Connection | undefined, release: () => void) => void;
@@ -34,7 +36,7 @@ interface BasePool {
   listenerCount(event: string): number;
 }
 
-/** `report` receives the errors of idle connections, unless the application listens for them. */
+/** `report` receives the errors of connections, unless the application listens for them. */
 export function rotatingPool<Pool, Config>(
   pg: PgModule<Pool, Config>,
   config: Config | undefined,
@@ -51,6 +53,10 @@ export function rotatingPool<Pool, Config>(
       // As options, these would lose against a connection string, even one without a user.
       for (const target of [this, this.connectionParameters]) Object.assign(target, { user, password });
       loginOf.set(this, logins.current);
+      // The pool does not listen to a connection that is checked out, so a revocation would end the process.
+      this.on("error", (error) => {
+        if (this.listenerCount("error") === 1) report(error);
+      });
     }
   }
 

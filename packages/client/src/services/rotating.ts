@@ -48,7 +48,7 @@ export class Rotating {
 
   /**
    * Returns a `pg.Pool` whose connections log in with the current user and password. After a rotation, it drops each old
-   * connection instead of handing it out. Errors of idle connections go to `onError`, unless the pool has a listener.
+   * connection instead of handing it out. Errors of connections go to `onError`, unless the application listens.
    *
    * ```ts
    * const pool = rotating.pgPool(pg, { host: "db.internal", database: "shop" });

@@ -8,7 +8,6 @@ import type { Client, Connection, Event, Library, Login } from "./library.ts";
 
 const logged: string[] = [];
 const onError = ({ message }: Error): void => void logged.push(message);
-const ignore = (): void => {};
 
 export const nodeLibrary: Library = {
   name: "node",
@@ -141,12 +140,10 @@ function callsOf(client: StrongroomClient): Client {
     async query({ sql }) {
       const opened = present(pool, "the scenario has a pool");
       const connection = checksOut ? await opened.connect() : undefined;
-      // As with any pool of pg, the errors of a connection that is checked out go to its user.
-      connection?.once("error", ignore);
       try {
         return String((await (connection ?? opened).query({ text: sql, rowMode: "array" })).rows[0]?.[0]);
       } finally {
-        connection?.off("error", ignore).release();
+        connection?.release();
       }
     },
     // Its results are plain objects, so only the objects with a token or a state are printed.
