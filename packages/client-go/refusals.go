@@ -54,7 +54,7 @@ func (r *refusals) attempt(path string, body Data, send func() error) error {
 		r.pause = min(max(2*r.pause, otherPause), otherPauseMax)
 	case mayCount && r.counted:
 		r.pause = min(4*r.pause, countedPauseMax)
-	case !mayCount || e.Code == ErrPermissionDenied: // A login during a lockout does not extend it.
+	case !mayCount || e.Code != "invalid_request": // A lockout or a missing namespace says nothing about the credential.
 		r.counted, r.pause = false, min(max(2*r.pause, otherPause), uncountedPauseMax)
 	case hasSecretID && digest == r.accepted:
 		r.counted, r.pause = true, endedPause

@@ -24,6 +24,7 @@ func TestARefusedCredentialIsSentAgainOnlyAfterItsPause(t *testing.T) {
 		"changed password": {"password", []step{{nil, 0}, {wrong, 16 * time.Minute}, {nil, 0}, {wrong, 16 * time.Minute}}},
 		"locked by others": {"secret_id", []step{{locked, time.Second}, {locked, 2 * time.Second}, {wrong, 16 * time.Minute}}},
 		"not counted":      {"secret_id", []step{{nil, 0}, {uncounted, time.Second}, {uncounted, 2 * time.Second}}},
+		"no namespace":     {"secret_id", []step{{nil, 0}, {&Error{Code: "namespace_not_found", rejected: true}, time.Second}, {nil, 0}}},
 		"JWT":              {"jwt", []step{{wrong, time.Second}, {wrong, 2 * time.Second}}},
 		"outage":           {"secret_id", []step{{&Error{Code: ErrSealed}, 0}, {&Error{Code: "internal"}, 0}, {nil, 0}}},
 	} {

@@ -263,8 +263,7 @@ export const SUBCODE_MEANINGS: Readonly<Record<string, Readonly<Record<string, s
     approvals_missing: "The held request needs more approvals.",
     extension_not_allowed: "The SSH role does not allow an extension.",
     no_password_login: "An invitation needs a userpass auth method, and there is none at its path.",
-    not_counted:
-      "An AppRole login has failed without counting towards a lockout, so another try harms no other client.",
+    not_counted: "A login has failed without counting towards a lockout, so another try harms no other client.",
     object_changed: "The object of a held write has changed since an approver saw it.",
     older_cluster: "The feature waits until all members run the new release.",
     request_done: "The held request has already run.",

@@ -34,6 +34,7 @@ UNCOUNTED = rejected("invalid_request", "not_counted")
         ("password", [(None, 0), (WRONG, 960), (None, 0), (WRONG, 960)]),
         ("secret_id", [(LOCKED, 1), (LOCKED, 2), (WRONG, 960)]),
         ("secret_id", [(None, 0), (UNCOUNTED, 1), (UNCOUNTED, 2)]),
+        ("secret_id", [(None, 0), (rejected("namespace_not_found"), 1), (None, 0)]),
         ("jwt", [(WRONG, pause) for pause in (1, 2, 4, 8, 15, 15)]),
         ("secret_id", [(refusal("sealed", ""), 0), (refusal("internal", ""), 0), (None, 0)]),
     ],

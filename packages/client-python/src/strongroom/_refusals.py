@@ -49,7 +49,8 @@ class Refusals:
         may_count = has_secret and error.subcode != "not_counted"
         if may_count and self._counted:
             self._pause = min(4 * self._pause, _COUNTED_MAX)
-        elif not may_count or error.code == "permission_denied":  # A login during a lockout does not extend it.
+        elif not may_count or error.code != "invalid_request":
+            # A lockout or a missing namespace says nothing about the credential.
             longest = _UNCOUNTED_MAX if has_secret else _OTHER_MAX
             self._counted, self._pause = False, min(max(2 * self._pause, 1), longest)
         else:

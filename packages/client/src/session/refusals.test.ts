@@ -2,6 +2,7 @@ import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { CallError } from "../errors.ts";
 import { DENIED, UNAVAILABLE } from "../testing/virtual-context.ts";
+import { errorOfReply } from "../transport/http-failure.ts";
 import type { JsonObject } from "../types.ts";
 import { Refusals } from "./refusals.ts";
 
@@ -42,6 +43,23 @@ describe("a refused credential", () => {
       time.advance(pauseMs);
       expect(await sends(data, error)).toBe(true);
     }
+  });
+
+  it.each([
+    [404, "404 page not found", 1000],
+    [401, "<h1>Authorization Required</h1>", 1000],
+    [404, '{"errors":["namespace not found"]}', 1000],
+    [400, "<h1>Bad Request</h1>", 16 * MINUTE_MS],
+    [400, '{"errors":["invalid role or secret ID"]}', DAY_MS],
+  ])("counts as ended only if the server has judged it: %i %s", async (status, body, pauseMs) => {
+    const time = new VirtualTime();
+    const sends = client(time);
+    await sends(SECRET);
+    await sends(SECRET, errorOfReply({ status, headers: {}, body: Buffer.from(body) }, "gateway"));
+    time.advance(pauseMs - 1);
+    expect(await sends(SECRET)).toBe(false);
+    time.advance(pauseMs);
+    expect(await sends(SECRET)).toBe(true);
   });
 
   it("holds back neither a new credential nor one that has met an outage", async () => {

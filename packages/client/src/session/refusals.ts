@@ -6,6 +6,8 @@ import { createHash } from "node:crypto";
 import { CallError } from "../errors.ts";
 import { stringifyJson } from "../json.ts";
 import { status } from "../transport/grpc-status.ts";
+import { replyOf } from "../transport/http-failure.ts";
+import { refusalOf } from "../transport/http-refusal.ts";
 import type { JsonObject } from "../types.ts";
 import type { Context } from "./context.ts";
 
@@ -84,12 +86,15 @@ export class Refusals {
 
 function scheduleOf(
   { secret_id: secretId, password }: JsonObject,
-  { subcode, grpcStatus }: CallError,
+  error: CallError,
   { hasWorked, before }: { readonly hasWorked: boolean; readonly before: Refusal | undefined },
 ): Schedule {
   if (!secretId && !password) return HARMLESS;
-  if (subcode === "not_counted") return UNCOUNTED;
-  // A server that has locked the role does not look at the credential, so this says nothing new about it.
-  if (grpcStatus === status.PERMISSION_DENIED) return before?.schedule ?? UNCOUNTED;
-  return secretId && hasWorked ? ENDED : COUNTED;
+  if (error.subcode === "not_counted") return UNCOUNTED;
+  // A locked role, a missing namespace or a gateway without a route says nothing new about the credential.
+  if (error.code !== "invalid_request") return before?.schedule ?? UNCOUNTED;
+  // A gateway's page may stand for a counted refusal, but does not show that the secret ID has ended.
+  const reply = replyOf(error);
+  const isFromApi = reply === undefined || refusalOf(reply).isFromApi;
+  return secretId && hasWorked && isFromApi ? ENDED : COUNTED;
 }

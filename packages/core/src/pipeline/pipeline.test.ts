@@ -218,6 +218,18 @@ describe.each(ROLES)("on the %s", (role) => {
       expect(await rowCensus(world)).toEqual(before);
     });
 
+    it("tells a client that its credential is not at fault if no token can have the grant", async () => {
+      const grants: readonly Partial<TokenGrant>[] = [
+        { policies: ["root"] },
+        { policies: ["response-wrapping"] },
+        { tokenType: "batch", periodSeconds: 60 },
+      ];
+      for (const grant of grants) {
+        method.grant = { ...GRANT, ...grant };
+        await expect(login()).rejects.toMatchObject({ code: "invalid_request", subcode: "not_counted" });
+      }
+    });
+
     it("returns a wrapped response if requested", async () => {
       const wrap = wrapOf(await login({ wrapTtlSeconds: 60 }));
       expect(wrap.wrappedAccessor).toMatch(/^[0-9A-Za-z]{24}$/);

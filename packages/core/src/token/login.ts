@@ -21,6 +21,9 @@ export interface LoginContext {
   readonly entityId: string;
 }
 
+/** The credential was right. Without the subcode, its client would give it up, and miss the repair of the role or mount. */
+const NOT_COUNTED = { subcode: "not_counted" };
+
 /** Creates the token of a login. Throws `LogicalError` for a grant that no token can have. */
 export function issueLogin(
   tx: Transaction,
@@ -28,9 +31,9 @@ export function issueLogin(
   grant: TokenGrant,
   { mount, path, nowMs, remoteAddress, entityId }: LoginContext,
 ): { readonly auth: AuthInfo; readonly warnings: readonly string[] } {
-  const policies = cleanPolicies(grant.policies, !grant.noDefaultPolicy);
+  const policies = cleanPolicies(grant.policies, !grant.noDefaultPolicy, NOT_COUNTED);
   if (policies.includes(ROOT_POLICY)) {
-    throw new LogicalError("invalid_request", "auth methods cannot create root tokens");
+    throw new LogicalError("invalid_request", "auth methods cannot create root tokens", NOT_COUNTED);
   }
   const networks = Networks.parse(grant.boundCidrs);
   if (networks === undefined || !networks.admit(remoteAddress)) {
@@ -38,7 +41,7 @@ export function issueLogin(
   }
   const type = typeOf(mount.config.tokenType ?? "default-service", grant.tokenType);
   if (type === "batch" && (grant.numUses !== 0 || grant.periodSeconds !== 0)) {
-    throw new LogicalError("invalid_request", "batch tokens have neither a period nor a number of uses");
+    throw new LogicalError("invalid_request", "batch tokens have neither a period nor a number of uses", NOT_COUNTED);
   }
   const { ttlSeconds, warnings } = calculateTtl({
     incrementSeconds: 0,
