@@ -101,13 +101,24 @@ export async function accessTo(api: Api, folder: Folder): Promise<Access> {
   };
 }
 
-/** Answers whether a recipient has no way to the folder. For a group, the ways of its members count too. */
-export async function remainingWays(api: Api, folder: Folder, recipient: Recipient): Promise<Verdict> {
+/**
+ * Answers whether a recipient has no way to the folder. For a group, the ways of its members count too, and for a policy
+ * or an application those of `holders`, which is undefined if they could not be listed.
+ */
+export async function remainingWays(
+  api: Api,
+  folder: Folder,
+  recipient: Recipient,
+  holders: readonly Pick<Found, "kind" | "id">[] | undefined,
+): Promise<Verdict> {
   const { found, doubts } = await review(api, folder);
+  if (doubts.includes(NO_REVIEW)) return verdictOf({ against: await remainingShares(api, folder, recipient), doubts });
+  if (holders === undefined)
+    doubts.push("only a token with update and sudo on sys/policies/diff sees who holds a policy");
+  const holding = new Set(holders?.map(({ kind, id }) => `${kind} ${id}`));
   const members = await membersOf(api, recipient).catch(orDenied);
   const known = await list<{ logins: string[] }>(api, "identity/entity/id/", { brief: "true" }).catch(orDenied);
-  if (!(members && known) && !doubts.includes(NO_REVIEW))
-    doubts.push("this token may not look at the logins of people and groups");
+  if (!(members && known)) doubts.push("this token may not look at the logins of people and groups");
   const logins = [...(members?.people ?? [])]
     .flatMap((id) => known?.get(id)?.logins ?? [])
     .map((name) => name.toLowerCase());
@@ -117,7 +128,7 @@ export async function remainingWays(api: Api, folder: Folder, recipient: Recipie
   };
   const isTheirs = (holder: Found): boolean =>
     recipient.kind === "application" || recipient.kind === "policy"
-      ? holder.rules.some(isOfPolicy)
+      ? holder.rules.some(isOfPolicy) || (holder.namespace === "" && holding.has(`${holder.kind} ${holder.id}`))
       : members?.people.has(holder.id) ||
         members?.groups.has(holder.id) ||
         (holder.kind !== "group" && loginsOf(holder).some((name) => logins.includes(name)));
@@ -144,6 +155,13 @@ export async function remainingWays(api: Api, folder: Folder, recipient: Recipie
     (role) => `${sentence(role)}, and may admit ${named(recipient)}`,
   );
   return verdictOf({ against, doubts: [...doubts, ...roles] });
+}
+
+/** Names the recipient's shares above and below the folder, which a team lead sees too. */
+async function remainingShares(api: Api, folder: Folder, recipient: Recipient): Promise<readonly string[]> {
+  return (await sharesAround(api, folder.path))
+    .filter((each) => givesAccess(each) && each.state === "enabled" && each.to.id === recipient.id)
+    .map((each) => `${named(recipient)} is still ${each.role} of ${each.folder}`);
 }
 
 /** Says where the access of a holder comes from. A root token has no rules, and neither has a link, a webhook or a reference. */

@@ -82,15 +82,24 @@ export async function moveShares(api: Api, { from, to }: Move): Promise<Outcome>
   const gone = arriving.find(({ state }) => state === "deleted");
   if (gone)
     throw new SharingError(`The approver ${gone.to.name} is deleted. Name another one, and move the shares again.`);
-  const missing = arriving.filter((each) => !there.some((old) => isSame(old, each) && endOf(old) >= endOf(each)));
+  const missingIn = (shares: readonly StoredShare[]) =>
+    arriving.filter((each) => !shares.some((old) => isSame(old, each) && endOf(old) >= endOf(each)));
   const leaving = moving.filter((each) => !arriving.some((other) => isSame(other, each))).reverse();
-  return run(
-    [
-      ...missing.map((each) => writing(api, each, { expiration: each.expiration })),
-      ...leaving.map((each) => removal(api, each)),
-    ],
+  const added = await run(
+    missingIn(there).map((each) => writing(api, each, { expiration: each.expiration })),
     {},
   );
+  // The server warns if it shortens a share. The old one is then the only record of how long it should last.
+  if (added.notes.length > 0 && missingIn((await listShares(api, to.path)).shares).length > 0)
+    throw new SharingError(
+      `${added.notes.join(" ")} The shares also stay at ${from.path}, until someone with lasting access moves them.`,
+    );
+  const removed = await run(
+    leaving.map((each) => removal(api, each)),
+    {},
+    added.notes,
+  );
+  return { ...removed, steps: [...added.steps, ...removed.steps] };
 }
 
 /** A gate that the move leaves is made up for only by one at the destination that has no further approver. */

@@ -2,7 +2,7 @@
 import type { Verdict } from "@strongroom/runtime/verdict";
 import { remainingWays } from "./access.ts";
 import { type Api, list, orDenied, SharingError } from "./api.ts";
-import { endOfCredentials } from "./credentials.ts";
+import { endOfCredentials, holdersOf } from "./credentials.ts";
 import { membersOf } from "./directory.ts";
 import { type Folder, listPath } from "./folder.ts";
 import { requireHolder } from "./recipients.ts";
@@ -81,9 +81,16 @@ export async function unshare(api: Api, wish: Pick<Wish, "folder" | "name" | "pl
     if (ending === undefined) notes.push(`The credentials of ${from.name} stay valid, without this share.`);
     steps.push(...(ending ?? []));
   }
+  const holders = wish.plans ? [] : await policyHolders(api, [from, ...own.map(({ to }) => to)]).catch(orDenied);
   // The share goes last, so that a repeated command finds what an interrupted one has left.
   const outcome = await run([...steps, ...own.map((each) => removal(api, each))], wish, notes);
-  return { ...outcome, from, verdict: wish.plans ? undefined : await remainingWays(api, folder, from) };
+  return { ...outcome, from, verdict: wish.plans ? undefined : await remainingWays(api, folder, from, holders) };
+}
+
+/** Lists the tokens, roles, people and groups that have a share through a policy. */
+async function policyHolders(api: Api, recipients: readonly Recipient[]): ReturnType<typeof holdersOf> {
+  const names = recipients.flatMap(({ kind, id }) => ((kind === "policy" || kind === "application") && id) || []);
+  return (await Promise.all([...new Set(names)].map((name) => holdersOf(api, name)))).flat();
 }
 
 /** Returns a note if the folder has no secrets, which may be due to a typing error. */

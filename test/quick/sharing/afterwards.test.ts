@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import {
   accessTo,
   markDue,
+  moveShares,
   nobodyUngatedText,
   planMove,
   readsBy,
@@ -26,6 +27,25 @@ async function sharedWithAnn(): Promise<Office> {
   await share(office.api, ANN);
   return office;
 }
+
+/** Gives `max` a policy for one minute. */
+async function onCall(office: Office, policy: string): Promise<void> {
+  await office.person("max");
+  await office.policy("timed", policy);
+  await office.group("on-call", ["timed"]);
+  await office.write(`identity/membership/${office.ids.get("on-call")}/${office.ids.get("max")}`, { ttl: 60 });
+}
+
+describe("the end of a share with a policy", () => {
+  it("names the other ways of those who hold the policy", async () => {
+    const office = await sharedWithAnn();
+    const wish = { ...ANN, name: "policy:own" };
+    await share(office.api, wish);
+    expect((await unshare(office.api, wish)).verdict?.answer).toBe("no");
+    await unshare(office.api, ANN);
+    expect((await unshare(office.api, wish)).verdict?.answer).toBe("yes");
+  });
+});
 
 describe("a move", () => {
   it("names each rule that restricts a recipient, until the destination has it too", async () => {
@@ -86,6 +106,45 @@ describe("a move", () => {
       warnings: [expect.stringContaining(reason)],
     });
     expect(await office.tries("ann", "read", `secret/data/${to}/db`)).toBe("denied");
+  });
+
+  it.each([
+    ["membership", 0, "denied"],
+    ["share", 0, "denied"],
+    ["membership", 30, "allowed"],
+    ["share", 30, "allowed"],
+  ])("with a timed %s takes no share along that would outlast it: ttl %i", async (way, ttl, outcome) => {
+    const office = await sharedWithAnn();
+    await office.write("sys/shares/secret/shop/editor:ann", { ttl });
+    await onCall(office, way === "share" ? "" : rule("secret/*", ALL));
+    if (way === "share") await office.write("sys/shares/secret/editor:max", { ttl: 60 });
+    const body = { destination: "secret/store", recursive: true };
+    expect(await office.tries("max", "update", "secret/move/shop", body)).toBe("allowed");
+    expect(await office.tries("ann", "read", "secret/data/store/db")).toBe(outcome);
+  });
+
+  it("of shares by someone with timed access loses no lasting one", async () => {
+    const office = await sharedWithAnn();
+    const move = { from: SHOP, to: folder("secret/team") };
+    await onCall(office, rule("*", ALL));
+    await expect(moveShares(office.as("max"), move)).rejects.toThrow("also stay at secret/shop/");
+    await moveShares(office.api, move);
+    expect(await office.read("sys/shares/secret/team/editor:ann")).toMatchObject({ expiration: "" });
+    expect(await office.objects()).toHaveLength(1);
+  });
+
+  it("does not hide a share from the offboarding of its giver", async () => {
+    const office = await sharedWithAnn();
+    await office.policy("admin", rule("*", ALL));
+    await office.person("eve", "admin");
+    await office.group("friends", []);
+    for (const at of [SHOP, folder("old/team")]) await share(office.as("eve"), { ...ANN, folder: at, name: "friends" });
+    await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
+    const { grants = [] } = (await office.read<{ grants: { name: string }[] }>("sys/offboard/userpass-eve")) ?? {};
+    expect(grants.map(({ name }) => name).sort()).toEqual([
+      "sys/shares/old/team/editor:group:friends",
+      "sys/shares/secret/store/editor:group:friends",
+    ]);
   });
 
   it("names an enclosing gate that it leaves, although the folder takes its own along", async () => {

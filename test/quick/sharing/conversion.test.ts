@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { share, unshare } from "@strongroom/sharing";
+import { CLUSTER_VERSION_KEY, encodeClusterVersion } from "@strongroom/storage";
 import { wrapOf } from "@strongroom/system/testing";
 import { describe, expect, it } from "vitest";
 import { Office, rule } from "./office.ts";
@@ -54,6 +55,15 @@ async function rights(office: Office, token: string): Promise<readonly string[]>
 const left = (office: Office) => office.names(office.cluster.node.rootToken, "sys/former-shares/");
 
 describe("the shares of release 0.5.0", () => {
+  it("are converted by the pass that the rise of the version wakes", async () => {
+    const [office] = await formerOffice();
+    const { cluster } = office;
+    const woken = cluster.runTasks("share-conversion");
+    cluster.store.install([{ key: CLUSTER_VERSION_KEY, term: 0, value: encodeClusterVersion(11) }]);
+    await woken;
+    expect(await left(office)).toEqual([COPY]);
+  });
+
   it.each(["", "bank/"])(
     "become rows with the same rights and ends, and a copy of rights is named (%s)",
     async (namespace) => {

@@ -39,6 +39,15 @@ describe("a team lead", () => {
     expect(await office.tries("ann", "read", DB)).toBe("denied");
   });
 
+  it("is told of the shares above and below the folder that remain", async () => {
+    const office = await withLead(LEAD);
+    for (const at of [SHOP, PROD]) await share(office.api, editor("ann", at));
+    expect((await unshare(office.as("lea"), viewer("ann"))).verdict).toMatchObject({
+      answer: "no",
+      reasons: expect.arrayContaining(["userpass-ann is still editor of secret/shop/prod/"]),
+    });
+  });
+
   it.each([
     ["nothing", SHARES, "denied denied"],
     ["reads", SHARES + rule("secret/*", ["read", "list"]), "allowed denied"],

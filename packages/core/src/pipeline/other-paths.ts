@@ -7,7 +7,7 @@ import type { CoreServices } from "../endpoint/services.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { findMount } from "../mounts/mounts.ts";
 import { permissionIn, shows } from "../policies/permission.ts";
-import { planShareMove } from "../shares/moved-shares.ts";
+import { type AclSource, planShareMove } from "../shares/moved-shares.ts";
 import type { Mode } from "../token/token-store.ts";
 import type { RequestState } from "./request-state.ts";
 
@@ -16,7 +16,7 @@ export function otherPaths(
   services: Pick<CoreServices, "dependencies" | "mounts" | "policies" | "shares">,
   tx: Transaction,
   mode: Mode,
-  loadAcl: () => CompiledAcl,
+  loadAcl: AclSource,
   state: Pick<RequestState, "approval" | "isRehearsal" | "grounds"> & {
     readonly trail: Pick<RequestState["trail"], "read">;
   },
@@ -37,7 +37,7 @@ export function otherPaths(
     },
     shows: (folder, entry) => shows(acl(), folder, entry),
     async planShareMove(move) {
-      const finish = await planShareMove(services, tx, acl(), move);
+      const finish = await planShareMove(services, tx, loadAcl, move);
       // A secret that arrives at the destination after its list counts as written after the move.
       services.dependencies.barrier.answeredList(tx);
       return finish;

@@ -13,6 +13,7 @@ import type { EngineTarget, SystemTarget } from "../endpoint/target.ts";
 import { renderFor } from "../identity/identities.ts";
 import { CUBBYHOLE_MOUNT } from "../mounts/mount-entry.ts";
 import { ORIGINS } from "../node/cluster-view.ts";
+import { lastingAcl } from "../shares/lasting-access.ts";
 import { delegate } from "../standing/delegate.ts";
 import { mandateOf } from "../standing/mandate.ts";
 import { callerOf } from "../token/authenticator.ts";
@@ -91,7 +92,12 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
       services,
       tx,
       mode,
-      () => policies.aclOf(tx, present(entry, "a login involves no other paths"), mode),
+      (untilMs) => {
+        const client = present(bearer, "a login involves no other paths");
+        return untilMs === undefined
+          ? policies.aclOf(tx, client.entry, mode)
+          : lastingAcl(services, tx, client, untilMs);
+      },
       state,
     ),
     recordEnd: (ended) => Object.assign(state.trail, { ended }),

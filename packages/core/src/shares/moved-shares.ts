@@ -27,6 +27,9 @@ interface Services {
   readonly shares: ShareStore;
 }
 
+/** Returns the ACL of a token, or with `untilMs` the part of it that lasts so long. */
+export type AclSource = (untilMs?: number) => CompiledAcl;
+
 interface Ends {
   readonly from: SharedFolder;
   readonly to: SharedFolder;
@@ -75,7 +78,7 @@ export async function escapedPolicies(
 export async function planShareMove(
   services: Services,
   tx: Transaction,
-  mover: CompiledAcl,
+  mover: AclSource,
   move: FolderMove,
 ): Promise<() => Promise<readonly string[]>> {
   const { mounts, shares } = services;
@@ -111,7 +114,7 @@ export async function planShareMove(
 async function obstacleOf(
   services: Services,
   tx: Transaction,
-  mover: CompiledAcl,
+  mover: AclSource,
   ends: Ends,
   arriving: readonly Share[],
 ): Promise<string | undefined> {
@@ -125,14 +128,24 @@ async function obstacleOf(
   );
   if (arriving.some(({ role, folder }) => role === "approver" && guarded.has(folder)))
     return "the destination has approvers of its own";
-  const role = arriving.every((share) => share.role === "viewer") ? "viewer" : "editor";
-  const values = sectionsOf(to, role).filter(({ hasValues }) => hasValues);
-  // The move itself has met the gates of writes there.
-  const gate = mover.gateOn(values.map(({ path }) => ({ path: `${mover.prefix}${path}*`, operation: "read" })));
-  if (gate ?? (await lackingRight(tx, mover, { ...to, role }, values)))
-    return "they would give more at the destination than this token has";
+  if (await exceed(tx, arriving, to, mover())) return "they would give more at the destination than this token has";
+  const giving = arriving.filter(({ role }) => role !== "approver");
+  for (const shares of Map.groupBy(giving, ({ role }) => role).values()) {
+    const untilMs = shares.reduce((latest, { endMs = Infinity }) => Math.max(latest, endMs), 0);
+    if (await exceed(tx, shares, to, mover(untilMs)))
+      return "they would outlast the access that this token has to the destination";
+  }
   const escaped = await escapedPolicies(services, tx, ends);
   return escaped.length > 0 ? "a policy restricts them here, and would not at the destination" : undefined;
+}
+
+/** True if `shares` give more of the values in `to` than an ACL has. */
+async function exceed(tx: Transaction, shares: readonly Share[], to: SharedFolder, acl: CompiledAcl): Promise<boolean> {
+  const role = shares.every((share) => share.role === "viewer") ? "viewer" : "editor";
+  const values = sectionsOf(to, role).filter(({ hasValues }) => hasValues);
+  // The move itself has met the gates of writes there.
+  const gate = acl.gateOn(values.map(({ path }) => ({ path: `${acl.prefix}${path}*`, operation: "read" })));
+  return (gate ?? (await lackingRight(tx, acl, { ...to, role }, values))) !== undefined;
 }
 
 async function isEscaped(

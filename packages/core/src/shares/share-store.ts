@@ -95,14 +95,15 @@ export class ShareStore implements ShareSource {
     return this.#knownIn(tx, home).approvers !== undefined;
   }
 
-  /** Finds the shares of a token, as if it also had `assumed`. It guards nothing. */
+  /** Finds the shares of a token, as if it also had `assumed`, without those that end before `lastingMs`. It guards nothing. */
   heldBy(
     tx: Transaction,
-    subject: ShareSubject,
+    subject: ShareSubject & { readonly lastingMs?: number },
     assumed: readonly Share[] = [],
   ): Held & { readonly rulesOf: () => readonly PathRule[] } {
-    const { home } = subject;
-    const all = [...inNamespace(tx, home, () => tx.unguarded(() => this.#ofSubject(tx, subject))), ...assumed];
+    const { home, lastingMs = 0 } = subject;
+    const own = inNamespace(tx, home, () => tx.unguarded(() => this.#ofSubject(tx, subject)));
+    const all = [...own, ...assumed].filter(({ endMs = Infinity }) => endMs >= lastingMs);
     const [mounts, known] = [this.#parts.mounts.all(tx, "read"), this.#knownIn(tx, home)];
     const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
       const mount = mounts.enabled(uuid);

@@ -44,6 +44,12 @@ describe("what a leaver has set up for others", () => {
     });
   });
 
+  it("does not include the leaver's own password", async () => {
+    await asEve("auth/userpass/users/eve/password", { password: "known to eve" });
+    expect(await offboard()).toMatchObject({ clean: true, grants: [] });
+    await expect(cluster.write("auth/userpass/login/eve", { password: "known to eve" })).rejects.toThrow();
+  });
+
   it("is found in a namespace, and after its mount has moved", async () => {
     await cluster.fill({ "sys/namespaces/team": {}, "team/sys/auth/old": { type: "userpass" } });
     await asEve("team/auth/old/users/spare", { password: "known to eve" });

@@ -10,7 +10,9 @@ import { atObject, setsUpAccess, storedObject } from "@strongroom/core/pipeline"
 import { joinOrigins } from "@strongroom/core/token";
 import { effectOf, formatTimestamp, type Operation } from "@strongroom/logical";
 import { type Client, isCreatorOf } from "../clients/client.ts";
+import { authMountsOf } from "../clients/login-names.ts";
 import type { Review } from "../policies/review.ts";
+import { reportShares, SHARES_PATH } from "./given-shares.ts";
 import type { History } from "./history.ts";
 import { isOpen } from "./known-secrets.ts";
 import type { Offboarding } from "./offboarding.ts";
@@ -28,9 +30,12 @@ export async function reportSetUp(run: Offboarding, history: History | undefined
   const writes = (await history?.writes()) ?? [];
   const open = new Set<string>();
   await run.review(async (review) => {
+    if (history) await reportShares(run, review, history.client);
+    const own = history ? ownUsers(run, review, history.client) : [];
     for (const write of writes) {
       await review.pacer.step();
       for await (const { name, admits } of objectsOf(run, review, wish.systems, write)) {
+        if (own.includes(name)) continue;
         const isAccepted = wish.accepted.some((each) => (each.endsWith("/") ? name.startsWith(each) : name === each));
         if (admits && !isAccepted) open.add(name);
         const detail = `written at ${formatTimestamp(Date.parse(write.time))}`;
@@ -61,11 +66,23 @@ export function reportJoinTokens(run: Offboarding, client: Client): Promise<bool
   });
 }
 
+/** Returns the paths of a person's own users. Whatever their passwords are, they lead to the entity that is disabled. */
+function ownUsers({ report }: Offboarding, review: Review, client: Client): readonly string[] {
+  if (client.kind !== "entity") return [];
+  const mounts = authMountsOf(review, client.namespace);
+  return client.entity.aliases.flatMap(({ mountAccessor, name }) => {
+    const mount = mounts.get(mountAccessor);
+    // A login has its user's name in lower case, so another spelling may not be the alias that it finds.
+    const isUser = mount?.backend.users === "stored" && name === name.toLowerCase();
+    return isUser ? report.pathOf(client.namespace, `${mount.entry.path}users/${name}`) : [];
+  });
+}
+
 /** Yields what a write has set up, unless it is gone. Its mount may have moved. The holdings report closed namespaces. */
 async function* objectsOf(run: Offboarding, { tx, nowMs }: Review, systems: SetUpWish["systems"], write: FoundRequest) {
   const { services, context } = run;
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(run.within, write.path);
-  if (!isOpen(namespace)) return;
+  if (!isOpen(namespace) || path.startsWith(SHARES_PATH)) return;
   const operation = write.operation as Operation;
   const table = services.mounts.all(tx, "read").of(namespace.id);
   const moved = refsOf(table, path).flatMap(

@@ -37,6 +37,8 @@ export class ShareConversion implements BackgroundTask {
 
   async run(store: LeaderStore): Promise<void> {
     const { clusterVersion, namespaces, namespaceKeys } = this.#services;
+    // A change wakes the task just before the node's own state shows it.
+    await Promise.resolve();
     const all = await store.readLocally((tx) =>
       clusterVersion.of(tx) < SHARES ? [] : [ROOT_NAMESPACE, ...namespaces.tree(tx, "read").all],
     );

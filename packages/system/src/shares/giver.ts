@@ -1,10 +1,11 @@
 /** A client gives no more than it has, and for no longer. */
 
-import { enclosingOwner, inNamespace } from "@strongroom/core/common";
+import { enclosingOwner } from "@strongroom/core/common";
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { allPolicies, type Identity, identityOf } from "@strongroom/core/identity";
+import { allPolicies, type Identity } from "@strongroom/core/identity";
 import {
   lackingRight,
+  lastingIdentity,
   pathOfFolder,
   ROLE_SEGMENT,
   rulesOfRole,
@@ -41,11 +42,9 @@ export async function requireGiver(
     throw denied(`a share gives only what the policies of this token allow without limits, and that is not ${right}`);
   }
   const endOf = (uses?: "sudo"): number => Math.min(...(context.origin(uses).bounds ?? []).map(({ endMs }) => endMs));
-  const { entity, endMs } = identity;
-  if (entity === undefined || endMs === undefined) return endOf();
-  const groupIds = entity.groupIds.filter((id) => entity.groupEndsMs?.[id] === undefined);
-  const { direct, inherited } = inNamespace(tx, home, () => identities.groups.ofEntity(tx, { groupIds }));
-  const lasting = identityOf(entity, [...direct, ...inherited]);
+  const { endMs } = identity;
+  if (endMs === undefined) return endOf();
+  const lasting = lastingIdentity(identities, tx, { home, identity }, Infinity);
   if ((await lackingFor(lasting, false)) === undefined) return endOf();
   return context.sudo && (await lackingFor(lasting, true)) === undefined ? endOf("sudo") : Math.min(endOf(), endMs);
 }

@@ -12,19 +12,26 @@ export function folderAt({ services, tx }: Scope, path: string): SharedFolder | 
   return mount?.backend.watchable && { mount, folder: whole.slice(mount.entry.path.length) };
 }
 
+/** Returns the top folder of each mount whose path begins with `start`. */
+export function foldersBelow(scope: Scope, start: string): readonly SharedFolder[] {
+  const { mounts } = scope.services.mounts.table(scope.tx, "read").state;
+  return mounts.flatMap(({ path }) => (path.startsWith(start) && folderAt(scope, path)) || []);
+}
+
+/** Returns the path of a share below `sys/shares/`. */
+export function keyOfShare(mount: SharedFolder["mount"], { folder, role }: Share, holder: CurrentHolder): string {
+  return `${pathOfFolder({ mount, folder })}${role}:${holder.key}`;
+}
+
 /** Returns the shares below a path by the rest of their own, and as `enclosing` those of the folders around it. */
 export async function shareList(scope: Scope, path: string): Promise<JsonMembers> {
   const {
-    services: { mounts, shares },
+    services: { shares },
     tx,
   } = scope;
   const start = path === "" ? "" : path.replace(/\/?$/, "/");
   const place = folderAt(scope, start);
-  const places = place
-    ? [place]
-    : mounts
-        .table(tx, "read")
-        .state.mounts.flatMap((entry) => (entry.path.startsWith(start) && folderAt(scope, entry.path)) || []);
+  const places = place ? [place] : foldersBelow(scope, start);
   const [below, enclosing] = [new Map<string, JsonMembers>(), new Map<string, JsonMembers>()];
   for (const { mount, folder } of places) {
     const all = [...(await shares.at(tx, { mount, folder }))];
@@ -36,7 +43,7 @@ export async function shareList(scope: Scope, path: string): Promise<JsonMembers
       const holder = currentHolder(scope, share.holder);
       // A deleted approver still protects its folder, and a policy can come back.
       if (holder.state === "deleted" && share.role !== "approver" && holder.kind !== "policy") continue;
-      const key = `${mount.entry.path}${share.folder}${share.role}:${holder.key}`;
+      const key = keyOfShare(mount, share, holder);
       if (key.startsWith(start)) below.set(key.slice(start.length), shareBody(mount, share, holder));
       else enclosing.set(key, shareBody(mount, share, holder));
     }
