@@ -16,16 +16,16 @@ import (
 // Azure logs in with the managed identity of a virtual machine, of App Service and Container Apps, or of Azure Arc. It
 // reads the variables of Azure's libraries: AZURE_POD_IDENTITY_AUTHORITY_HOST names another metadata server.
 type Azure struct {
-	Role              string // The role to log in with.
-	Resource          string // The audience of the access token. The default is Azure's resource manager.
-	ClientID          string // Selects one of several identities. With FederatedToken, the default is AZURE_CLIENT_ID.
-	Mount             string // The method's path below auth/. The default is its type.
-	ObjectID          string // Selects one of several identities by its object ID.
-	FederatedToken    Source // A token that Entra ID exchanges. A pod has it in the file that AZURE_FEDERATED_TOKEN_FILE names.
-	TenantID          string // The tenant that exchanges FederatedToken. The default is AZURE_TENANT_ID.
-	JWT               Source // An access token that the caller has obtained.
-	SubscriptionID    string // With ResourceGroupName, the place of a managed identity whose token names no resource.
-	ResourceGroupName string // The resource group of that managed identity.
+	Role              string         // The role to log in with.
+	Resource          string         // The audience of the access token. The default is Azure's resource manager.
+	ClientID          string         // Selects one of several identities. With FederatedToken, the default is AZURE_CLIENT_ID.
+	Mount             string         // The method's path below auth/. The default is its type.
+	ObjectID          string         // Selects one of several identities by its object ID.
+	FederatedToken    OptionalSource // A token that Entra ID exchanges. A pod has it in the file that AZURE_FEDERATED_TOKEN_FILE names.
+	TenantID          string         // The tenant that exchanges FederatedToken. The default is AZURE_TENANT_ID.
+	JWT               OptionalSource // An access token that the caller has obtained.
+	SubscriptionID    string         // With ResourceGroupName, the place of a managed identity whose token names no resource.
+	ResourceGroupName string         // The resource group of that managed identity.
 }
 
 // The only directory from which the agent of Azure Arc may request a file.
@@ -40,9 +40,9 @@ func (a Azure) request(ctx context.Context) (_ string, _ any, err error) {
 	body := map[string]string{"role": a.Role, "subscription_id": a.SubscriptionID, "resource_group_name": a.ResourceGroupName}
 	endpoint, secret := os.Getenv("IDENTITY_ENDPOINT"), os.Getenv("IDENTITY_HEADER")
 	switch {
-	case a.JWT != nil:
-		body["jwt"], err = a.JWT(ctx)
-	case a.FederatedToken != nil:
+	case isSet(a.JWT):
+		body["jwt"], err = a.JWT.source()(ctx)
+	case isSet(a.FederatedToken):
 		body["jwt"], err = a.exchange(ctx)
 	case endpoint == "" || os.Getenv("IDENTITY_SERVER_THUMBPRINT") != "": // In Service Fabric, the machine logs in.
 		err = a.describeMachine(ctx, body)
@@ -83,7 +83,7 @@ func (a Azure) exchange(ctx context.Context) (string, error) {
 	if tenant == "" || client == "" {
 		return "", errors.New("a federated token needs the IDs of a tenant and of a client")
 	}
-	assertion, err := a.FederatedToken(ctx)
+	assertion, err := a.FederatedToken.source()(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -37,3 +37,9 @@ func TestTheAgentOfAzureArcGetsOnlyItsKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestCloudLoginsStayComparable(t *testing.T) {
+	if (Azure{Role: "a"}) == (Azure{}) || (GCP{Credentials: Text("key")}) == (GCP{}) {
+		t.Error("a login with settings equals the empty one")
+	}
+}

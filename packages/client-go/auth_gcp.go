@@ -20,12 +20,12 @@ import (
 // GCP logs in as the service account of a machine in Google Cloud. GCE_METADATA_HOST names another metadata server.
 // To log in with your own proof, use [JWT] with this method's mount.
 type GCP struct {
-	Role           string        // The role to log in with.
-	ServiceAccount string        // If set, IAM signs a token for this account, in place of the machine's identity token.
-	IAMEndpoint    string        // The default is Google's.
-	Mount          string        // The method's path below auth/. The default is its type.
-	Credentials    Source        // The JSON key file of a service account, whose key then signs the token.
-	JWTLifetime    time.Duration // The lifetime of a service account's token. The default is 10 minutes.
+	Role           string         // The role to log in with.
+	ServiceAccount string         // If set, IAM signs a token for this account, in place of the machine's identity token.
+	IAMEndpoint    string         // The default is Google's.
+	Mount          string         // The method's path below auth/. The default is its type.
+	Credentials    OptionalSource // The JSON key file of a service account, whose key then signs the token.
+	JWTLifetime    time.Duration  // The lifetime of a service account's token. The default is 10 minutes.
 }
 
 func (a GCP) logIn(ctx context.Context, c *Client) (grant[token], error) {
@@ -33,7 +33,7 @@ func (a GCP) logIn(ctx context.Context, c *Client) (grant[token], error) {
 }
 
 func (a GCP) proof(ctx context.Context) (string, error) {
-	if a.Credentials != nil {
+	if isSet(a.Credentials) {
 		return a.signWithKey(ctx)
 	}
 	account := "http://" + cmp.Or(os.Getenv("GCE_METADATA_HOST"), "metadata.google.internal") +
@@ -64,7 +64,7 @@ func (a GCP) claims(account string) []byte {
 
 // signWithKey needs no call to IAM, because Google publishes the public half of each key file.
 func (a GCP) signWithKey(ctx context.Context) (string, error) {
-	text, err := a.Credentials(ctx)
+	text, err := a.Credentials.source()(ctx)
 	if err != nil {
 		return "", err
 	}
