@@ -4,10 +4,10 @@
  * it alone.
  */
 
+import { isWithin, RunError, textOf, UsageError } from "../repository.ts";
 import { detectorsFor, detectorsOf } from "./detectors.ts";
 import { editsOf, type Mutant, mutate } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
-import { isWithin, RunError, textOf, UsageError } from "./repository.ts";
 
 const LIMIT_MS = 60_000;
 /** Without a mutant all seeds pass and all tests run. */

@@ -1,8 +1,8 @@
 /** The detectors of mutants: commands that run in a child process which loads the mutant. */
 
 import { spawnSync } from "node:child_process";
+import { ROOT, RunError } from "../repository.ts";
 import { FAULTS_VARIABLE, MUTANT_VARIABLE, type Mutant, type SimulationName } from "./mutant.ts";
-import { ROOT, RunError } from "./repository.ts";
 import { runTests } from "./test-run.ts";
 
 /** A detector's result: it noticed something, nothing, or ran out of time. */

@@ -1,9 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { git } from "../repository.ts";
 import { changedLines, faultsAt, faultsIn, shuffled } from "./draw.ts";
 import { nameOf } from "./faults.ts";
-import { git } from "./repository.ts";
 
 describe("a draw", () => {
   const faults = faultsIn(["packages/hcl"]);

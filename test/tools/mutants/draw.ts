@@ -2,8 +2,8 @@
 
 import { hash } from "node:crypto";
 import { existsSync } from "node:fs";
+import { git, isProduct, isWithin, ROOT, textOf, UsageError } from "../repository.ts";
 import { type Fault, faultsOf, nameOf } from "./faults.ts";
-import { git, isProduct, isWithin, ROOT, textOf, UsageError } from "./repository.ts";
 
 /** Returns the faults below `paths` (default: all), or only those in the lines that changed `since` a commit. */
 export function faultsIn(paths: readonly string[], since?: string): Fault[] {

@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { relative } from "node:path";
-import { Coverage } from "./coverage.ts";
+import { Coverage } from "../coverage/coverage.ts";
+import { CACHE, ROOT, RunError, testsOf, textOf, writeAtomically } from "../repository.ts";
 import { type Fault, nameOf } from "./faults.ts";
-import { CACHE, quickTests, ROOT, RunError, textOf, writeAtomically } from "./repository.ts";
 import { runTests } from "./test-run.ts";
 import { Trial, type Verdict } from "./trial.ts";
 import { TypeCheck } from "./type-check.ts";
@@ -22,7 +22,7 @@ export async function tryFaults(
   const verdicts: Verdict[] = [];
   let lastLineMs = performance.now();
   await new Trial(faults, {
-    tests: quickTests(),
+    tests: testsOf("quick"),
     maxFiles,
     coverage: new Coverage(),
     async run(plan) {

@@ -19,7 +19,7 @@ const INPUTS = [0, 1, 2, 3, 4].flatMap((a) => [0, 1, 2, 3].map((b) => [a, b] as 
 /** Returns the behaviour of `subject` for each input, and the probes that it has hit. */
 function run(source: string): { behaviour: unknown; hits: number[] }[] {
   let hits: number[] = [];
-  const global = { strongroomProbes: () => ({ seen: [], hit: (probe: number) => hits.push(probe) }) };
+  const global = { strongroomProbes: () => ({ seen: [], loaded() {}, hit: (probe: number) => hits.push(probe) }) };
   const subject = compileFunction(`${stripTypeScriptTypes(source)}; return subject`, ["globalThis", "assert"])(
     global,
     () => {},

@@ -26,9 +26,6 @@ export interface Fault extends Range {
   readonly reach: Range;
 }
 
-/** The probe at the start of each function of a file. */
-const ENTRY_PROBE = 0;
-
 const WRONG_OPERATORS: Readonly<Record<string, string>> = {
   "===": "!==",
   "!==": "===",
@@ -60,20 +57,22 @@ export function withFault(source: string, { start, end, replace }: Fault): strin
 
 /**
  * Returns the source with all its probes, and with the faults whose probes are `active`. Lines keep their numbers. The
- * result needs `probes.ts`.
+ * result needs `probes.ts`. The probes at the starts of the functions are -1, -2 and so on, in the order of their bodies.
+ * Without `active` there are only those.
  */
-export function instrument(file: string, source: string, active: readonly number[]): string {
+export function instrument(file: string, source: string, active?: readonly number[]): string {
   const { faults, bodies, firstStatement } = analyse(file, source);
-  if (bodies.length === 0) return source;
-  const probe = (number: number): string => `__probes.seen[${number}] || __probes.hit(${number})`;
-  const wraps = bodies.map(({ type, start, end }) =>
-    type === "BlockStatement"
-      ? { start: start + 1, end: end - 1, before: `${probe(ENTRY_PROBE)};`, after: "" }
-      : { start, end, before: `(${probe(ENTRY_PROBE)}, `, after: ")" },
-  );
+  const probe = (number: number): string => `__probes.seen[${number + bodies.length}] || __probes.hit(${number})`;
+  const wraps = bodies
+    .toSorted((a, b) => a.start - b.start)
+    .map(({ type, start, end }, index) =>
+      type === "BlockStatement"
+        ? { start: start + 1, end: end - 1, before: `${probe(-1 - index)};`, after: "" }
+        : { start, end, before: `(${probe(-1 - index)}, `, after: ")" },
+    );
   const tokens: Fault[] = [];
-  for (const fault of faults) {
-    const isActive = active.includes(fault.probe);
+  for (const fault of active ? faults : []) {
+    const isActive = active?.includes(fault.probe);
     const { start, end } = fault.reach;
     if (fault.kind === "guard" || fault.kind === "statement") {
       wraps.push({ start, end, before: `{${probe(fault.probe)}; ${isActive ? "if (false) " : ""}`, after: "}" });
@@ -83,7 +82,7 @@ export function instrument(file: string, source: string, active: readonly number
       if (isActive && fault.kind === "token") tokens.push(fault);
     }
   }
-  const header = `const __probes = globalThis.strongroomProbes(${JSON.stringify(file)}, ${faults.length + 1});`;
+  const header = `const __probes = globalThis.strongroomProbes(${JSON.stringify(file)}, ${bodies.length}, ${faults.length});`;
   const outerFirst = wraps.sort((a, b) => a.start - b.start || b.end - a.end);
   // The sort is stable, so at one position wraps close, then wraps open, then a token follows.
   const edits = [
@@ -93,7 +92,7 @@ export function instrument(file: string, source: string, active: readonly number
     ...tokens,
   ].sort((a, b) => a.start - b.start);
   const edited = edits.map(({ start, replace }, index) => source.slice(edits[index - 1]?.end ?? 0, start) + replace);
-  return edited.join("") + source.slice(edits.at(-1)?.end);
+  return `${edited.join("")}${source.slice(edits.at(-1)?.end)};__probes.loaded();`;
 }
 
 function analyse(file: string, source: string): { faults: Fault[]; bodies: Node[]; firstStatement: number } {

@@ -3,15 +3,15 @@
  * names, or with probes and the faults of `STRONGROOM_DRAWN_FAULTS`. No source changes on disk.
  */
 
-import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
 import { registerHooks } from "node:module";
 import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
+import { cached, digestOf, isProbed, isProduct, ROOT, textOf } from "../repository.ts";
 import { instrument } from "./faults.ts";
 import { editsOf, FAULTS_VARIABLE, mutate } from "./mutant.ts";
 import { chosenMutant } from "./mutants.ts";
-import { CACHE, isProduct, ROOT, textOf, writeAtomically } from "./repository.ts";
+
+const INSTRUMENTER = digestOf(textOf("test/tools/mutants/faults.ts"));
 
 const edits = editsOf(chosenMutant());
 const faults: [file: string, probe: number][] | null = JSON.parse(process.env[FAULTS_VARIABLE] ?? "null");
@@ -21,7 +21,7 @@ registerHooks({
     const loaded = nextLoad(url, context);
     const file = url.startsWith("file:") ? relative(ROOT, fileURLToPath(url)) : "";
     const own = edits.filter((edit) => edit.file === file);
-    if (faults === null ? own.length === 0 : !isProduct(file)) return loaded;
+    if (faults === null ? own.length === 0 : !isProbed(file)) return loaded;
     const { source } = loaded;
     if (source === undefined || source === null) throw new Error(`${file} was loaded without its source`);
     const text = typeof source === "string" ? source : new TextDecoder().decode(source);
@@ -33,10 +33,7 @@ registerHooks({
 function withProbes(file: string, text: string): string {
   const active = faults?.filter(([one]) => one === file).map(([, probe]) => probe) ?? [];
   if (active.length > 0) return instrument(file, text, active);
-  const path = `${CACHE}/modules/${hash("sha256", `${file}${textOf("test/tools/mutants/faults.ts")}${text}`)}`;
-  if (existsSync(path)) return readFileSync(path, "utf8");
-  const instrumented = instrument(file, text, []);
-  mkdirSync(`${CACHE}/modules`, { recursive: true });
-  writeAtomically(path, instrumented);
-  return instrumented;
+  return cached("modules", `${INSTRUMENTER}${file}${text}`, () =>
+    instrument(file, text, isProduct(file) ? [] : undefined),
+  );
 }

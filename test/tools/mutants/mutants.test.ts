@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
+import { ROOT, testsOf } from "../repository.ts";
 import { detectorsOf, testFiltersOf } from "./detectors.ts";
 import { editsOf, MUTANT_VARIABLE, MutantMismatch, mutate } from "./mutant.ts";
 import { MUTANTS } from "./mutants.ts";
-import { quickTests, ROOT } from "./repository.ts";
 
 const LOAD_HOOK = fileURLToPath(new URL("load-hook.ts", import.meta.url));
 
@@ -16,7 +16,7 @@ describe("the mutants", () => {
   });
 
   it("name only test files that npm test runs", () => {
-    const files = quickTests();
+    const files = testsOf("quick");
     const filters = [...new Set(MUTANTS.flatMap(testFiltersOf))];
     expect(filters.filter((filter) => !files.some((file) => file.startsWith(filter)))).toEqual([]);
   });

@@ -2,7 +2,8 @@
 
 import { relative } from "node:path";
 import type { Reporter, TestCase, TestModule, Vitest } from "vitest/node";
-import { ROOT } from "./repository.ts";
+import { timesOf } from "../coverage/times.ts";
+import { ROOT } from "../repository.ts";
 
 /** Reports after the first failure mean nothing. */
 export type Report =
@@ -36,12 +37,7 @@ export default class ParentReporter implements Reporter {
       send({ type: "failed", file, what: module.errors()[0]?.message ?? "a hook has failed", isTest: false });
     }
     this.#reportUnhandled();
-    const { collectDuration, duration } = module.diagnostic();
-    const times = Array.from(module.children.allTests(), (test) => test.diagnostic()?.duration ?? 0);
-    // Loading, and the hooks of suites, also pass without a result.
-    const otherMs = collectDuration + duration - times.reduce((sum, ms) => sum + ms, 0);
-    const longestSeconds = Math.max(otherMs, ...times) / 1000;
-    send({ type: "passed", file, seconds: (collectDuration + duration) / 1000, longestSeconds });
+    send({ type: "passed", file, ...timesOf(module) });
   }
 
   onTestRunEnd(): void {

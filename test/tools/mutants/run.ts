@@ -4,11 +4,11 @@ import { randomInt } from "node:crypto";
 import { existsSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { ROOT, RunError, UsageError } from "../repository.ts";
 import { chosenMutants, tryMutants } from "./chosen.ts";
 import { faultsAt, faultsIn, shuffled } from "./draw.ts";
 import { tryFaults } from "./drawn.ts";
 import { MutantMismatch } from "./mutant.ts";
-import { ROOT, RunError, UsageError } from "./repository.ts";
 
 /** An unnoticed fault then costs about two minutes of CPU. Hundreds of test files import some sources. */
 const DEFAULT_FILES = "12";

@@ -2,13 +2,14 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { hitsOf, type Measured } from "../coverage/measured.ts";
+import { ROOT, RunError } from "../repository.ts";
 import type { Fault } from "./faults.ts";
 import { FAULTS_VARIABLE, MUTANT_VARIABLE } from "./mutant.ts";
 import type { Report } from "./reporter.ts";
-import { ROOT, RunError } from "./repository.ts";
 
 export interface Plan {
   /** Test files in their order; for a chosen mutant, any filters of vitest. */
@@ -19,14 +20,6 @@ export interface Plan {
   /** How long the run may go on in `file` without ending a test. Before the first test `file` is undefined. */
   limitMs(file: string | undefined): number;
   readonly onPassed?: (file: string, measured: Measured) => void;
-}
-
-export interface Measured {
-  readonly seconds: number;
-  /** The longest time in which no test ended. */
-  readonly longestSeconds: number;
-  /** The probes that were hit, as `FILE PROBE`. They include the hits of all modules that the process has loaded. */
-  readonly hits: ReadonlySet<string>;
 }
 
 export interface Failure {
@@ -67,7 +60,6 @@ export async function runTests(plan: Plan): Promise<Failure | undefined> {
   });
   let failure: Omit<Failure, "hits"> | undefined;
   const passed = new Set<string>();
-  const loading = new Set<string>();
   const current = (): string => plan.files.find((file) => !passed.has(file)) ?? plan.files.at(-1) ?? "";
   let output = "";
   let hasReported = false;
@@ -90,7 +82,7 @@ export async function runTests(plan: Plan): Promise<Failure | undefined> {
       fail({ file: report.file ?? current(), kind: report.isTest ? "test" : "error", what });
     } else if (report.type === "passed") {
       passed.add(report.file);
-      plan.onPassed?.(report.file, { ...report, hits: hitsOf(directory, report.file, loading) });
+      plan.onPassed?.(report.file, { ...report, hits: hitsOf(directory, report.file) });
     }
     clearTimeout(timer);
     timer = setTimeout(hang, plan.limitMs(current()));
@@ -100,20 +92,12 @@ export async function runTests(plan: Plan): Promise<Failure | undefined> {
     const [[status]] = await Promise.all([once(child, "exit"), once(child, "disconnect")]);
     if (failure === undefined && !hasReported) throw new RunError(`vitest did not run ${current()}:\n${output}`);
     if (status !== 0) failure ??= { file: current(), kind: "error", what: "vitest has ended without a result" };
-    return failure && { ...failure, hits: [...hitsOf(directory, failure.file, loading)] };
+    return failure && { ...failure, hits: [...hitsOf(directory, failure.file)] };
   } finally {
     clearTimeout(timer);
     child.stderr?.destroy();
     rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
   }
-}
-
-/** Reads the journal of `probes.ts`. A module is loaded once, so its hits are kept in `loading` for the later files. */
-function hitsOf(directory: string, file: string, loading: Set<string>): Set<string> {
-  const path = join(directory, encodeURIComponent(file));
-  const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n") : [];
-  for (const line of lines.slice(0, lines.indexOf(""))) loading.add(line);
-  return new Set([...loading, ...lines.slice(0, -1).filter((line) => line !== "")]);
 }
 
 function endGroup(leader: number | undefined): void {

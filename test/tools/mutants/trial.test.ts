@@ -1,9 +1,9 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { describe, expect, it, onTestFinished } from "vitest";
-import { Coverage } from "./coverage.ts";
+import { Coverage } from "../coverage/coverage.ts";
+import { textOf } from "../repository.ts";
 import { type Fault, faultsOf } from "./faults.ts";
-import { textOf } from "./repository.ts";
 import { type Failure, type Plan, runTests } from "./test-run.ts";
 import { Trial } from "./trial.ts";
 import { TypeCheck } from "./type-check.ts";
@@ -107,7 +107,7 @@ describe("a fault in the real sources", () => {
     const unreached = { ...guard, probe: FAULTS.length + 1 };
     const mayReach = (): boolean[] => [guard, unreached].map((fault) => new Coverage(directory).mayReach(TEST, fault));
     expect(mayReach()).toEqual([true, false]);
-    const record = `${directory}/${readdirSync(directory)[0]}`;
+    const record = globSync(`${directory}/*/*.json`).join();
     writeFileSync(record, readFileSync(record, "utf8").replace('"digest":"', '"digest":"old'));
     expect(mayReach()).toEqual([true, true]);
   });

@@ -6,9 +6,10 @@
 
 import assert from "node:assert/strict";
 import { basename, dirname } from "node:path";
-import type { Coverage } from "./coverage.ts";
+import type { Coverage } from "../coverage/coverage.ts";
+import type { Measured } from "../coverage/measured.ts";
 import type { Fault } from "./faults.ts";
-import type { Failure, Measured, Plan } from "./test-run.ts";
+import type { Failure, Plan } from "./test-run.ts";
 
 export interface Verdict {
   readonly fault: Fault;
@@ -126,7 +127,7 @@ export class Trial {
     };
     const onPassed = (file: string, measured: Measured): void => {
       const isClean = !faults.some((fault) => isHit(fault, measured));
-      coverage.add(file, measured, isClean);
+      if (isClean) coverage.add(file, measured);
       if (faults.length === 0) this.#baselines.set(file, measured);
       for (const [fault, { pending, passed }] of this.#open) {
         const isActive = faults.includes(fault);

@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { cpSync, existsSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ROOT, RunError, textOf } from "../repository.ts";
 import { type Fault, withFault } from "./faults.ts";
-import { ROOT, RunError, textOf } from "./repository.ts";
 
 export class TypeCheck implements Disposable {
   readonly #directory = mkdtempSync(join(tmpdir(), "mutant-types-"));

@@ -4,8 +4,8 @@ import { relative } from "node:path";
 import { defineConfig, type ViteUserConfig } from "vitest/config";
 import { BaseSequencer, type TestSpecification } from "vitest/node";
 import ordinary from "../../../vitest.config.ts";
+import { ROOT } from "../repository.ts";
 import { FAULTS_VARIABLE } from "./mutant.ts";
-import { CACHE, ROOT } from "./repository.ts";
 
 /** Runs exactly the files of the command line, in its order. */
 class GivenOrder extends BaseSequencer {
@@ -24,9 +24,9 @@ const config: ViteUserConfig = defineConfig({
   test: {
     ...ordinary.test,
     ...(isDrawn && { maxWorkers: 1, sequence: { ...sequence, sequencer: GivenOrder } }),
-    setupFiles: ["./test/tools/mutants/probes.ts", ...[setupFiles].flat()],
+    setupFiles: ["./test/tools/coverage/probes.ts", ...[setupFiles].flat()],
     // Node keeps one compiled form of each file, and this run would displace that of the ordinary tests.
-    env: { ...env, NODE_COMPILE_CACHE: `${CACHE}/node` },
+    env: { ...env, NODE_COMPILE_CACHE: `${ROOT}/node_modules/.cache/node-with-probes` },
     reporters: ["./test/tools/mutants/reporter.ts"],
   },
 });
