@@ -17,16 +17,15 @@ concurrency:
 
 jobs:
   check:
-    name: ${{ matrix.name }}
+    name: ${{ matrix.part }}
     runs-on: ubuntu-latest
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
+        part: [static, packages, clusters, drills, pods, quick, services-1, services-2, services-3]
         include:
-          - name: tests
-            command: .ci/run
-          - name: advisories
+          - part: advisories
             command: npm ci && npm run long -- advisories
     # The tests install Debian's packages as root, and start network namespaces and a kubelet.
     container:
@@ -44,4 +43,4 @@ jobs:
           init-shell: none
       - name: Let root use the checkout
         run: git config --system --add safe.directory '*'
-      - run: ${{ matrix.command }}
+      - run: ${{ matrix.command || format('.ci/run {0}', matrix.part) }}

@@ -23,7 +23,7 @@ const FILES = {
   load: "fail();",
 };
 
-it("counts the tests of a suite that cannot start as failed, and names the slowest files and the CPU time", () => {
+it("counts the tests of a suite that cannot start as failed, and names the slowest and the failed files and the CPU time", () => {
   const folder = mkdtempSync(join(tmpdir(), "strongroom-reporter-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const [name, text] of Object.entries(FILES)) {
@@ -33,6 +33,6 @@ it("counts the tests of a suite that cannot start as failed, and names the slowe
   const { status, stdout } = spawnSync(process.execPath, [VITEST, "run", ...flags], { cwd: folder, encoding: "utf8" });
   expect(status).toBe(1);
   expect(stdout).toMatch(
-    /slowest files:\n(?: +\d+\.\d s {2}\w+\.test\.js\n){5}time: \d+ s of CPU .*\ntests: 3 passed, 7 failed, 1 skipped\n$/,
+    /slowest files:\n(?: +\d+\.\d s {2}\w+\.test\.js\n){5}time: \d+ s of CPU .*\n(?:repeat: npx vitest run \w+\.test\.js\n){5}tests: 3 passed, 7 failed, 1 skipped\n$/,
   );
 });

@@ -5,7 +5,7 @@ const SLOWEST_FILES = 10;
 
 type Outcome = "passed" | "failed" | "skipped";
 
-/** Ends a run with its slowest files, its CPU time and one plain line, `tests: N passed, N failed, N skipped`. */
+/** Ends a run with its slowest files, its CPU time, its failed files and one plain line, `tests: N passed, N failed, N skipped`. */
 export default class ClosingLineReporter implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly unknown[]): void {
     if (modules.length > 1) process.stdout.write(slowestFiles(modules));
@@ -13,6 +13,9 @@ export default class ClosingLineReporter implements Reporter {
       const [cpu, clock] = [cpuSeconds(), process.uptime()].map(Math.round);
       process.stdout.write(`time: ${cpu} s of CPU with all child processes, ${clock} s on the clock\n`);
     }
+    const command = process.env["TEST_SUITE"] === "services" ? "npm run test:services --" : "npx vitest run";
+    for (const module of modules)
+      if (!module.ok()) process.stdout.write(`repeat: ${command} ${module.relativeModuleId}\n`);
     const count = { passed: 0, failed: unhandledErrors.length, skipped: 0 };
     for (const outcome of modules.flatMap((module) => outcomes(module, false))) count[outcome] += 1;
     process.stdout.write(`tests: ${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped\n`);
