@@ -124,15 +124,13 @@ async function requireNoGain(
   const { name } = former.policy;
   const mounts = authMountsOf(review, namespaceOf(review.tx));
   const compared = new Set<string>();
-  for (const holder of all.filter(({ policySets: [names] }) => names?.includes(name))) {
+  const others = all.filter((holder) => holder.kind !== "group" || holder.name !== name);
+  for (const holder of others.filter(({ policySets: [names] }) => names?.includes(name))) {
     const who = `the ${holder.kind} ${holder.name}`;
-    if (holder.kind === "group" && holder.name === name) continue;
     if (former.to.kind !== "application" && holder.sourceOf(name) !== `group ${name}`)
       throw refused(`${who} holds its policy directly, and would lose it`);
-    const logins =
-      holder.kind === "entity"
-        ? (holder.entity?.aliases ?? []).flatMap((alias) => mounts.get(alias.mountAccessor) ?? [])
-        : [];
+    const aliases = holder.kind === "entity" ? holder.entity?.aliases : undefined;
+    const logins = aliases?.flatMap((alias) => mounts.get(alias.mountAccessor) ?? []) ?? [];
     const usable = roles.filter(({ id }) => logins.some(({ entry }) => id.startsWith(entry.path)));
     for (const role of former.role === "approver" ? [] : [undefined, ...usable]) {
       const names = [...new Set([...holder.policySets, ...(role?.policySets ?? [])].flat())];

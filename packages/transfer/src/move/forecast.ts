@@ -28,17 +28,16 @@ export async function foreseeWithheld(ends: Ends, planned: Copier): Promise<Read
   }
   await guard.closeLoopholes();
   for (const setting of itemsOf(ends, "setting")) guard.note(setting);
-  for (const login of itemsOf(ends, "login")) {
-    const objection = future.isWritten(login) ? await guard.objection(login) : undefined;
-    if (objection === undefined) future.write(login);
-    else withheld.set(login.path, withheldBecause(objection));
-    guard.note(login);
-  }
-  for (const item of itemsOf(ends, "last")) {
-    const objection = future.isWritten(item) ? await guard.objectionToShare(item) : undefined;
+  const writeUnless = async (item: Item, check: "objection" | "objectionToShare"): Promise<void> => {
+    const objection = future.isWritten(item) ? await guard[check](item) : undefined;
     if (objection === undefined) future.write(item);
     else withheld.set(item.path, withheldBecause(objection));
+  };
+  for (const login of itemsOf(ends, "login")) {
+    await writeUnless(login, "objection");
+    guard.note(login);
   }
+  for (const item of itemsOf(ends, "last")) await writeUnless(item, "objectionToShare");
   return withheld;
 }
 

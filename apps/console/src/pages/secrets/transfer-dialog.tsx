@@ -140,13 +140,7 @@ function TransferDialog({ source, kinds, mounts, onClose }: TransferDialogProps)
           <p key={text}>{text}</p>
         ))}
       </Notice>
-      {kind === "move" && isFolder && (
-        <p className="muted small">
-          {seesShares || isWhole
-            ? "The folder's shares and approvers go along, where that is safe."
-            : "Your token may not list shares. If the folder is shared or needs approval, that does not move along."}
-        </p>
-      )}
+      {kind === "move" && isFolder && <SharesHint goAlong={seesShares || isWhole} />}
       {isObstructed && (
         <SelectField label="Shares and approvers" value={shares} options={SHARES} onChange={setShares} />
       )}
@@ -199,4 +193,14 @@ function consequencesOf({ kind, source, target, isWhole }: Transfer): string[] {
       : `No secret is replaced. The source stays until the copy is stored. Then ${left}.`,
     "Applications and policies that name the old path must be changed.",
   ];
+}
+
+function SharesHint({ goAlong }: { readonly goAlong: boolean }): ReactNode {
+  return (
+    <p className="muted small">
+      {goAlong
+        ? "The folder's shares and approvers go along, where that is safe."
+        : "Your token may not list shares. If the folder is shared or needs approval, that does not move along."}
+    </p>
+  );
 }
