@@ -150,7 +150,7 @@ describe("a request at a gate", () => {
       ! -count must be at least 1.
       exit 1"
     `);
-    expect(await site.get("db")).toBeNull();
+    expect(await site.read("secret/data/db")).toMatchObject({ data: null });
   });
 });
 

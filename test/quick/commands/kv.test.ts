@@ -244,7 +244,8 @@ describe("a secret whose current version is deleted", () => {
       $ kv copy -one-by-one secret/app/ secret/copy/
       Success! 0 secrets were copied. 4 existed at the destination and were left out."
     `);
-    expect([await site.get("copy/deleted"), await site.get("copy/destroyed")]).toEqual([null, null]);
+    for (const name of ["deleted", "destroyed"])
+      expect(await site.read(`secret/data/copy/${name}`)).toMatchObject({ data: null });
     await site.write("secret/undelete/copy/deleted", { versions: [2] });
     expect(await site.get("copy/deleted")).toEqual({ password: "Zq7-second-deleted-9xK" });
   });
