@@ -1,4 +1,5 @@
 /** Shares follow their mount by themselves, while the rules that restrict them stay at their paths. */
+import { isDeepStrictEqual } from "node:util";
 import type { MountEntry } from "@strongroom/core/mounts";
 import { escapedPolicies, whyUnshareable } from "@strongroom/core/shares";
 import { refused } from "@strongroom/logical";
@@ -10,8 +11,10 @@ export async function requireSharesRestricted(
   entry: MountEntry,
 ): Promise<void> {
   const mount = services.mounts.all(tx, "read").enabled(entry.uuid);
-  const backend = mount?.backend.watchable && services.mounts.backendOf(entry);
-  if (!mount || !backend || (backend === mount.backend && entry.path === mount.entry.path)) return;
+  if (!mount?.backend.watchable) return;
+  const hasSameOptions = isDeepStrictEqual(entry.options, mount.entry.options);
+  const backend = hasSameOptions ? mount.backend : services.mounts.backendOf(entry);
+  if (!backend || (backend === mount.backend && entry.path === mount.entry.path)) return;
   const ends = { from: { mount, folder: "" }, to: { mount: { entry, backend }, folder: "" } };
   const refusal = whyUnshareable(ends.to);
   if (refusal !== undefined && (await services.shares.at(tx, ends.from)).length > 0)
