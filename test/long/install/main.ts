@@ -1,5 +1,5 @@
 /**
- * `npm run long -- install [-- WAY...]`: installs what `npm run package` has built from empty folders, in each way that
+ * `npm run long -- install [WAY...]`: installs what `npm run package` has built from empty folders, in each way that
  * docs/start/install.md describes, and runs a server and a cluster from it.
  */
 import { mkdtemp, rm } from "node:fs/promises";

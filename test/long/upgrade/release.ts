@@ -32,9 +32,10 @@ export function hasCommit(commit: string): Promise<boolean> {
   );
 }
 
-/** Returns a folder with the sources of a commit and the dependencies that they need to run. It is installed only once. */
-export async function installRelease(commit: string): Promise<string> {
-  return (await run(join(cwd, "test/programs/release.sh"), [commit])).trim();
+/** Returns the command of a release, which is installed only once. From 0.5.0 on that is its bundle, which starts faster. */
+export async function installRelease({ commit, clusterVersion }: Release): Promise<string> {
+  const [script, folder] = clusterVersion >= 10 ? ["release-bundle.sh", "lib"] : ["release.sh", "apps/cli"];
+  return join((await run(join(cwd, "test/programs", script), [commit])).trim(), folder, "bin/strongroom.js");
 }
 
 /** Reads the table at the top of the changelog. Its first row has no commit until that version is released. */

@@ -45,7 +45,7 @@ const DATA: readonly (readonly [number, (api: Api, cluster: LocalCluster) => Pro
 
 /** Prints each step, and throws at the first that fails. */
 export async function checkUpgrade(release: Release): Promise<void> {
-  const released = join(await installRelease(release.commit), "apps/cli/bin/strongroom.js");
+  const released = await installRelease(release);
   const folder = await mkdtemp(join(tmpdir(), "strongroom-upgrade-"));
   const directory = join(folder, "cluster");
   const launcher = join(folder, "strongroom.js");

@@ -339,7 +339,7 @@ describe("faults", () => {
 describe.each(OLD_SERVERS)("the libraries and release $name", { timeout: SERVICE_START_MS }, (release) => {
   it("work with a server of that release", async ({ skip }) => {
     if (!(await hasCommit(release.commit))) skip();
-    const launcher = join(await installRelease(release.commit), "apps/cli/bin/strongroom.js");
+    const launcher = await installRelease(release);
     const old = await LocalCluster.create({
       directory: join(world.folder, release.commit),
       nodes: 1,
