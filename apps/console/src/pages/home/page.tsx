@@ -10,6 +10,7 @@ import { useRead } from "../../api/queries.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Conditions, STATE_TONES } from "../../components/conditions.tsx";
 import { Card, Page, Tile } from "../../components/layout.tsx";
+import { lazy } from "../../components/lazy.tsx";
 import { LinkList, type LinkRow } from "../../components/link-list.tsx";
 import { Failure, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { findEngineRoles } from "../../search/roles.ts";
@@ -17,8 +18,9 @@ import { namedPlaces } from "../../search/secrets.ts";
 import { useSurvey } from "../../search/survey.ts";
 import { useSession } from "../../session/store.ts";
 import { useUsableSections } from "../../shell/sections.ts";
-import { RequestList } from "../approvals/request-list.tsx";
 import { type Overview, servingText } from "../cluster/overview.ts";
+
+const RequestList = lazy(async () => ({ default: (await import("../approvals/request-list.tsx")).RequestList }));
 
 export default function HomePage(): ReactNode {
   const rules = useRules();
