@@ -10,8 +10,8 @@ interface Run {
 }
 
 const program = (path: string): string => `exec node --conditions=source test/${path}.ts`;
-const vitest = (suite: string): string =>
-  `npm run --silent package -- bundle && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
+const vitest = (suite: string, part = "bundle"): string =>
+  `npm run --silent package -- ${part} && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
 
 export const RUNS: Readonly<Record<string, Run>> = {
   model: {
@@ -48,7 +48,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
     summary: "a release on a kubelet; or life, parts, failover",
     needs: "root",
     takes: "25 min",
-    command: `${vitest("pods")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,
+    command: `${vitest("pods", "code")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,
   },
   drills: {
     summary: "causes each condition, and follows its alert and its remedy",

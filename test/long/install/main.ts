@@ -42,7 +42,8 @@ async function run(name: string, install: Way): Promise<void> {
       if (name === "tarball") await tryDrivers(command, home, address);
       if (name === "tarball") await tryClientPackage(root, folder, address);
       if (name === "tarball" || name === "git") await tryClient("strongroom/client", folder, address);
-      if (name === "git") await tryClientFromGit(root, folder, address);
+      // This builds the project once more, so it runs only on request.
+      if (name === "git" && given.includes(name)) await tryClientFromGit(root, folder, address);
       if (name === "tarball") await tryAuditor(root, { command, home, address });
     });
     const onMachines = process.getuid?.() === 0 ? ON_MACHINES[name] : undefined;

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { request as httpsRequest } from "node:https";
 import { json as readJson } from "node:stream/consumers";
-import type { LocalCluster } from "@strongroom/cli";
+import { type LocalCluster, ServerApi } from "@strongroom/cli";
 import { run } from "../install/command.ts";
 
 export interface Answer {
@@ -35,11 +35,19 @@ export interface Api {
 
 export function apiOf(cluster: LocalCluster, launcher: string): Api {
   const address = cluster.nodes[0]?.apiAddress ?? "";
+  // A handshake costs more than most of the requests, so each process gets one client.
+  const clients = new Map<number | undefined, ServerApi>();
+  const clientOf = (node: number): ServerApi => {
+    const pid = cluster.nodes[node]?.pid;
+    const client = clients.get(pid) ?? new ServerApi({ ...cluster.connection(node), keepAlive: true });
+    clients.set(pid, client);
+    return client;
+  };
   const send: Send = async (node, path, body, token = cluster.rootToken) => {
     const request =
       body === undefined ? { method: "GET" as const } : { method: "POST" as const, body: JSON.stringify(body) };
     const [name = "", query] = path.split("?");
-    const { status, json, refusal } = await cluster.request(node, {
+    const { status, json, refusal } = await clientOf(node).send({
       ...request,
       path: name,
       query: Object.fromEntries(new URLSearchParams(query)),
