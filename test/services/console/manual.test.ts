@@ -127,7 +127,7 @@ describe("the manual of a sealed node", () => {
 describe("the manual on a disk", () => {
   it("can be searched without a network", async () => {
     const page = await open({ offline: true });
-    await page.goto(pathToFileURL(resolve(import.meta.dirname, "../../apps/manual/build/index.html")).href);
+    await page.goto(pathToFileURL(resolve(import.meta.dirname, "../../../apps/manual/build/index.html")).href);
     await button(page, "Search").click();
     await search(page, "concepts");
     await page.keyboard.press("Enter");
