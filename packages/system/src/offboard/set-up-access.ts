@@ -27,11 +27,12 @@ const NAMED_MAX = 10;
 
 /** Lists the lasting writes of the client. Returns false if it may get in through one of them. */
 export async function reportSetUp(run: Offboarding, history: History | undefined, wish: SetUpWish): Promise<boolean> {
-  const writes = (await history?.writes()) ?? [];
+  if (history === undefined) return true;
+  const writes = await history.writes();
   const open = new Set<string>();
   await run.review(async (review) => {
-    if (history) await reportShares(run, review, history.client);
-    const own = history ? ownUsers(run, review, history.client) : [];
+    await reportShares(run, review, history.client);
+    const own = ownUsers(run, review, history.client);
     for (const write of writes) {
       await review.pacer.step();
       for await (const { name, admits } of objectsOf(run, review, wish.systems, write)) {
