@@ -45,7 +45,7 @@ export function watchPaths(onUse: (path: string, use: Use) => void): void {
 }
 
 /** Finds the paths in the arguments of a call, also inside a script. */
-export function pathsIn(value: unknown): string[] {
+function pathsIn(value: unknown): string[] {
   if (Array.isArray(value)) return value.flatMap(pathsIn);
   if (value instanceof URL) return pathsIn(decodeURI(value.pathname));
   if (typeof value === "object" && value !== null)
