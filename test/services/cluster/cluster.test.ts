@@ -3,7 +3,7 @@
  * regained each of its members. The tests share one cluster and run in order, and each leaves it complete.
  */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,6 +11,7 @@ import { verifyStream } from "@strongroom/audit";
 import type { LocalCluster } from "@strongroom/cli";
 import { until } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { entriesBelow, filesWith } from "../live-files.ts";
 import { createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
@@ -213,17 +214,10 @@ describe("a cluster of three processes", () => {
     expect((await put(0, CANARY_NAME, { value: CANARY_VALUE })).status).toBe(200);
     for (const node of cluster.nodes) {
       expect(statSync(node.dataDir).mode & 0o777).toBe(0o700);
-      for (const entry of readdirSync(node.dataDir, { recursive: true, withFileTypes: true })) {
-        const path = join(entry.parentPath, entry.name);
-        expect([path, statSync(path).mode & 0o777]).toEqual([path, entry.isDirectory() ? 0o700 : 0o600]);
-        if (!entry.isFile()) continue;
-        const bytes = readFileSync(path);
-        for (const secret of [CANARY_VALUE, cluster.rootToken, ...cluster.unsealKeys]) {
-          expect([path, bytes.includes(secret)]).toEqual([path, false]);
-        }
-        if (entry.parentPath.endsWith("/audit")) continue;
-        expect([path, bytes.includes(CANARY_NAME)]).toEqual([path, false]);
-      }
+      for (const { path, mode, isFolder } of entriesBelow(node.dataDir))
+        expect([path, mode]).toEqual([path, isFolder ? 0o700 : 0o600]);
+      expect(filesWith(node.dataDir, [CANARY_VALUE, cluster.rootToken, ...cluster.unsealKeys])).toEqual([]);
+      expect(filesWith(node.dataDir, [CANARY_NAME]).filter((path) => !/\/audit\/[^/]+$/.test(path))).toEqual([]);
     }
   });
 

@@ -8,6 +8,7 @@ import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
 import { afterAll, vi } from "vitest";
 import { STRONGROOM } from "../guarantees/server-process.ts";
+import { filesWith } from "../live-files.ts";
 
 export const PASSWORD = "Ana's long password";
 
@@ -51,15 +52,7 @@ export function setupSite() {
     /** Runs the command in this process, with a scripted terminal. */
     setUpHere: (machine: string, flags: string, options: RunOptions = {}): Promise<Result> =>
       run(["setup", `-dir=${at(machine)}`, ...flags.split(" ").filter(Boolean)], options),
-    /** Returns the files that contain one of the texts. */
-    filesWith: (texts: readonly string[]): string[] =>
-      readdirSync(root, { recursive: true, withFileTypes: true })
-        .filter((entry) => entry.isFile())
-        .map((entry) => join(entry.parentPath, entry.name))
-        .filter((file) => {
-          const bytes = existsSync(file) ? readFileSync(file) : Buffer.alloc(0);
-          return texts.some((text) => bytes.includes(text));
-        }),
+    filesWith: (texts: readonly string[]): string[] => filesWith(root, texts),
   };
 }
 

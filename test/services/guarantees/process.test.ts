@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { decodeJoinToken } from "@strongroom/cluster";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { filesWith } from "../live-files.ts";
 import { ServerProcess, STRONGROOM } from "./server-process.ts";
 
 let server: ServerProcess;
@@ -109,13 +110,7 @@ describe("a server", () => {
     const { json } = await server.call("PUT", "sys/storage/raft/join-token", {}, rootToken);
     const { token } = json["data"] as { readonly token: string };
     const { id, secret } = decodeJoinToken(token);
-    let found = 0;
-    for (const entry of readdirSync(server.dataDirectory, { recursive: true, withFileTypes: true })) {
-      if (!entry.isFile()) continue;
-      const bytes = readFileSync(join(entry.parentPath, entry.name));
-      if (bytes.includes(token) || bytes.includes(id) || bytes.includes(secret)) found++;
-    }
-    expect(found).toBe(0);
+    expect(filesWith(server.dataDirectory, [token, id, secret])).toEqual([]);
   });
 
   it("reveals no credentials of its environment, such as a proxy's (CVE-2020-13223)", async () => {
