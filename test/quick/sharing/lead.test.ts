@@ -96,6 +96,16 @@ describe("a team lead", () => {
     expect(await gives(office, "shop/viewer:support")).toBe("allowed");
   });
 
+  it.each(["2099-01-01T00:00:00Z", "2099-01-01T02:00:00+02:00", "2099-01-01T00:00:00.000Z"])(
+    "reads the end %s as it was written",
+    async (expiration) => {
+      const office = await withLead(rule("secret/*", ALL) + rule("sys/shares/*", ["update"]));
+      const path = "sys/shares/secret/shop/viewer:ann";
+      await office.tries("lea", "update", path, { expiration });
+      expect(await office.read(path)).toMatchObject({ expiration });
+    },
+  );
+
   it("shares after an approval, if a gate holds the route", async () => {
     const office = await withLead(rule("secret/*", ALL) + rule("sys/shares/*", ["update"], GATE));
     await office.policy("approve", rule("sys/control-group/authorize", ["update"]));

@@ -93,7 +93,7 @@ type Creator = GatedCreator & { readonly identity?: Identity };
 /** What decides about the shares of a token. */
 export interface ShareSubject {
   readonly home: Namespace;
-  /** With those of its identity. */
+  /** The policies of the token and of its identity. */
   readonly policies: readonly string[];
   readonly identity: Partial<Pick<Identity, "entity">> & Pick<Identity, "templates">;
 }

@@ -16,6 +16,8 @@ export interface Share {
   readonly role: "viewer" | "editor" | "approver";
   readonly holder: ShareHolder;
   readonly endMs?: number | undefined;
+  /** The end in the client's spelling. Terraform would take another spelling for a change. */
+  readonly endText?: string | undefined;
   /** The indexes omit it. */
   readonly origin?: Origin | undefined;
 }

@@ -6,14 +6,14 @@ import type { Share } from "./share-rows.ts";
 
 export interface SharedFolder {
   readonly mount: Pick<Mount, "entry" | "backend">;
-  /** As in `Share`. */
+  /** The path below the mount, as in `Share`. */
   readonly folder: string;
 }
 
 /** The part of the API that one route serves for a folder. */
 export interface Section {
   readonly route: string;
-  /** Such as `secret/data/shop/`. */
+  /** The folder's path on this route, such as `secret/data/shop/`. */
   readonly path: string;
   readonly operations: readonly Operation[];
   readonly hasValues: boolean;

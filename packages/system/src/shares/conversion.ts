@@ -23,7 +23,7 @@ interface Holders {
 /** A new leader looks at each namespace again, and finds what the last one has left. */
 export class ShareConversion implements BackgroundTask {
   readonly name = "share-conversion";
-  /** For a namespace that was sealed or locked. */
+  /** A later pass converts a namespace that was sealed or locked. */
   readonly everyMs = 60_000;
   readonly #services: ShareServices;
   readonly #done = new Set<string>();

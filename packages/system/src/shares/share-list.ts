@@ -54,14 +54,14 @@ export async function shareList(scope: Scope, path: string): Promise<JsonMembers
 
 export function shareBody(
   mount: SharedFolder["mount"],
-  { folder, role, endMs, origin }: Share,
+  { folder, role, endMs, endText = "", origin }: Share,
   holder: CurrentHolder,
 ): JsonMembers {
   return {
     folder: pathOfFolder({ mount, folder }),
     role,
     holder: holderBody(holder),
-    expiration: endMs === undefined ? "" : formatTimestamp(endMs),
+    expiration: endMs === undefined ? "" : Date.parse(endText) === endMs ? endText : formatTimestamp(endMs),
     created_by: origin?.creator?.displayName ?? "",
   };
 }

@@ -106,7 +106,7 @@ export function sharesPath(services: ShareServices): SystemPath {
     synopsis: "The shares of the folders of KV engines.",
     description:
       "A holder is the name or the ID of a person or a group, optionally after person:, entity: or group:, or policy:NAME for all " +
-      "that hold a policy. The client's own policies must allow what it gives; sudo on this path stands in for missing capabilities.",
+      "that hold a policy. The client's own policies must allow what it gives; with sudo on this path, it can also give capabilities that it lacks.",
   });
 }
 
@@ -149,9 +149,18 @@ async function putShare(
   // A client with timed access does not shorten what another one has given.
   const latestMs = Math.max(untilMs, ...stored.map(({ endMs = Infinity }) => endMs));
   const endMs = role !== "approver" && latestMs < (askedMs ?? Infinity) ? latestMs : askedMs;
+  const endText = fields.get("expiration")?.asString();
   const origin = context.origin();
   for (const share of stored) services.shares.delete(tx, share);
-  services.shares.put(tx, { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, endMs, origin });
+  services.shares.put(tx, {
+    mountUuid: mount.entry.uuid,
+    folder,
+    role,
+    holder: { kind, id, name },
+    endMs,
+    endText,
+    origin,
+  });
   const warnings =
     endMs === askedMs
       ? []
