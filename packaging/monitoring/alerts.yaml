@@ -30,19 +30,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Prometheus finds no node of a Strongroom cluster to scrape"
+      # A condition keeps its last value while its node is down or sealed, or its check has no result. So a restart ends no alert.
+      - record: strongroom:condition
+        expr: |
+          strongroom_condition or (
+            (
+              strongroom:condition > 0 and on (job, instance, kind) strongroom_condition_unknown
+              or strongroom:condition > 0 and on (job, instance) (up unless on (job, instance) vault_core_unsealed == 1)
+            ) unless on (job, kind) strongroom_condition{scope="cluster"}
+          )
       # All nodes report the conditions of the cluster, and each raises one alert.
       - alert: StrongroomCondition
         expr: |
-          strongroom_condition{severity="critical",scope="node"} > 0
-          or max by (job, kind, severity, scope) (strongroom_condition{severity="critical",scope="cluster"}) > 0
+          strongroom:condition{severity="critical",scope="node"} > 0
+          or max by (job, kind, severity, scope) (strongroom:condition{severity="critical",scope="cluster"}) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ or $labels.instance $labels.job }} has the condition {{ $labels.kind }}: strongroom status shows the remedy"
       - alert: StrongroomCondition
         expr: |
-          strongroom_condition{severity="warning",scope="node"} > 0
-          or max by (job, kind, severity, scope) (strongroom_condition{severity="warning",scope="cluster"}) > 0
+          strongroom:condition{severity="warning",scope="node"} > 0
+          or max by (job, kind, severity, scope) (strongroom:condition{severity="warning",scope="cluster"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

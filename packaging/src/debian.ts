@@ -53,7 +53,7 @@ Architecture: ${NAMES[architecture]}
 Maintainer: The Strongroom authors
 Installed-Size: ${kibibytes}
 Depends: libatomic1, libc6 (>= 2.28), libgcc-s1, libstdc++6, passwd
-Recommends: systemd
+Recommends: logrotate, systemd
 Section: admin
 Priority: optional
 Description: Distributed, highly available secrets server

@@ -44,11 +44,4 @@ export const GENERATORS: readonly Generator[] = [
       "packages/client-python/src/strongroom/v1/*.{py,pyi}",
     ],
   },
-  {
-    name: "crds",
-    summary: "the chart's custom resource definitions",
-    command: "bin/strongroom kubernetes crds >packaging/helm/strongroom/files/crds.yaml",
-    inputs: ["apps/kubernetes/**"],
-    outputs: ["packaging/helm/strongroom/files/crds.yaml"],
-  },
 ];

@@ -44,10 +44,16 @@ export const RUNS: Readonly<Record<string, Run>> = {
     takes: "10 min",
     command: program("long/install/main"),
   },
+  year: {
+    summary: "a cluster's first year on machines with systemd; or some of its steps",
+    needs: "root, npm run package",
+    takes: "10 min",
+    command: program("long/year/main"),
+  },
   pods: {
-    summary: "a release on a kubelet; or life, parts, failover",
+    summary: "a release on a kubelet; or life, parts, earlier-chart, failover",
     needs: "root",
-    takes: "25 min",
+    takes: "45 min",
     command: `${vitest("pods", "code")} --maxWorkers=1 --bail=1 --testTimeout=1200000 --hookTimeout=1200000 --reporter=verbose`,
   },
   drills: {
@@ -73,6 +79,12 @@ export const RUNS: Readonly<Record<string, Run>> = {
     needs: "root",
     takes: "10 min",
     command: `export MOVE_SOURCES=all && ${vitest("services")} test/services/transfer/complete-`,
+  },
+  histories: {
+    summary: "Vaults with random pasts move without a gap, ten of each version",
+    needs: "root",
+    takes: "10 min",
+    command: `export MOVE_HISTORIES=10 && ${vitest("services")} test/services/transfer/history.test.ts`,
   },
   difference: {
     summary: "the same random requests to Vault and to a node",

@@ -132,13 +132,13 @@ CONF
 
 # Prints the default StorageClass, and volumes for one claim each. They are empty disks: root's, with a lost+found.
 storage() {
-  echo '{ "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner",
+  echo '{ "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "provisioner": "kubernetes.io/no-provisioner", "allowVolumeExpansion": true,
     "metadata": { "name": "local", "annotations": { "storageclass.kubernetes.io/is-default-class": "true" } } }'
   for number in $(seq 40); do
     install -d -m 0700 "volumes/disk-$number/lost+found"
     cat <<JSON
 { "apiVersion": "v1", "kind": "PersistentVolume", "metadata": { "name": "disk-$number" }, "spec": {
-  "storageClassName": "local", "accessModes": ["ReadWriteOnce", "ReadWriteMany"], "capacity": { "storage": "10Gi" },
+  "storageClassName": "local", "accessModes": ["ReadWriteOnce", "ReadWriteMany"], "capacity": { "storage": "20Gi" },
   "local": { "path": "$dir/volumes/disk-$number" }, "nodeAffinity": { "required": { "nodeSelectorTerms": [
     { "matchFields": [{ "key": "metadata.name", "operator": "In", "values": ["machine"] }] }] } } } }
 JSON

@@ -17,5 +17,5 @@ build_bundle() {
   rm -rf node_modules
 }
 
-cached "bundle-$commit" lib/bin/strongroom.js build_bundle
+cached "bundle-$commit" bin/strongroom build_bundle
 echo "$folder"

@@ -121,6 +121,23 @@ describe("a lost file", () => {
   });
 });
 
+describe("env_folders", () => {
+  it.each([
+    ["A", "secret/env/A and secret/env/more both set A"],
+    ["LD_PRELOAD", "sets LD_PRELOAD"],
+  ])("starts no program while another secret sets %s", async (key, error) => {
+    await host.put("env/A", "1");
+    await host.ask("secret/data/env/more", { data: { [key]: "3" } });
+    await run(`exec {\n env_folders = ["secret/env"]\n ${host.command("echo $A$B >> started")} }`);
+    expect(JSON.stringify(host.health)).toContain(error);
+    await host.put("env/B", "2");
+    await host.pass(2);
+    await host.put("env/more", "3");
+    await host.pass(10);
+    expect(host.read("started")).toBe("12\n");
+  });
+});
+
 describe("a restart during an outage", () => {
   it("is ready and starts the program from the persistent cache, unless a file has changed", async () => {
     const exec = `env_template "B" { contents = ${JSON.stringify(value("b"))} }

@@ -411,7 +411,7 @@ describe("address and token", () => {
 describe("help", () => {
   it("shows all commands, and exits 0 if requested", async () => {
     for (const word of ["help", "-h", "-help", "--help"]) {
-      const { code, out } = await run([word]);
+      const { code, out } = await run([word, "all"]);
       expect(code).toBe(0);
       for (const name of Object.keys(COMMANDS)) expect(out).toContain(`  ${name}`);
     }

@@ -238,9 +238,17 @@ export const COMMANDS: Commands = {
     summary: "Encrypt etcd for the API server",
     load: async () => (await import("./commands/kubernetes/kms.ts")).kubernetesKms,
   },
+  "kubernetes prepare": {
+    summary: "Create what the Helm chart cannot render",
+    load: async () => (await import("./commands/kubernetes/prepare.ts")).kubernetesPrepare,
+  },
   "kubernetes recover": {
     summary: "Recover a release without a majority",
     load: async () => (await import("./commands/kubernetes/recover.ts")).kubernetesRecover,
+  },
+  "kubernetes recovery-key": {
+    summary: "Collect a release's first recovery key",
+    load: async () => (await import("./commands/kubernetes/recovery-key.ts")).kubernetesRecoveryKey,
   },
   "kubernetes renew-certificate": {
     summary: "Renew a release's certificate or CA",
@@ -280,6 +288,10 @@ export const COMMANDS: Commands = {
     load: async () => (await import("./commands/lease/revoke.ts")).leaseRevoke,
   },
   ...NAMESPACE_COMMANDS,
+  "operator accept": {
+    summary: "Accept a condition for a time",
+    load: async () => (await import("./commands/operator/accept.ts")).operatorAccept,
+  },
   "operator diagnose": {
     summary: "Examine a node and name remedies",
     load: async () => (await import("./commands/operator/diagnose.ts")).operatorDiagnose,

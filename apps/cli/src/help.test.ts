@@ -23,22 +23,20 @@ describe("help", () => {
   it("shows the default and the environment variable of an option", async () => {
     const init = await run(["operator", "init", "-help"]);
     expect(init.out).toContain("-key-shares=N\n      Number of new key shares (default 5).\n");
-    expect(init.out).toContain("commas between them\n      (default https://127.0.0.1:8200). Variable: VAULT_ADDR.");
+    expect((await run(["help", "connection"])).out).toContain(
+      "commas between them\n      (default https://127.0.0.1:8200). Variable: VAULT_ADDR.",
+    );
   });
 
-  it("names a command's own options before those of the connection", async () => {
-    const { code, out } = await run(["kv", "get", "-help"]);
-    expect(code).toBe(0);
-    const order = [
-      "Usage: strongroom kv get",
-      "\nOptions:\n",
-      "-version=N",
-      "\nOptions of the connection:\n",
-      "-address=URL",
-    ];
-    expect(order.map((text) => out.indexOf(text))).toEqual(
-      order.map((text) => out.indexOf(text)).sort((a, b) => a - b),
-    );
-    expect(order.filter((text) => !out.includes(text))).toEqual([]);
+  it("fits one screen without a command, and opens each command on it with an example", async () => {
+    const { out } = await run([]);
+    expect([out.split("\n").length <= 24, tooWide(out)]).toEqual([true, []]);
+    const names = [...out.matchAll(/^ {2}(\w+(?: \w+)?) {2}/gm)].map(([, name = ""]) => name);
+    expect(names).toContain("kv get");
+    for (const name of names) {
+      const help = (await run(["help", ...name.split(" ")])).out;
+      expect(help.split("\n\n")[1]).toContain(` strongroom ${name}`);
+      expect(help).not.toContain("-tls-skip-verify");
+    }
   });
 });

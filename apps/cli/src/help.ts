@@ -6,6 +6,44 @@ import { CONNECTION_FLAGS } from "./http/connection.ts";
 import type { FlagDeclaration } from "./input/flags.ts";
 import { CONNECTION_VARIABLES } from "./input/variable-descriptions.ts";
 
+const COMMON = [
+  "login",
+  "kv get",
+  "kv put",
+  "kv patch",
+  "kv list",
+  "kv delete",
+  "run",
+  "invite",
+  "kv share",
+  "status",
+  "setup",
+  "server",
+];
+
+/** The first screen: what most people need, and the way to the rest. */
+export function introduction(): string {
+  const lines = COMMON.map((name) => `  ${name.padEnd(12)}${COMMANDS[name]?.summary ?? ""}`);
+  return `Usage: strongroom <command> [options] [arguments]
+
+Common commands:
+${lines.join("\n")}
+
+Examples and options of one:   strongroom kv get -help
+The commands of a group:       strongroom help kv
+All commands:                  strongroom help all
+Address, token and TLS:        strongroom help connection
+`;
+}
+
+/** The options and variables that all commands for a server share. */
+export function connectionHelp(): string {
+  const flags = Object.entries<FlagDeclaration>(CONNECTION_FLAGS).filter(
+    ([, { unsupported }]) => unsupported === undefined,
+  );
+  return `Options of the connection:\n${flags.map(flagHelp).join("\n")}\n\n${environmentHelp()}`;
+}
+
 /** Lists all commands, or those of one group such as `operator raft`. */
 export function overview(group: string): string {
   const names = Object.keys(COMMANDS).filter((name) => group === "" || name.startsWith(`${group} `));
@@ -16,8 +54,7 @@ export function overview(group: string): string {
   });
   const title =
     group === "" ? "strongroom <command> [options] [arguments]" : `strongroom ${group} <command> [options] [arguments]`;
-  const environment = group === "" ? `\n${environmentHelp()}` : "";
-  return `Usage: ${title}\n\nCommands:\n${lines.join("\n")}\n${environment}\nHelp for a command: strongroom ${group === "" ? "" : `${group} `}<command> -help\n`;
+  return `Usage: ${title}\n\nCommands:\n${lines.join("\n")}\n\nHelp for a command: strongroom ${group === "" ? "" : `${group} `}<command> -help\n`;
 }
 
 /** First word of a command that has several words; empty for the others. */
@@ -38,18 +75,22 @@ function environmentHelp(): string {
   return `Environment variables without an option:\n${entries.join("\n")}\n\n${VARIABLE_NAMES}\n`;
 }
 
-/** Help for one command. Its own options come first, then those of the connection, which all commands share. */
+/** Help for one command. The examples come first. Those that a sentence introduces stay with it. */
 export function commandHelp(name: string, command: Command): string {
   const connection: Readonly<Record<string, FlagDeclaration>> = CONNECTION_FLAGS;
   const flags = Object.entries(command.flags).filter(([, { unsupported }]) => unsupported === undefined);
   const own = flags.filter(([flag, { help }]) => connection[flag]?.help !== help);
   const common = flags.filter(([flag, { help }]) => connection[flag]?.help === help);
+  const paragraphs = command.description.trim().split(/\n{2,}/);
+  const examples = paragraphs.filter((text, i) => /^ .*\bstrongroom /.test(text) && !paragraphs[i - 1]?.endsWith(":"));
+  const first = /^ {2}strongroom .*[^\\\n]$/m.exec(command.description)?.[0];
+  const fallback = first ?? (command.usage === "[options]" ? `  strongroom ${name}` : []);
   return [
-    `Usage: strongroom ${name} ${command.usage}\n\n${wrapped(command.description.trim())}\n`,
+    `Usage: strongroom ${name} ${command.usage}\n`,
+    ...(examples.length > 0 ? examples : [fallback].flat()).map((text) => `${text}\n`),
+    `${wrapped(paragraphs.filter((text) => !examples.includes(text)).join("\n\n"))}\n`,
     ...(own.length === 0 ? [] : [`Options:\n${own.map(flagHelp).join("\n")}\n`]),
-    ...(common.length === 0
-      ? []
-      : [`Options of the connection:\n${common.map(flagHelp).join("\n")}\n\n${VARIABLE_NAMES}\n`]),
+    ...(common.length === 0 ? [] : ["Options for the address, TLS and approvals: strongroom help connection\n"]),
   ].join("\n");
 }
 

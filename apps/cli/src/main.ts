@@ -4,7 +4,7 @@ import { asError, nearest } from "@strongroom/runtime";
 import type { Command } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT, LocalError } from "./errors.ts";
-import { commandHelp, overview } from "./help.ts";
+import { commandHelp, connectionHelp, introduction, overview } from "./help.ts";
 import { RequestPreview } from "./http/request-preview.ts";
 import type { Context } from "./input/context.ts";
 import { parseFlags } from "./input/flags.ts";
@@ -13,6 +13,13 @@ import { processTerminal, withoutPrompts } from "./input/terminal.ts";
 /** Number of words in the longest command name. */
 const LONGEST_NAME: number = Math.max(...Object.keys(COMMANDS).map((name) => name.split(" ").length));
 const HELP_WORDS = new Set(["help", "-h", "-help", "--help"]);
+const TOPICS = new Map([
+  ["", introduction],
+  ["all", () => overview("")],
+  ["connection", connectionHelp],
+]);
+/** Of the groups that have a verb, these are the likely ones. */
+const USUAL_GROUPS = ["kv", "operator"];
 const VERSION_WORDS = new Set(["-v", "-version", "--version"]);
 
 /** Runs one command line, without the program's name, and returns the exit code. */
@@ -36,8 +43,9 @@ async function dispatch(context: Context, args: readonly string[]): Promise<numb
   if (first !== undefined && VERSION_WORDS.has(first)) return dispatch(context, ["version"]);
   if (first === undefined || HELP_WORDS.has(first)) {
     const words = args.slice(1).filter((word) => !word.startsWith("-"));
-    if (words.length > 0) return dispatch(context, [...words, "-help"]);
-    context.terminal.out(overview(""));
+    const topic = TOPICS.get(words.join(" "));
+    if (topic === undefined) return dispatch(context, [...words, "-help"]);
+    context.terminal.out(topic());
     return first === undefined ? EXIT.local : EXIT.ok;
   }
   const { name, rest } = resolve(args);
@@ -97,9 +105,13 @@ function unknown(context: Context, args: readonly string[]): number {
     return asked && args.some((word) => HELP_WORDS.has(word)) ? EXIT.ok : EXIT.local;
   }
   const typed = words[0] ?? "";
-  const suggestion = nearest(typed, [...new Set(Object.keys(COMMANDS).map((name) => name.split(" ")[0] ?? ""))]);
+  const names = Object.keys(COMMANDS);
+  const suggestion =
+    USUAL_GROUPS.map((group) => `${group} ${typed}`).find((name) => names.includes(name)) ??
+    (names.filter((name) => name.endsWith(` ${typed}`)).join('" or "') ||
+      nearest(typed, [...new Set(names.map((name) => name.split(" ")[0] ?? ""))]));
   context.terminal.error(
-    `There is no command "${typed}".${suggestion === undefined ? "" : ` Did you mean "${suggestion}"?`} To list all commands: strongroom help\n`,
+    `There is no command "${typed}".${suggestion === undefined ? "" : ` Did you mean "${suggestion}"?`} To list all commands: strongroom help all\n`,
   );
   return EXIT.local;
 }

@@ -38,6 +38,16 @@ describe("the search", () => {
     expect(find(query)[0]).toContain(page);
   });
 
+  it.each([
+    ["two of three nodes are down", "guides/operate/repair.html"],
+    ["we lost quorum", "guides/operate/repair.html#lost-quorum"],
+    ["How do I replace a node?", "guides/operate/repair.html#replace-a-node"],
+    ["load environment variables", "guides/clients/cli.html"],
+    ["rotate postgres password automatically", "guides/engines/database.html"],
+  ])("opens a section only if its heading answers %j", (query, id) => {
+    expect(find(query).slice(0, 5)).toContain(id);
+  });
+
   it("finds a field by its name and by its parts, and shows each page once", () => {
     expect(find("cas_required").join()).toContain("reference/http/secrets/kv.html#");
     expect(find("max stale ms").slice(0, 30).join()).toContain("reference/libraries/node.html#");

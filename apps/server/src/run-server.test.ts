@@ -1,5 +1,5 @@
 import type { EventEmitter } from "node:events";
-import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort, serve, temporaryDirectory } from "@strongroom/network/testing";
 import { until } from "@strongroom/runtime/testing";
@@ -60,6 +60,16 @@ describe("a server", () => {
     await until(() => printed.includes("server started"));
     send("SIGTERM");
     expect([await ended, readFileSync(CORE_FILTER, "utf8")]).toEqual([0, "00000000\n"]);
+  });
+
+  it("leaves no file of root in the data of another user", async () => {
+    const { args, threads, directory } = await configured();
+    const data = join(directory, "data");
+    mkdirSync(data, { mode: 0o700 });
+    if (process.getuid?.() === 0) chownSync(data, 4711, 4711);
+    else vi.spyOn(process as { getuid(): number }, "getuid").mockReturnValue(0);
+    await expect(runServer(args, threads.start)).rejects.toThrow(`belongs to user ${statSync(data).uid}`);
+    expect(readdirSync(data)).toEqual([]);
   });
 
   it("says where it listens, reloads on SIGHUP, and ends all threads on SIGTERM", async () => {

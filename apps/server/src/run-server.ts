@@ -25,6 +25,7 @@ import type { Supervisor } from "./node/supervisor.ts";
 import { WaitingListener } from "./node/waiting-listener.ts";
 import { auditSettings } from "./settings/audit-settings.ts";
 import { CertificateReloader, withCertificates } from "./settings/certificate-reloader.ts";
+import { refuseOthersData } from "./settings/data-owner.ts";
 import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
 import { type NodeSettings, resolveSettings } from "./settings/settings.ts";
@@ -67,6 +68,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
     return runDevServer({ ...args, logLevel, logFormat, devTls, devTlsCertDir, devClusterJson });
   }
   const config = readConfig(args.configFiles, args.overrides);
+  refuseOthersData(config.storage.path);
   process.stdout.write(`    data in ${config.storage.path}\n\n`);
   const world = { clock: nodeClock, timers: nodeTimers, entropy: nodeEntropy };
   const overrides = { joinToken: args.joinToken, logLevel, logFormat, environment: process.env };

@@ -55,3 +55,11 @@ export const AUDIT_RECORDS_DROPPED: ConditionKind = defineCondition({
   remedy:
     "Repair the device, or free space for it. It then gets the remaining records, and a list of the lost ones. To give it up, run `strongroom audit disable SUBJECT`.",
 });
+
+/** The kinds that a node can judge only after it has tried its devices. */
+export const DEVICE_CONDITIONS: readonly ConditionKind[] = [
+  AUDIT_DEVICE_FAILING,
+  AUDIT_DEVICE_PAUSED,
+  AUDIT_DEVICE_SHARES_DISK,
+  AUDIT_RECORDS_DROPPED,
+];

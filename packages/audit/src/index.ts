@@ -3,6 +3,7 @@
  * stream; `AuditDevices` delivers a node's streams to files, sockets and servers; `verifyStream` checks them.
  * docs/formats/audit.md defines the format.
  */
+export { DEVICE_CONDITIONS } from "./audit-conditions.ts";
 export type { AuditLogOptions, AuditLogParts, RecordedRequest, Refusal } from "./audit-log.ts";
 export { AuditLog } from "./audit-log.ts";
 export type { AuditDevicesOptions, AuditDevicesParts } from "./consumer/audit-devices.ts";

@@ -85,6 +85,7 @@ export {
   discardNode,
   endRestore,
   holdsData,
+  holdsEntries,
   refuseUnfinishedRestore,
 } from "./offline/restore-directory.ts";
 export { readStoppedNode } from "./offline/stopped-node.ts";

@@ -18,6 +18,7 @@ export {
 } from "@strongroom/client/http";
 export type { Consumer, Handover } from "./consumer.ts";
 export { Delivery, POLL_MS } from "./delivery.ts";
+export { readFolder, valuesOf } from "./folder.ts";
 export { LOGIN_TYPES, loginOf, MACHINE_LOGINS } from "./logins.ts";
 export { namesStaticCredential } from "./mounts.ts";
 export { Rollout } from "./rollout/rollout.ts";

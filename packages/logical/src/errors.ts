@@ -33,3 +33,14 @@ export function invalid(message: string, cause?: unknown): LogicalError {
 export function invalidField(message: string): LogicalError {
   return new LogicalError("invalid_field", message);
 }
+
+/** Makes the check of a later call at the write of a setting, and returns its refusal as a warning about `subject`. */
+export function warningsOf(subject: string, check: () => unknown): readonly string[] {
+  try {
+    check();
+    return [];
+  } catch (error) {
+    if (!(error instanceof LogicalError)) throw error;
+    return [`${subject} will fail: ${error.message}`];
+  }
+}

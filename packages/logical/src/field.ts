@@ -63,6 +63,8 @@ export interface FieldSchema {
   readonly restricts?: boolean;
   /** Members of an earlier release would ignore the field, so before this cluster version it must be empty or its default. */
   readonly clusterVersion?: number;
+  /** For a check-and-set: true if the object, as its read returns it, has left the given state. A held write then ends. */
+  readonly isOvertaken?: (given: JsonNode, stored: JsonNode, operation: string) => boolean;
   /** The value of `get` if the field is absent. */
   readonly default?: string | number | boolean;
   /** The values that help and forms offer. The handler checks the value, and may accept further spellings. */

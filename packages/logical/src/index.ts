@@ -44,7 +44,7 @@ export { checkBodyPath } from "./body-path.ts";
 export type { JobMemory } from "./budgets.ts";
 export type { ChangeKind, SecretChange, SecretVersion, Watchable } from "./change.ts";
 export type { ClientCertificates } from "./client-certificates.ts";
-export { requireClusterVersion } from "./cluster-version.ts";
+export { hasClusterVersion, requireClusterVersion } from "./cluster-version.ts";
 export { coerceField } from "./coerce.ts";
 export type { ConsumerName, ConsumerReport, ReportState } from "./consumers.ts";
 export {
@@ -75,7 +75,7 @@ export type { Call } from "./dispatch.ts";
 export { callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
-export { invalid, invalidField, type RefusalSubcode, refused, refusedField } from "./errors.ts";
+export { invalid, invalidField, type RefusalSubcode, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type {
@@ -120,6 +120,7 @@ export type { JobContext, JobKind, JobPlan, JobRule, NamedJob, RowReader } from 
 export { expiringRows, jobAt, jobsAffectedBy } from "./job.ts";
 export { descriptionOf, noEffect, readBack, unsupported } from "./lacking-field.ts";
 export { type MissingOperations, missingOperation } from "./missing-operation.ts";
+export { isMountPath } from "./mount-path.ts";
 export {
   awaitsCutOver,
   beforeCutOver,

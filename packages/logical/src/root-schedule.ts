@@ -5,12 +5,11 @@
  * `rotate-root` creates it for a mount without a schedule.
  */
 import { hash } from "node:crypto";
-import { LogicalError } from "@strongroom/runtime";
 import { type JsonValue, RawJson } from "@strongroom/runtime/json";
 import type { OperationDefinition, PathDefinition } from "./backend.ts";
 import { hasClusterVersion, requireClusterVersion } from "./cluster-version.ts";
 import type { EngineTransactions } from "./effect.ts";
-import { refused } from "./errors.ts";
+import { refused, warningsOf } from "./errors.ts";
 import type { Fields } from "./field.ts";
 import type { JobKind, RowReader } from "./job.ts";
 import { noEffect, readBack } from "./lacking-field.ts";
@@ -204,13 +203,7 @@ function save(context: RequestContext, fields: Fields, credential: RootCredentia
   // A client that writes its settings again and again must not put the rotation off.
   const continues = isRunning(before) && before.schedule === row.schedule;
   store(storage, name, continues ? row : { ...row, sinceMs: nowMs });
-  try {
-    if (isRunning(row)) credential.check(storage, name);
-    return [];
-  } catch (error) {
-    if (!(error instanceof LogicalError)) throw error;
-    return [`The scheduled rotation will fail: ${error.message}`];
-  }
+  return warningsOf("The scheduled rotation", () => isRunning(row) && credential.check(storage, name));
 }
 
 /** A tool that applies its first configuration again would overwrite the only copy of the current secret. Throws `LogicalError`. */

@@ -53,6 +53,8 @@ async function openThrough(proxy: URL, url: URL, signal: AbortSignal): Promise<S
   try {
     const socket = await secured(await open(proxy, signal), { url: proxy, tls: {} }, signal);
     if (url.protocol !== "https:") return socket;
+    if (proxy.protocol === "socks5:")
+      return await step(socket, async () => (await import("./socks.ts")).socksTunnel(socket, { proxy, url }, signal));
     return await step(socket, async () => {
       const path = `${url.hostname}:${endpointOf(url).port}`;
       const headers = { host: path, connection: "keep-alive", ...proxyCredentials(proxy) };

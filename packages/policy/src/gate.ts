@@ -29,12 +29,18 @@ export function includesGate(gate: Gate | undefined, other: Gate): boolean {
 }
 
 /** Returns a text such as `2 approvals from the group "security" and 1 approval from the group "dba" or "ops"`. */
-export function describeFactors(factors: readonly Factor[]): string {
+export function describeFactors(factors: readonly Factor[], { areNamed }: { readonly areNamed?: true } = {}): string {
   return factors
-    .map(({ approvals, groupNames, groupIds, entityIds = [] }) => {
+    .map(({ approvals, groupNames, groupIds, entityIds, name }) => {
+      const count = `${approvals} approval${approvals === 1 ? "" : "s"}`;
+      // A protected folder knows its approvers by their IDs, which tell a person nothing.
+      if (entityIds !== undefined && !areNamed) return `${count}, like all ${name}`;
       const groups = [...groupNames, ...groupIds].map((group) => JSON.stringify(group)).join(" or ");
-      const all = [...entityIds.map((entity) => JSON.stringify(entity)), ...(groups ? [`the group ${groups}`] : [])];
-      return `${approvals} approval${approvals === 1 ? "" : "s"} from ${all.join(" or ")}`;
+      const all = [
+        ...(entityIds ?? []).map((entity) => JSON.stringify(entity)),
+        ...(groups ? [`the group ${groups}`] : []),
+      ];
+      return `${count} from ${all.join(" or ")}`;
     })
     .join(" and ");
 }

@@ -17,6 +17,8 @@ export interface ConditionKind {
   readonly remedy: string;
   /** Clients without a token see the subjects too. It is for a fault that keeps the node from checking tokens. */
   readonly isPublic?: true;
+  /** The subjects are other members, so the reports of several nodes make one condition. */
+  readonly isAboutPeers?: true;
   /** The names of kinds whose remedies would mislead. They are hidden while this condition is open. */
   readonly supersedes?: readonly string[];
 }
@@ -41,7 +43,13 @@ export interface ConditionState {
   readonly subjects: readonly ConditionSubject[];
   /** Says why the check has no result. */
   readonly doubt?: string | undefined;
+  /** The other member that has reported the state. */
+  readonly member?: string;
+  /** Set if an operator has accepted these subjects. */
+  readonly acceptance?: { readonly reason: string; readonly untilMs: number } | undefined;
 }
+
+export const NOT_CHECKED = "the first check has not run yet";
 
 /** Declares a kind of condition. */
 export function defineCondition(kind: ConditionKind): ConditionKind {
@@ -56,7 +64,7 @@ export class NodeCondition {
   readonly #kind: ConditionKind;
   readonly #clock: Pick<Clock, "wallMs">;
   readonly #subjects = new Map<string, ConditionSubject>();
-  #doubt: string | undefined = "the first check has not run yet";
+  #doubt: string | undefined = NOT_CHECKED;
 
   constructor(kind: ConditionKind, clock: Pick<Clock, "wallMs">) {
     this.#kind = kind;

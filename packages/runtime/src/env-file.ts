@@ -5,6 +5,18 @@
  */
 import { StrongroomError } from "./errors.ts";
 
+export { loadsCode, loadsCodeInShell } from "./code-variables.ts";
+export { envLines, shellLines } from "./env-lines.ts";
+export {
+  checkVariableName,
+  folderVariables,
+  type NamedValues,
+  VariableError,
+  type VariableNames,
+  variablesOf,
+  variableText,
+} from "./variables.ts";
+
 /** A line cannot be read. The message names the line and never quotes a value. */
 export class EnvFileError extends StrongroomError {
   readonly code = "env_file";
@@ -33,7 +45,7 @@ const LINE_BREAKS: Readonly<Record<string, string>> = { "\\n": "\n", "\\r\\n": "
 
 /** What a shell replaces with a variable or the output of a command. */
 const EXPANSION = /\$[\w{([@*#?$!-]|`/;
-const NOT_REPLACED = "has a $ or ` that is taken as it is, not replaced by a variable or a command's output";
+const NOT_REPLACED = "has a $ or ` that is stored as written, not expanded. Write the full value";
 
 /** Text without quotes that is not read alike everywhere. The first match gives the warning. */
 const PLAIN_DOUBTS: readonly (readonly [RegExp, string])[] = [
@@ -94,7 +106,9 @@ export function parseEnvFile(given: string, source: string, ours?: RegExp): EnvF
     if ("problem" in found) throw new EnvFileError(`${place}: the value of ${name} ${found.problem}.`);
     if (members.has(name)) warnings.push(`${place}: ${name} was given before; this line applies.`);
     if (found.doubt !== undefined && ours?.test(found.value) !== true) {
-      warnings.push(`${place}: the value of ${name} ${found.doubt}. Text in single quotes is taken as it is.`);
+      warnings.push(
+        `${place}: the value of ${name} ${found.doubt}. To keep a value exactly as written, put it in single quotes.`,
+      );
     }
     members.set(name, found.value);
   }

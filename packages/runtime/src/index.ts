@@ -30,8 +30,10 @@ export {
   type ConditionReport,
   conditionReport,
   countOf,
+  mergeStates,
   type ReportedCondition,
   statesIn,
+  uncheckedIn,
 } from "./condition-report.ts";
 export { type DerElement, element, elementIn, elementsOf } from "./der-elements.ts";
 export { formatDuration, parseDuration, parseDurationMs, parseNanoseconds } from "./duration.ts";

@@ -48,6 +48,8 @@ interface Series {
 /** All metrics of one thread at one moment, as plain data that can be posted to another thread. */
 export interface MetricsSnapshot {
   readonly conditions?: readonly ConditionState[];
+  /** The certificates of the API's listeners, which only the main thread knows. */
+  readonly certificatePems?: readonly string[];
   /** Set in place of the metrics of a thread that has not answered. */
   readonly isMissing?: true;
   readonly families: readonly {

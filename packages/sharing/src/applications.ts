@@ -94,7 +94,6 @@ export const METHODS: Readonly<Record<Method, MethodEntry>> = {
 const TOKEN_TTL_SECONDS = 366 * 86_400;
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,62}[a-z0-9])?$/;
 const CLOCK_SKEW_MS = 300_000;
-const SECRETS_MAX = 100;
 /** An application has no other policy, not even `default`. */
 const POLICY = `# An application holds this policy, and a folder is shared with it.
 path "auth/token/lookup-self" { capabilities = ["read"] }
@@ -133,9 +132,9 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
   const gated = wish.role === "editor" ? shares.find(({ role }) => role === "approver") : undefined;
   if (gated) notes.push(`An application cannot ask for approval, so it cannot write in ${gated.folder}.`);
   if (wish.plans) return { steps, notes, credential: {}, command: "", ttlSeconds: wish.ttlSeconds };
-  const { sources, notes: more } = await sourcesIn(api, folder);
+  const more = await subfolderNotes(api, folder);
   const result = (credential: Application["credential"], ttlSeconds: number | undefined): Application => {
-    const command = commandOf({ ...wish, mount: mount.slice("auth/".length, -1) }, credential, sources);
+    const command = commandOf({ ...wish, mount: mount.slice("auth/".length, -1) }, credential);
     return { steps, notes: [...notes, ...more], credential, command, ttlSeconds };
   };
   if (rolePath === undefined) {
@@ -238,31 +237,15 @@ async function isStrayRole(api: Api, path: string, name: string): Promise<boolea
   throw new SharingError(`The role ${path} exists, and gives other access. Choose another name for the application.`);
 }
 
-/** Returns the arguments of `run` for the secrets in the folder itself. Subfolders are often alternatives, such as dev and prod. */
-async function sourcesIn(api: Api, folder: Folder): Promise<{ sources: readonly string[]; notes: readonly string[] }> {
+async function subfolderNotes(api: Api, folder: Folder): Promise<readonly string[]> {
   const names = [...((await list(api, listPath(folder)).catch(orDenied))?.keys() ?? [])];
-  const secrets = names.filter((name) => !name.endsWith("/")).slice(0, SECRETS_MAX);
-  const sources: string[] = [];
-  for (const name of secrets) {
-    const outline = `${folder.mount}subkeys/${folder.path.slice(folder.mount.length)}${name}`;
-    const found = folder.hasVersions
-      ? await read<{ subkeys: object }>(api, outline).catch((error: unknown) => orDenied(error) ?? { subkeys: {} })
-      : { subkeys: {} };
-    // The newest version is deleted.
-    if (!found?.subkeys) continue;
-    // The console can store each variable of a file as a secret with the key `value`.
-    const isVariable = Object.keys(found.subkeys).join() === "value" && /^[A-Z_][A-Z0-9_]*$/.test(name);
-    sources.push(isVariable ? `${name}=${folder.path}${name}#value` : folder.path + name);
-  }
-  const isWhole = sources.length > 0 && secrets.length === names.length;
-  const notes = isWhole
-    ? []
-    : ["The line does not name every secret below the folder. Add those that the program needs."];
-  return { sources: sources.length > 0 ? sources : [`${folder.path}SECRET`], notes };
+  return names.some((name) => name.endsWith("/"))
+    ? ["The line leaves out subfolders. Add those that the program needs."]
+    : [];
 }
 
 /** No secret is an argument of a program, where the list of processes would show it. */
-function commandOf(wish: ApplicationWish, credential: Application["credential"], sources: readonly string[]): string {
+function commandOf(wish: ApplicationWish, credential: Application["credential"]): string {
   const { name, method, mount = method, environment } = wish;
   const { type, jwtFile } = METHODS[method];
   const { token, role_id: roleId, secret_id: secretId } = credential;
@@ -278,7 +261,7 @@ function commandOf(wish: ApplicationWish, credential: Application["credential"],
     "strongroom run",
     ...(type === undefined ? [] : [`-method=${type}`, ...(mount === type ? [] : [`-path=${word(mount)}`]), ...login]),
     ...(jwtFile === undefined ? [] : [`-login=jwt=@${jwtFile}`, "-mask"]),
-    ...sources.map(word),
+    word(wish.folder.path),
     "-- PROGRAM",
   ].join(" ");
 }

@@ -15,13 +15,22 @@ export interface Hold {
   readonly restoredMs: number;
 }
 
+/** The row with the times of the restores that the cluster descends from, the last one last. It holds nothing back. */
+export const RESTORES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(5));
+
 const FORMAT = 1;
+const HOLD_BYTES = 13;
 
 export function encodeHold({ snapshotMs, restoredMs }: Hold): Uint8Array {
-  return new ByteWriter(13).u8(FORMAT).u48(snapshotMs).u48(restoredMs).finish();
+  return new ByteWriter(HOLD_BYTES).u8(FORMAT).u48(snapshotMs).u48(restoredMs).finish();
 }
 
 export function decodeHold(value: Uint8Array): Hold {
   const reader = new ByteReader(value, 1);
   return { snapshotMs: reader.u48(), restoredMs: reader.u48() };
+}
+
+/** The value is one encoded hold for each restore. */
+export function decodeRestores(value: Uint8Array): Hold[] {
+  return Array.from({ length: value.length / HOLD_BYTES }, (_, i) => decodeHold(value.subarray(i * HOLD_BYTES)));
 }

@@ -11,6 +11,7 @@ import { auditHeaderPath, auditHeadersPath } from "./audit/audit-headers.ts";
 import { auditHeadsPath } from "./audit/audit-heads.ts";
 import { auditSearchPath } from "./audit/audit-search.ts";
 import { auditStatusPath } from "./audit/audit-status.ts";
+import { importedSaltPath } from "./audit/imported-salts.ts";
 import { snapshotAutoPaths } from "./backup/snapshot-auto.ts";
 import { snapshotLoadPaths } from "./backup/snapshot-load.ts";
 import { batchReadPath } from "./batch-read.ts";
@@ -23,7 +24,10 @@ import { bridgeStatusPaths } from "./bridge/status.ts";
 import { ceremoniesPath, ceremonyPath, ceremonyWatchPath } from "./ceremony/ceremony.ts";
 import { ceremonyClusterPath, ceremonyMembersPath } from "./ceremony/ceremony-cluster.ts";
 import { startRootTokenPath } from "./ceremony/start-root-token.ts";
+import { acceptPath } from "./conditions/accept.ts";
+import { ConditionList } from "./conditions/condition-list.ts";
 import { conditionsPath } from "./conditions/conditions.ts";
+import { planPath } from "./conditions/plan.ts";
 import { corsPath } from "./config/cors.ts";
 import { reloadPath } from "./config/reload.ts";
 import { sanitizedStatePath } from "./config/sanitized-state.ts";
@@ -149,6 +153,7 @@ const SYSTEM_PATHS = [
   auditPath,
   auditDevicePath,
   auditHashPath,
+  importedSaltPath,
   auditHeaderPath,
   auditHeadersPath,
   auditHeadsPath,
@@ -191,6 +196,7 @@ const SYSTEM_PATHS = [
   raftAutopilotConfigurationPath,
   raftAutopilotStatePath,
   raftReadLeasesPath,
+  planPath,
   raftBootstrapPaths,
   raftConfigurationPath,
   raftDemotePath,
@@ -294,7 +300,6 @@ const PATHS_ABOUT_PATHS = [
   capabilitiesPath,
   capabilitiesAccessorPath,
   capabilitiesSelfPath,
-  conditionsPath,
   consumerReportsPath,
   consumersPath,
   expiringPath,
@@ -331,6 +336,7 @@ const TOKEN_PATHS = [
 ];
 
 export function systemBackends(services: CoreServices): readonly SystemBackend[] {
+  const conditions = new ConditionList(services, () => backends);
   const backends: readonly SystemBackend[] = [
     {
       ...systemBackend(
@@ -338,7 +344,9 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
         SYSTEM_MOUNT,
         [
           ...SYSTEM_PATHS.flatMap((make) => make(services)),
-          metricsPath(services, () => backends),
+          metricsPath(services, conditions),
+          acceptPath(services, conditions),
+          namespaced(conditionsPath(services, () => backends, conditions)),
           ...NAMESPACE_PATHS.flatMap((make) => make(services)).map(namespaced),
           ...PATHS_ABOUT_PATHS.flatMap((make) => make(services, () => backends)).map(namespaced),
         ],

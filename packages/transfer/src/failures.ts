@@ -19,6 +19,13 @@ export class RefusedError extends RemoteError {
   }
 }
 
+/** Returns why a server has refused a request. Throws any other error again, and one with a status of `unavailable` or more. */
+export function refusalReason(error: unknown, unavailable = 500): string {
+  if (!(error instanceof RemoteError) || error.status === 0) throw error;
+  if (error.status >= unavailable && !isClosedNamespace(error)) throw error;
+  return error instanceof RefusedError ? error.reason : error.message;
+}
+
 export class Failures {
   /** The reason of each failure, by path. */
   readonly reasons: Map<string, string>;
@@ -42,9 +49,7 @@ export class Failures {
     try {
       return await work();
     } catch (error) {
-      if (!(error instanceof RemoteError) || error.status === 0) throw error;
-      if (error.status >= this.#unavailable && !isClosedNamespace(error)) throw error;
-      this.reasons.set(path, error instanceof RefusedError ? error.reason : error.message);
+      this.reasons.set(path, refusalReason(error, this.#unavailable));
       return undefined;
     }
   }

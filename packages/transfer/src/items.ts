@@ -1,17 +1,8 @@
-/** What `import` and `export` transfer, and the two ends of it. */
+/** The secrets of KV mounts, and the interfaces through which they are read and written. */
 import { createHash } from "node:crypto";
 import { canonicalJson } from "@strongroom/runtime";
-import type { Selection } from "./selection.ts";
-
-type Body = Readonly<Record<string, unknown>>;
-
-/** A setting of the server that is written as it is read: a mount, a policy, a role. */
-export interface Entry {
-  readonly kind: "auth method" | "KV settings" | "mount" | "policy" | "role" | "role ID" | "user";
-  /** Path of the API. */
-  readonly path: string;
-  readonly body: Body;
-}
+import type { Failures } from "./failures.ts";
+import type { Body } from "./move/kind.ts";
 
 export interface KvMount {
   /** The path of the mount, with a slash at the end. */
@@ -19,6 +10,8 @@ export interface KvMount {
   readonly versioned: boolean;
   /** The beginning of `path`, if the mount is in a namespace below that of the command. */
   readonly namespace?: string;
+  /** The setting of the mount, if it was read. */
+  readonly maxVersions?: number;
 }
 
 /** Path of an endpoint of the KV engine; without versions there are no sections. */
@@ -38,6 +31,8 @@ export interface VersionedSecret {
   readonly versions: Readonly<Record<string, Version>>;
   /** The names of further settings with a value, which no copy has. */
   readonly lost?: readonly string[];
+  /** Its own `max_versions` at the source, if the greater one of its mount was in effect there. */
+  readonly ownLimit?: number;
 }
 
 export interface Version {
@@ -75,19 +70,9 @@ export interface LeftOut {
   readonly unexportable?: true;
 }
 
-/** Everything but the secrets' contents. */
-export interface Outline {
-  readonly entries: readonly Entry[];
-  readonly mounts: readonly { readonly mount: KvMount; readonly names: readonly string[] }[];
-  readonly leftOut: readonly LeftOut[];
-  /** The paths that could not be read or listed, with the reasons. */
-  readonly unread: ReadonlyMap<string, string>;
-  /** What was left out when the file was written, if the source is a file. */
-  readonly notExported: readonly LeftOut[];
-}
-
 export interface Source {
-  outline(selection: Selection): Promise<Outline>;
+  /** Returns the names of all secrets in a mount. A folder that cannot be listed is added to `unread`. */
+  names(mount: KvMount, unread: Failures): Promise<readonly string[]>;
   /** A function for each secret that reads it. Undefined: it was deleted meanwhile. */
   secrets(mount: KvMount, names: readonly string[]): AsyncIterable<ReadSecret>;
 }
@@ -98,15 +83,6 @@ export interface ReadSecret {
 }
 
 export interface Target {
-  /** `different`: something else is there, and is kept. */
-  stateOf(entry: Entry): Promise<"absent" | "different" | "same">;
-  /** The secrets that exist in a mount; undefined without the mount. */
-  namesIn(mount: KvMount): Promise<ReadonlySet<string> | undefined>;
-  /** The reason for which a secret or an entry will be refused, as far as that is known without trying. */
-  refusalOf(path: string, entry?: Entry): Promise<string | undefined>;
-  /** The accessors in a policy's templates that no auth method has here. */
-  unknownAccessors(policy: string): Promise<readonly string[]>;
-  putEntry(entry: Entry): Promise<void>;
   /**
    * Replaces nothing, and returns the target's warnings. `exists`: there is a secret with this name, which may lack the
    * newest versions.
@@ -118,8 +94,8 @@ export interface Target {
   unchangedAmong?(mount: KvMount, names: readonly string[]): Promise<readonly string[]>;
   /** Is told of each secret that is equal at both ends, with the copy and the `stampOf` of the original. */
   verified?(path: string, copy: Secret, original: Stamp): void;
-  /** Completes the transfer, and returns what was stored for comparison. A file records `missing`. */
-  finish(missing: readonly LeftOut[]): Promise<Source>;
+  /** Completes the transfer, and returns what was stored for comparison. `failed` has the paths that it lacks. */
+  finish(failed: readonly string[]): Promise<Pick<Source, "secrets">>;
 }
 
 /**

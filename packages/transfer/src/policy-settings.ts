@@ -1,8 +1,7 @@
 /** The settings of a policy beside its text, which OpenBao and Strongroom have. */
 import { formatTimestamp } from "@strongroom/logical";
+import type { Body } from "./move/kind.ts";
 import type { PacedApi } from "./paced-api.ts";
-
-type Body = Readonly<Record<string, unknown>>;
 
 /** Returns those that a read of the policy shows as set, as Strongroom spells them. */
 export function policySettings({ expiration, cas_required }: Body): Body {

@@ -1,6 +1,7 @@
 /** The plan and the result of a transfer, as text and as data. They show names, but never values. */
-import type { Entry, LeftOut } from "./items.ts";
-import { isComplete, type Outcome, type Plan } from "./transfer.ts";
+
+import { isComplete, type Outcome, type Plan } from "./copy-secrets.ts";
+import type { LeftOut } from "./items.ts";
 
 const SHOWN_MAX = 20;
 
@@ -20,7 +21,7 @@ export interface PlanReport extends Report {
 /** `others` counts objects that the plan does not list. */
 export function planReport(plan: Plan, table: Table, others: readonly Counts[] = []): PlanReport {
   const counts = [...others, ...countsOf(plan)];
-  const failing = new Map([...plan.unread, ...plan.refused]);
+  const failing = plan.unread;
   const rows = counts.map((row) => [row.what, `${row.new}`, `${row.existing}`]);
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
   const preview = (): string => table(["What", "New", "Existing"], rows) + listed("Will fail", reasonLines(failing));
@@ -31,18 +32,11 @@ export function planReport(plan: Plan, table: Table, others: readonly Counts[] =
 export function outcomeReport(
   planned: Plan,
   outcome: Outcome,
-  {
-    complete = isComplete(planned, outcome),
-    reasons,
-  }: { readonly complete?: boolean; readonly reasons?: ReadonlyMap<string, string> } = {},
+  complete: boolean = isComplete(planned, outcome),
+  reasons?: ReadonlyMap<string, string>,
 ): Report {
   const { verified, unchanged, different, failed, warnings } = outcome;
   const plan = { ...planned, leftOut: [...planned.leftOut, ...outcome.lost] };
-  const created = (kind: Entry["kind"]): string[] =>
-    plan.entries
-      .filter(({ entry, state }) => entry.kind === kind && state === "absent" && !failed.has(entry.path))
-      .map(({ entry }) => entry.path);
-  const [users, roles] = [created("user"), created("role")];
   const data = {
     complete,
     verified,
@@ -51,8 +45,6 @@ export function outcomeReport(
     failed: Object.fromEntries(failed),
     ...leftOutData(plan),
     changed: Object.fromEntries(warnings),
-    users_without_password: users,
-    roles_without_secret_ids: roles,
   };
   const text = (): string =>
     [
@@ -67,8 +59,6 @@ export function outcomeReport(
       listed("Failed", reasonLines(failed)),
       leftOutText(plan),
       listed("Changed on the way", reasonLines(warnings)),
-      listed("Users without a password, which must be set", users),
-      listed("Roles without their secret IDs, which must be issued again", roles),
     ].join("");
   return { body: { data }, table: text };
 }
@@ -79,7 +69,7 @@ function leftOutLine({ what, names, reason }: LeftOut, namesMax = Number.POSITIV
   return `${what}: ${names.length === 0 ? "" : `${names.slice(0, namesMax).join(", ")}${more}. `}${reason}.`;
 }
 
-function leftOutData({ leftOut, notExported }: Plan): Readonly<Record<string, readonly string[]>> {
+function leftOutData({ leftOut, notExported = [] }: Plan): Readonly<Record<string, readonly string[]>> {
   return {
     left_out: leftOut.map((item) => leftOutLine(item)),
     not_exported: notExported.map((item) => leftOutLine(item)),
@@ -87,14 +77,9 @@ function leftOutData({ leftOut, notExported }: Plan): Readonly<Record<string, re
 }
 
 /** Shows every kind, however many there are. */
-function leftOutText({ leftOut, notExported }: Plan): string {
-  const section = (title: string, items: readonly LeftOut[]): string =>
-    listed(
-      title,
-      items.map((item) => leftOutLine(item, SHOWN_MAX)),
-      items.length,
-    );
-  return section("Left out", leftOut) + section("Left out when the file was exported", notExported);
+function leftOutText({ leftOut, notExported = [] }: Plan): string {
+  const [now = [], earlier = []] = [leftOut, notExported].map((all) => all.map((item) => leftOutLine(item, SHOWN_MAX)));
+  return listed("Left out", now, now.length) + listed("Left out when the file was exported", earlier, earlier.length);
 }
 
 interface Counts {
@@ -103,22 +88,11 @@ interface Counts {
   readonly existing: number;
 }
 
-function countsOf({ entries, mounts }: Plan): readonly Counts[] {
-  const kinds = [...new Set(entries.map(({ entry }) => entry.kind))];
-  const settings = kinds.map((kind) => {
-    const states = entries.filter(({ entry }) => entry.kind === kind).map(({ state }) => state);
-    const created = states.filter((state) => state === "absent").length;
-    return {
-      what: `${kind === "KV settings" ? kind : `${kind.replace(/y$/, "ie")}s`}`,
-      new: created,
-      existing: states.length - created,
-    };
-  });
-  const secrets = mounts.map(({ mount, names, existing }) => {
+function countsOf({ mounts }: Plan): readonly Counts[] {
+  return mounts.map(({ mount, names, existing }) => {
     const kept = names.filter((name) => existing.has(name)).length;
     return { what: `secrets in ${mount.path}`, new: names.length - kept, existing: kept };
   });
-  return [...settings, ...secrets];
 }
 
 export function reasonLines(reasons: ReadonlyMap<string, string>): string[] {

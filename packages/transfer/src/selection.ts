@@ -5,16 +5,13 @@ import { apiPath, LocalError } from "@strongroom/client/commands";
 export const POLICIES = "policies";
 
 export class Selection {
+  readonly isEverything: boolean;
   readonly #given: ReadonlySet<string>;
   readonly #offered = new Set<string>();
 
-  /** An empty list selects everything. */
-  constructor(only: readonly string[] = []) {
+  constructor(only: readonly string[] = [], isEverything: boolean = only.length === 0) {
+    this.isEverything = isEverything;
     this.#given = new Set(only.map((path) => (path === POLICIES ? path : `${apiPath(path)}/`)));
-  }
-
-  get isEverything(): boolean {
-    return this.#given.size === 0;
   }
 
   /** The places that were named. */

@@ -1,40 +1,48 @@
-/** Reads what a transfer copies from a server with Vault's API. */
-import type { ApiRequest, ApiResponse } from "@strongroom/client/commands";
+/** Reads secrets from a server with Vault's API. */
+
+import { type ApiRequest, type ApiResponse, scan } from "@strongroom/client/commands";
 import type { Failures } from "./failures.ts";
 import {
   type KvMount,
   kvPath,
-  type Outline,
   type ReadSecret,
   type Secret,
   type Source,
   type Version,
   type VersionedSecret,
 } from "./items.ts";
+import { type Body, pick } from "./move/kind.ts";
+import { KV_SETTINGS } from "./move/mount-kinds.ts";
 import { otherSettings } from "./move/settings.ts";
 import type { PacedApi } from "./paced-api.ts";
-import type { Selection } from "./selection.ts";
-import { outlineOf, secretNames } from "./server-outline.ts";
 
-type Body = Readonly<Record<string, unknown>>;
-
+const SETTINGS = ["created_time", "updated_time", "custom_metadata", ...KV_SETTINGS];
+const VERSION = ["created_time", "deletion_time", "destroyed"];
 /** The members of a secret's metadata that are no settings. */
 const COMPUTED = ["current_version", "oldest_version", "current_metadata_version", "last_updated_by"];
 
 export class ServerSource implements Source {
   readonly #api: PacedApi;
+  readonly #isVault: boolean;
 
-  constructor(api: PacedApi) {
+  /** `isVault`: the secrets go from Vault or OpenBao to Strongroom. */
+  constructor(api: PacedApi, isVault = false) {
     this.#api = api;
+    this.#isVault = isVault;
   }
 
-  outline(selection: Selection): Promise<Outline> {
-    return outlineOf(this.#api, selection);
-  }
-
-  /** Returns the names of all secrets in a mount. A folder that cannot be listed is added to `unread`. */
-  names(mount: KvMount, unread: Failures): Promise<readonly string[]> {
-    return secretNames(this.#api, mount, unread);
+  /** Without `unread`, it throws `RemoteError` for a folder that cannot be listed. */
+  async names(mount: KvMount, unread?: Failures): Promise<readonly string[]> {
+    const path = kvPath(mount, "metadata", "");
+    const { status, json } = await this.#api.send({ method: "GET", path, query: { scan: "true" } });
+    const keys = json?.data?.["keys"];
+    if (status === 200 && Array.isArray(keys)) return keys.map(String).sort();
+    const found = await scan(
+      this.#api,
+      path,
+      unread && { attempt: (at, list) => unread.attempt(mount.path + at, list) },
+    );
+    return (found.body.data?.["keys"] ?? []) as readonly string[];
   }
 
   async *secrets(mount: KvMount, names: readonly string[]): AsyncIterable<ReadSecret> {
@@ -57,7 +65,15 @@ export class ServerSource implements Source {
   /** Reads a secret with one request. If it has versions, they lack their data. */
   async withoutVersions(mount: KvMount, name: string): Promise<Secret | undefined> {
     const { status, json } = await this.#get(kvPath(mount, "metadata", name));
-    return status === 404 ? undefined : secretWithoutVersions(mount, name, json?.data ?? {});
+    return status === 404
+      ? undefined
+      : this.withLimitInEffect(mount, secretWithoutVersions(mount, name, json?.data ?? {}));
+  }
+
+  /** Vault and OpenBao apply the greater of a secret's and its mount's `max_versions`, and Strongroom the secret's. */
+  protected withLimitInEffect({ maxVersions = 0 }: KvMount, secret: Secret): Secret {
+    if (!this.#isVault || "data" in secret || (secret.max_versions || maxVersions) >= maxVersions) return secret;
+    return { ...secret, max_versions: maxVersions, ownLimit: secret.max_versions };
   }
 
   #get(path: string, query: NonNullable<ApiRequest["query"]> = {}): Promise<ApiResponse> {
@@ -69,20 +85,8 @@ export class ServerSource implements Source {
 export function secretWithoutVersions(mount: KvMount, name: string, data: Body): Secret {
   if (!mount.versioned) return { name, data };
   const metadata = data as unknown as Omit<VersionedSecret, "name">;
-  const { created_time, updated_time, max_versions, cas_required, delete_version_after, custom_metadata } = metadata;
-  const versions = Object.entries(metadata.versions ?? {}).map(
-    ([number, { created_time, deletion_time, destroyed }]) => [number, { created_time, deletion_time, destroyed }],
-  );
-  const secret = {
-    name,
-    created_time,
-    updated_time,
-    max_versions,
-    cas_required,
-    delete_version_after,
-    custom_metadata,
-    versions: Object.fromEntries(versions) as VersionedSecret["versions"],
-  };
+  const versions = Object.entries(metadata.versions ?? {}).map(([number, one]) => [number, pick({ ...one }, VERSION)]);
+  const secret = { name, ...pick(data, SETTINGS), versions: Object.fromEntries(versions) } as VersionedSecret;
   const lost = otherSettings(data, [...Object.keys(secret), ...COMPUTED]);
   return { ...secret, ...(lost.length > 0 && { lost }) };
 }

@@ -1,12 +1,7 @@
-/** Writes what another server had to a server with Vault's API. Replaces nothing. */
-import { randomBytes } from "node:crypto";
-import { LocalError, scan } from "@strongroom/client/commands";
 import { canonicalJson } from "@strongroom/runtime";
 import { BatchWriter } from "./batch-writer.ts";
-import { includes } from "./includes.ts";
 import {
   deletedVersionsOf,
-  type Entry,
   type KvMount,
   kvPath,
   type Secret,
@@ -16,20 +11,9 @@ import {
   type VersionedSecret,
 } from "./items.ts";
 import type { PacedApi } from "./paced-api.ts";
-import { casFor, policySettings } from "./policy-settings.ts";
-import { predictedRefusal } from "./refusals.ts";
-import { scannedNames } from "./server-outline.ts";
 import { ServerSource } from "./server-source.ts";
 
-const PASSWORD_BYTES = 32;
-
-/** Older names of a role's or user's settings, with the current ones. A server shows one only if it was written last. */
-const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
-  ...["policies", "ttl", "max_ttl", "explicit_max_ttl", "period", "num_uses", "bound_cidrs"].map(
-    (name) => [name, `token_${name}`] as const,
-  ),
-  ["bound_cidr_list", "secret_id_bound_cidrs"],
-]);
+const DEFAULT_MAX_VERSIONS = 10;
 
 export class ServerTarget implements Target {
   readonly #api: PacedApi;
@@ -43,71 +27,19 @@ export class ServerTarget implements Target {
     this.#restores = restores;
   }
 
-  async stateOf({ kind, path, body }: Entry): Promise<"absent" | "different" | "same"> {
-    // A path without a mount is an error, with a status that differs between servers.
-    const { status, json } = await this.#api.call({ method: "GET", path }, [400, 403, 404]);
-    if (status !== 200) return "absent";
-    // Existing mounts keep their own lifetimes and descriptions.
-    const isMount = kind === "mount" || kind === "auth method";
-    const wanted = isMount ? { type: body["type"], options: body["options"] } : withoutOlderNames(body);
-    const found = json?.data ?? {};
-    if (kind === "policy" && canonicalJson(policySettings(found)) !== canonicalJson(policySettings(body)))
-      return "different";
-    return includes(json?.data, wanted) ? "same" : "different";
-  }
-
-  async namesIn(mount: KvMount): Promise<ReadonlySet<string> | undefined> {
-    const { namespace = "" } = mount;
-    const path = `${namespace}sys/mounts/${mount.path.slice(namespace.length, -1)}`;
-    const { status, json } = await this.#api.call({ method: "GET", path }, [400, 404]);
-    if (status !== 200) return undefined;
-    const { type, options } = (json?.data ?? {}) as {
-      readonly type?: string;
-      readonly options?: { readonly version?: string } | null;
-    };
-    if ((type !== "kv" && type !== "generic") || (options?.version === "2") !== mount.versioned) {
-      throw new LocalError(
-        `The mount ${mount.path} exists with another type or KV version. Move it with \`strongroom secrets move\`, or leave it out with -only.`,
-      );
-    }
-    const all = await scannedNames(this.#api, mount);
-    if (all !== undefined) return new Set(all);
-    const { body } = await scan(this.#api, kvPath(mount, "metadata", ""));
-    return new Set((body.data?.["keys"] ?? []) as readonly string[]);
-  }
-
-  async refusalOf(path: string, entry?: Entry): Promise<string | undefined> {
-    const refusal = predictedRefusal(path, entry);
-    return refusal !== undefined && (await this.#api.isStrongroom()) ? refusal : undefined;
-  }
-
-  async unknownAccessors(policy: string): Promise<readonly string[]> {
-    const used = new Set(policy.match(/(?<=\{\{\s{0,8}identity\.entity\.aliases\.)[\w-]+/g));
-    if (used.size === 0) return [];
-    const { json } = await this.#api.call({ method: "GET", path: "sys/auth" }, [403]);
-    for (const mount of Object.values(json?.data ?? {})) used.delete((mount as { readonly accessor: string }).accessor);
-    return [...used];
-  }
-
-  async putEntry({ kind, path, body }: Entry): Promise<void> {
-    // The password is discarded, so the user cannot log in until an operator sets another one.
-    const password = kind === "user" ? { password: randomBytes(PASSWORD_BYTES).toString("base64url") } : {};
-    const cas = kind === "policy" ? await casFor(this.#api, path, body) : {};
-    await this.#put(path, { ...body, ...password, ...cas });
-  }
-
   async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
     if ("data" in secret) {
       if (!exists) await this.#put(kvPath(mount, "data", secret.name), secret.data);
       return [];
     }
     if (!exists) return this.#create(mount, secret);
-    const current = await this.#continuable(mount, secret);
+    const current = await this.continuable(mount, secret);
     if (current === 0) await this.#put(kvPath(mount, "metadata", secret.name), settingsOf(secret));
     return current === undefined ? [] : this.#continue(mount, secret, current);
   }
 
-  async putNewSecrets(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {
+  async putNewSecrets(mount: KvMount, all: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {
+    const secrets = all.filter((secret) => !exceedsLimit(mount, secret));
     const writes = secrets.map(
       (secret) => [kvPath(mount, "restore", secret.name), "data" in secret ? secret.data : historyOf(secret)] as const,
     );
@@ -133,12 +65,17 @@ export class ServerTarget implements Target {
         ? Number(number) <= lastVersion(secret)
         : canonicalJson(data ?? null) === canonicalJson(wanted);
     });
-    if (!continues) {
-      await this.#api.call({ method: "DELETE", path });
-      return this.#create(mount, secret);
+    if (continues) {
+      await this.#put(path, settingsOf(secret));
+      const warnings = await this.#continue(mount, secret, lastVersion(found));
+      // If a limit has changed meanwhile, the source has dropped other versions.
+      const copy = (await new ServerSource(this.#api).withoutVersions(mount, secret.name)) as
+        | VersionedSecret
+        | undefined;
+      if (Object.keys(copy?.versions ?? {}).join() === Object.keys(secret.versions).join()) return warnings;
     }
-    await this.#put(path, settingsOf(secret));
-    return this.#continue(mount, secret, lastVersion(found));
+    await this.#api.call({ method: "DELETE", path });
+    return this.#create(mount, secret);
   }
 
   async finish(): Promise<Source> {
@@ -147,9 +84,10 @@ export class ServerTarget implements Target {
 
   async #create(mount: KvMount, secret: VersionedSecret): Promise<readonly string[]> {
     const { name } = secret;
-    const warnings = await this.#restore(kvPath(mount, "restore", name), historyOf(secret), []);
+    const room = exceedsLimit(mount, secret) && { max_versions: Object.keys(secret.versions).length };
+    const warnings = await this.#restore(kvPath(mount, "restore", name), { ...historyOf(secret), ...room }, []);
+    if (room || warnings === undefined) await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
     if (warnings !== undefined) return warnings;
-    await this.#put(kvPath(mount, "metadata", name), settingsOf(secret));
     await this.#writeVersions(mount, secret, 0);
     await this.#endVersions(mount, secret);
     return [];
@@ -197,17 +135,12 @@ export class ServerTarget implements Target {
   }
 
   /** The number of versions that were written before. Undefined if the secret is another one. */
-  async #continuable(mount: KvMount, secret: VersionedSecret): Promise<number | undefined> {
-    for await (const { read } of new ServerSource(this.#api).secrets(mount, [secret.name])) {
-      const found = (await read()) as VersionedSecret | undefined;
-      const written = Object.entries(found?.versions ?? {});
-      const equal = written.every(([number, { data = {} }]) => {
-        const wanted = secret.versions[number];
-        return canonicalJson(data) === canonicalJson(wanted?.data ?? {});
-      });
-      return equal ? Math.max(0, ...written.map(([number]) => Number(number))) : undefined;
-    }
-    return 0;
+  protected async continuable(mount: KvMount, secret: VersionedSecret): Promise<number | undefined> {
+    const found = (await new ServerSource(this.#api).secret(mount, secret.name)) as VersionedSecret | undefined;
+    const isEqual = Object.entries(found?.versions ?? {}).every(
+      ([number, { data = {} }]) => canonicalJson(data) === canonicalJson(secret.versions[number]?.data ?? {}),
+    );
+    return isEqual ? (found ? lastVersion(found) : 0) : undefined;
   }
 
   async #put(path: string, body: object): Promise<void> {
@@ -217,7 +150,7 @@ export class ServerTarget implements Target {
 
 /** Returns the body for `restore/`. */
 function historyOf(secret: VersionedSecret): object {
-  const { name: _, lost: __, ...body } = secret;
+  const { name: _, lost: __, ownLimit: ___, ...body } = secret;
   const versions = Object.entries(secret.versions).map(([number, version]) => [number, restorable(version)]);
   return { ...body, versions: Object.fromEntries(versions) };
 }
@@ -235,6 +168,8 @@ function lastVersion({ versions }: VersionedSecret): number {
   return Math.max(0, ...Object.keys(versions).map(Number));
 }
 
-export function withoutOlderNames(body: Entry["body"]): Entry["body"] {
-  return Object.fromEntries(Object.entries(body).filter(([name]) => !Object.hasOwn(body, OLDER_NAMES.get(name) ?? "")));
+/** A server drops versions only with a write, so a secret may have more than a limit that was lowered since. */
+function exceedsLimit({ maxVersions }: KvMount, secret: Secret): boolean {
+  if ("data" in secret || maxVersions === undefined) return false;
+  return Object.keys(secret.versions).length > Math.max(secret.max_versions, maxVersions || DEFAULT_MAX_VERSIONS);
 }

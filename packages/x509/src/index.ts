@@ -59,7 +59,7 @@ export {
   publicObjectOf,
 } from "./key-pair.ts";
 export { KEY_USAGE, PURPOSE_NAMES, purposesOf, USAGE_NAMES, unknownUsages, usageMask } from "./key-usage.ts";
-export { nameConstraints } from "./name-constraints.ts";
+export { nameConstraints, uselessConstraints } from "./name-constraints.ts";
 export {
   type CertificateId,
   type CertificateStatus,

@@ -5,17 +5,18 @@ import { EXTENSION, type Extension } from "./extensions.ts";
 import { build } from "./library.ts";
 import { checkCount, checkNames } from "./limits.ts";
 
-type ConstraintField = `${"permitted" | "excluded"}_${(typeof KINDS)[number]}`;
+type Constraints = Readonly<Record<`${"permitted" | "excluded"}_${(typeof KINDS)[number]}`, readonly string[]>>;
 
 const KINDS = ["dns_domains", "ip_ranges", "email_addresses", "uri_domains"] as const;
 const DOMAIN = /^\.?[\w-]+(?:\.[\w-]+)*$/;
 
 /** Builds the extension with the name constraints. Throws `X509Error` for an invalid one. */
-export function nameConstraints(given: Readonly<Record<ConstraintField, readonly string[]>>): Extension | undefined {
+export function nameConstraints(given: Constraints): Extension | undefined {
   const all = KINDS.flatMap((kind) => [...given[`permitted_${kind}`], ...given[`excluded_${kind}`]]);
   checkCount("name constraints", all);
   checkNames(all);
-  checkExclusions(given);
+  const [useless] = uselessConstraints(given, "excluded");
+  if (useless !== undefined) throw invalid(useless);
   const subtrees = (["permitted", "excluded"] as const).flatMap((kind) => {
     const names = [
       ...given[`${kind}_dns_domains`].map((name) => textName("dNSName", asciiName(name))),
@@ -37,16 +38,14 @@ export function nameConstraints(given: Readonly<Record<ConstraintField, readonly
   return { id: EXTENSION.nameConstraints, critical: true, value };
 }
 
-/** Verifiers compare the text as it is, so a pattern or a URL would silently exclude nothing. */
-function checkExclusions(given: Readonly<Record<ConstraintField, readonly string[]>>): void {
+/** Describes the names that match nothing. Verifiers compare the text as it is, also that of a pattern or a URL. */
+export function uselessConstraints(given: Constraints, kind: "excluded" | "permitted"): readonly string[] {
   const isDomain = (name: string): boolean => DOMAIN.test(asciiName(name));
-  const useless =
-    [...given.excluded_dns_domains, ...given.excluded_uri_domains].find((name) => !isDomain(name)) ??
-    given.excluded_email_addresses.find((name) => !isDomain(name.replace(/^[^*]*@/, "")));
-  if (useless !== undefined)
-    throw invalid(
-      `${JSON.stringify(useless)} would exclude nothing: write a domain as shop.test, or as .shop.test for the names below it`,
-    );
+  const advice = "write a domain as shop.test, or as .shop.test for the names below it";
+  return [
+    ...[...given[`${kind}_dns_domains`], ...given[`${kind}_uri_domains`]].filter((name) => !isDomain(name)),
+    ...given[`${kind}_email_addresses`].filter((name) => !isDomain(name.replace(/^[^*]*@/, ""))),
+  ].map((name) => `${JSON.stringify(name)} ${kind === "excluded" ? "would exclude" : "permits"} nothing: ${advice}`);
 }
 
 function addressRange(block: string): Uint8Array {

@@ -44,8 +44,9 @@ server:
     # initialized. Set this to false once the cluster is initialized: with key shares, pod 0 then always waits for a join
     # token. The change replaces no pod.
     bootstrap: true
-    # The secret with a join token for each new pod, under the pod's name. Not needed with a seal stanza.
-    joinSecretName: strongroom-join
+    # The secret with a join token for each new pod, under the pod's name. Not needed with a seal stanza. Default:
+    # SERVICE-join.
+    joinSecretName: ""
     # For a second site: the pods join another cluster as permanent non-voters.
     nonVoter: false
     # The members of that cluster, with the keys of retry_join. Not needed with join tokens. An example of an item: `{
@@ -78,22 +79,23 @@ server:
 
   tls:
     # A secret of the type kubernetes.io/tls, with ca.crt. The certificate must name `SERVICE.NAMESPACE.svc` and
-    # `*.SERVICE-internal.NAMESPACE.svc`. Pods reload it. Without a secret, the chart creates SERVICE-tls, and keeps the
+    # `*.SERVICE-internal.NAMESPACE.svc`. Pods reload it. Without a secret, a Job creates SERVICE-tls, and keeps the
     # CA's key in SERVICE-tls-ca, which no pod mounts. `strongroom kubernetes renew-certificate` replaces either.
     secretName: ""
-    # The lifetime of the certificate that the chart creates. An upgrade issues a new one under the same CA if the lifetime
+    # The lifetime of the certificate that the Job creates. It issues a new one under the same CA if the lifetime
     # or the names have changed, or if less than a third is left. The CA lasts twice as long, and at least 20 years.
     days: 3650
     # Lets an upgrade change the CA at once. Clients then fail until they have the new one, and pods that release 0.4.0
     # has injected until they restart.
     allowNewCA: false
     certManager:
-      # Lets cert-manager issue and renew the certificate. Tools that run `helm template` need this or secretName,
-      # because each run would create another CA.
+      # Lets cert-manager issue and renew the certificate.
       enabled: false
       # An issuer that supplies ca.crt, such as `{ kind: ClusterIssuer, name: company }`. Without one, the chart adds an
       # issuer with a CA of its own.
       issuerRef: {}
+      # Gives that issuer the CA in SERVICE-tls-ca, for a release that has begun without cert-manager.
+      keepCA: false
 
   # Serves the web console at /ui/.
   ui: true
@@ -108,7 +110,7 @@ server:
     limits: { memory: 1536Mi }
 
   dataStorage:
-    # The size of each pod's data volume.
+    # The size of each pod's data volume. To change it, see "Enlarge the volumes" in docs/guides/kubernetes/operate.md.
     size: 10Gi
     # The volume's StorageClass. Default: that of the Kubernetes cluster.
     storageClass: null
@@ -207,7 +209,7 @@ controller:
   enabled: false
   # The number of pods.
   replicas: 2
-  # Install the CustomResourceDefinitions that the cluster lacks. The chart never changes or deletes one.
+  # Lets a Job create the CustomResourceDefinitions that the cluster lacks. It never changes or deletes one.
   installCRDs: true
   # Serve only stores of this class, to run beside external-secrets.
   controllerClass: ""
@@ -215,8 +217,8 @@ controller:
   watchNamespace: ""
   # Serve only the objects of these namespaces, and leave the others to another controller. Default: all.
   onlyNamespaces: []
-  # Let the roles view, edit and admin of Kubernetes read and write the kinds that are served. With null, a new controller
-  # gets this unless it has a watchNamespace, and an upgrade keeps what the release has.
+  # Let the roles view, edit and admin of Kubernetes read and write the kinds that are served. With null, this is on
+  # unless the controller has a watchNamespace.
   aggregateRoles: null
   serviceAccountTokens:
     # Lets the controller create tokens of service accounts, which stores with a serviceAccountRef log in with.

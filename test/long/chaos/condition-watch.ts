@@ -4,7 +4,7 @@ import { type ChaosCluster, Violation } from "./cluster.ts";
 import type { NodePlace } from "./node-process.ts";
 import { Outages, UNEXPLAINED_MAX_MS } from "./outages.ts";
 
-type Condition = Readonly<Record<"kind" | "severity" | "state", string>>;
+type Condition = Readonly<Record<"kind" | "severity" | "state", string>> & { readonly member?: string };
 
 const EVERY_MS = 500;
 
@@ -51,8 +51,8 @@ export class ConditionWatch {
     this.#outages.push(outages);
     const write = { method: "PUT", path: `bulk/data/watch-${place.place}`, body: { data: {} } } as const;
     const look = async (failure: string): Promise<void> => {
-      const causes = (await this.#conditions(place))?.flatMap(({ kind, severity, state }) =>
-        state === "open" && severity === "critical" ? kind : [],
+      const causes = (await this.#conditions(place))?.flatMap(({ kind, severity, state, member }) =>
+        state === "open" && severity === "critical" && member === undefined ? kind : [],
       );
       if (outages.observe({ atMs: performance.now(), isServed: false, causes })) return;
       const seconds = UNEXPLAINED_MAX_MS / 1000;

@@ -102,4 +102,25 @@ const restore: Drill = {
   },
 };
 
-export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore];
+const unheld: Drill = {
+  name: "a backup is restored without a hold",
+  kinds: ["restore_unreconciled"],
+  plan: { ...ONE_NODE },
+  async run(site, onCall) {
+    const [backup, records] = [join(site.directory, "backup"), join(site.directory, "records")];
+    const token = String((await site.write("auth/token/create", { policies: ["default"] }))["client_token"]);
+    await site.shell(0, `strongroom operator raft snapshot save ${backup}`);
+    await site.write("auth/token/revoke", { token });
+    await site.cluster.kill(0, "SIGTERM");
+    cpSync(join(site.dataPath(0), "audit"), records, { recursive: true });
+    rmSync(site.dataPath(0), { recursive: true });
+    await site.shell(0, `strongroom operator raft snapshot restore -data-dir=${site.dataPath(0)} ${backup}`);
+    await site.start(0);
+    const remedy = await onCall.paged("restore_unreconciled");
+    await remedy.run("operator raft hold reconcile", { values: { AUDIT_FILES: records } });
+    assert.equal((await site.cluster.request(0, { method: "GET", path: "auth/token/lookup-self", token })).status, 403);
+    await remedy.cleared();
+  },
+};
+
+export const BACKUP_DRILLS: readonly Drill[] = [failing, sameDisk, restore, unheld];

@@ -1,4 +1,5 @@
 /** Drills in which a disk fills up, or audit records cannot be kept or delivered. */
+import assert from "node:assert/strict";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { Drill, OnCall } from "./drill.ts";
@@ -39,6 +40,7 @@ const low: Drill = {
     site.disk(1).fill(LOW_BYTES / 2);
     const remedy = await onCall.paged("disk_low", 1);
     await onCall.fires({ alertname: "StrongroomDiskLow" }, 1);
+    await onCall.until("another node to show it", async () => (await site.status(0)).includes("disk_low: On node-1"));
     remedy.says("enlarge it");
     site.disk(1).free();
     await remedy.cleared();
@@ -99,6 +101,11 @@ const failingDevice: Drill = {
   async run(site, onCall) {
     const folder = await enableDevice(site, site.directory);
     const first = await breakDevice(site, onCall, folder);
+    const began = async () => site.prometheus.select('changes(ALERTS_FOR_STATE{kind="audit_device_failing"}[10m]) > 0');
+    const before = await began();
+    await site.restartWith(0, {});
+    await onCall.paged("audit_device_failing");
+    assert.deepEqual(await began(), before, "the restart has ended the alert");
     first.says("Repair the device");
     mkdirSync(folder);
     await first.cleared();

@@ -119,8 +119,8 @@ export class OnCall {
     const sound = `up{instance=~"${instances}"} == 1 unless on (instance) (${open})`;
     await this.until(`scrapes without ${kind}`, async () => (await prometheus.select(sound)).length === 2);
     await this.resolves({ alertname: "StrongroomCondition", kind }, node);
-    const printed = await this.#site.status(node);
-    if (printed.includes(`] ${kind}: `)) throw new Error(`the alert has ended, but status shows ${kind}:\n${printed}`);
+    // Other members may notice the end a moment later.
+    await this.until(`status without ${kind}`, async () => !(await this.#site.status(node)).includes(`] ${kind}: `));
     this.cleared.add(kind);
   }
 

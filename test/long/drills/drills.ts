@@ -5,6 +5,7 @@ import type { Drill } from "./drill.ts";
 import { ENGINE_DRILLS } from "./engine-drills.ts";
 import { MEMBER_DRILLS } from "./member-drills.ts";
 import { MOVE_DRILLS } from "./move-drills.ts";
+import { PLAN_DRILLS } from "./plan-drills.ts";
 import { SET_UP_DRILLS } from "./set-up-drills.ts";
 import { SHARE_DRILLS } from "./share-drills.ts";
 
@@ -17,4 +18,5 @@ export const DRILLS: readonly Drill[] = [
   ...MOVE_DRILLS,
   ...SET_UP_DRILLS,
   ...BACKUP_DRILLS,
+  ...PLAN_DRILLS,
 ];

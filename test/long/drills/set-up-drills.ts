@@ -1,6 +1,6 @@
 /** Drills of a node's set-up: its initialization, its certificates, its key service and its peers. */
 import { X509Certificate } from "node:crypto";
-import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { createServerCertificates } from "@strongroom/cluster";
 import { present } from "@strongroom/runtime";
@@ -97,6 +97,22 @@ const keyService: Drill = {
   },
 };
 
+const recoveryKey: Drill = {
+  name: "a recovery key lies in the data directory",
+  kinds: ["recovery_key_uncollected"],
+  plan: ONE_NODE,
+  async run(site, onCall) {
+    const file = join(site.node(0).dataDir, "recovery-key");
+    await site.cluster.kill(0, "SIGTERM");
+    writeFileSync(file, "key\n");
+    await site.start(0);
+    const remedy = await onCall.paged("recovery_key_uncollected");
+    remedy.says(file);
+    rmSync(file);
+    await remedy.cleared();
+  },
+};
+
 export const SET_UP_DRILLS: readonly Drill[] = [
   certificateDrill("certificate_expiring", "a certificate is near its end", { spent: 0.9 }, "Renew the files"),
   certificateDrill("certificate_refused", "a new certificate has expired", { spent: 1.1 }, "Put a valid chain"),
@@ -107,6 +123,7 @@ export const SET_UP_DRILLS: readonly Drill[] = [
     "with that host",
   ),
   strangePeer,
+  recoveryKey,
   fresh,
   keyService,
 ];

@@ -127,7 +127,7 @@ export class Site {
   async reports(index: number, kind: string): Promise<boolean> {
     const { json } = await this.cluster.request(index, { method: "GET", path: "sys/conditions" });
     const { conditions = [] } = (json?.data ?? {}) as Partial<ConditionReport>;
-    return conditions.some((each) => each.kind === kind && each.state === "open");
+    return conditions.some((each) => each.kind === kind && each.state === "open" && !each.member);
   }
 
   /** Returns all that `strongroom status` prints for a node. */
@@ -154,14 +154,20 @@ export class Site {
     const control = new FaultControl(join(folder, "control"));
     this.onClose(() => control.close());
     control.setHold(false);
+    await this.restartWith(index, library.environment(control, 1));
+    return control;
+  }
+
+  /** Restarts a node with further environment variables. */
+  async restartWith(index: number, variables: Readonly<Record<string, string>>): Promise<void> {
     await this.cluster.kill(index, "SIGTERM");
-    const variables = library.environment(control, 1);
+    const before = { ...process.env };
     // The server inherits them, and is spawned before `start` first waits.
     Object.assign(process.env, variables);
     const started = this.start(index);
     for (const name of Object.keys(variables)) delete process.env[name];
+    Object.assign(process.env, before);
     await started;
-    return control;
   }
 
   get #tokenFile(): string {

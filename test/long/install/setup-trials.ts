@@ -40,6 +40,10 @@ export async function tryThreeMachines(root: string, folder: string): Promise<st
     const atThird = `-address=https://${third.address}:8200`;
     assert.equal(await client(`kv get ${atThird} -field=user secret/app`, "VAULT_MAX_RETRIES=10"), "alice");
     await third.shell("test -s /var/log/strongroom/audit.log");
+    // The first machine gets its next release as docs/guides/operate/upgrade.md says, and the old one is removed.
+    await first.shell("mkdir /opt/next; mount --bind /opt/share /opt/next; umount /opt/share");
+    await first.shell("ln -sf /opt/next/bin/strongroom /usr/local/bin/strongroom");
+    await restartAndUnseal(first, printed);
     return `three machines in ${seconds.toFixed(0)} s`;
   });
 }
@@ -54,16 +58,23 @@ export async function tryPackagedMachine(root: string, folder: string): Promise<
     await (await logIn(machine, printed))("kv put secret/app user=alice");
     await requireFit(machine, printed);
     await machine.shell("test ! -e /etc/systemd/system/strongroom.service");
+    await machine.shell("dpkg --install /opt/share/strongroom.deb");
+    await restartAndUnseal(machine, printed);
     return "one machine with systemd";
   });
 }
 
-async function onNetwork(root: string, folder: string, trial: (network: Network) => Promise<string>): Promise<string> {
+export async function onNetwork(
+  root: string,
+  folder: string,
+  trial: (network: Network) => Promise<string>,
+): Promise<string> {
   await mkdir(folder);
   for (const [command, name] of [
     ["systemctl", "systemd"],
     ["ip", "iproute2"],
     ["pgrep", "procps"],
+    ["logrotate", "logrotate"],
   ] as const)
     await run(join(root, "test/programs/install.sh"), [command, name]);
   const manual = await readFile(join(root, "docs/start/install.md"), "utf8");
@@ -86,6 +97,20 @@ async function logIn(
   return (line, variable = "") => shell(`${exports}; ${variable} strongroom ${line}`);
 }
 
+export function sharesIn(printed: string): readonly string[] {
+  return printed.match(/(?<=^(?:Unseal )?Key \d: )\S+/gm) ?? [];
+}
+
+/** The custodians are ordinary users of the machine. */
+async function restartAndUnseal({ shell }: Machine, printed: string): Promise<void> {
+  await shell("systemctl restart strongroom");
+  const command =
+    "HOME=/tmp VAULT_CACERT=/etc/strongroom-ca.crt VAULT_MAX_RETRIES=10 setpriv --reuid=nobody --regid=nogroup --clear-groups strongroom";
+  let out = "";
+  for (const input of sharesIn(printed).slice(0, 3)) out = await shell(`${command} operator unseal -`, { input });
+  assert.match(out, /Sealed +false/);
+}
+
 async function requireFit({ shell }: Machine, printed: string): Promise<void> {
   assert.match(printed, /\[warning\] backup_shares_disk/);
   await shell("systemctl is-enabled strongroom; systemctl is-active strongroom");
@@ -94,7 +119,9 @@ async function requireFit({ shell }: Machine, printed: string): Promise<void> {
     "strongroom\n",
   );
   await shell("test -s /var/log/strongroom/audit.log; ls /var/backups/strongroom/*.snap");
-  const shares = printed.match(/(?<=^Unseal Key \d: )\S+/gm) ?? [];
+  assert.equal(await shell("systemctl show --property=TimeoutStartUSec --value strongroom"), "infinity\n");
+  await shell("logrotate --force /etc/logrotate.d/strongroom; test -s /var/log/strongroom/audit.log-*");
+  const shares = sharesIn(printed);
   assert.equal(shares.length, 5);
   const places = "/etc/strongroom /var/lib/strongroom /var/log/strongroom /var/backups/strongroom /run/log /tmp";
   assert.equal(await shell(`grep -rlFf - ${places} || test $? = 1`, { input: shares.join("\n") }), "");

@@ -21,7 +21,11 @@ describe("a new release", () => {
     expect(printed.match(/^ {2}\S.*$/gm)).toEqual([
       "  strongroom kubernetes init -namespace=secrets -release=strongroom",
     ]);
-    const status = () => machine.field("-n secrets pod/strongroom-1", "..started} {.status.containerStatuses[0].ready");
+    const status = () =>
+      machine.field(
+        "-n secrets pod/strongroom-1",
+        ".status.containerStatuses[0].started} {.status.containerStatuses[0].ready",
+      );
     await soon(status).toBe("true false");
     const init = machine.shell("kubectl -n secrets exec strongroom-1 -- strongroom write -f sys/init");
     await expect(init).rejects.toThrow("this node waits for a join token");

@@ -1,19 +1,22 @@
 /**
  * The life of a release on real pods, with the manual's commands. Each step leaves three members, so that a kept cluster can go
- * on at any of them.
+ * on at any of them. The plain life uses Helm and key shares. The synced one comes from Git, and has a key service.
  */
 import { X509Certificate } from "node:crypto";
-import { rmSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { present, VERSION } from "@strongroom/runtime";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { SeededRandom } from "@strongroom/runtime/testing";
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { blocksOf, exampleOf } from "../../services/docs/guide.ts";
 import { Machine, releaseFolder } from "./machine.ts";
-import { firstDay, IMAGE, PASSWORD, Shop, soon } from "./shop.ts";
+import { firstDay, IMAGE, PASSWORD, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
 
 const RELEASE_0_4_0 = "34e7395f";
+const SYNC_PAUSE_MS = 12_000;
+const UNATTENDED = "Set up without a person";
 const PAGE = "kubernetes/operate.md";
-const UPGRADE = "helm upgrade strongroom packaging/helm/strongroom -n secrets --reuse-values";
 const SERVERS = "-n secrets pods -l app.kubernetes.io/name=strongroom";
 
 let machine: Machine;
@@ -30,22 +33,76 @@ const daysOf = (pem: string) => {
 };
 
 /** Returns the pods of the release and their restarts. */
-const pods = () => machine.field("-n secrets pods", "..uid} {..restartCount");
+const pods = () =>
+  machine.field("-n secrets pods -l '!job-name' --field-selector=status.phase=Running", "..uid} {..restartCount");
 
-/** The pod starts again with an empty volume. */
-async function loseData(pod: string): Promise<void> {
-  await machine.shell(`cd '${await machine.volumeOf(`data-${pod}`)}' && mv data lost-$RANDOM`);
-  await machine.kill(pod);
+/** The pods start again with empty volumes. */
+async function loseData(...names: readonly string[]): Promise<void> {
+  for (const pod of names) await machine.shell(`cd '${await machine.volumeOf(`data-${pod}`)}' && mv data lost-$RANDOM`);
+  await Promise.all(names.map((pod) => machine.kill(pod)));
 }
 
-beforeAll(async () => {
-  machine = await Machine.start();
-  shop = new Shop(machine);
-});
-afterAll(() => machine?.stop());
+/** Syncs until the returned function is called. Only a lower number of pods or another size of the volumes may be refused. */
+function keepSyncing(): () => Promise<void> {
+  const stop = new AbortController();
+  const failures: string[] = [];
+  const syncing = (async () => {
+    while (await sleep(SYNC_PAUSE_MS, true, stop).catch(() => false))
+      await machine.shell("sync_release").catch((error: Error) => failures.push(error.message));
+  })();
+  return async () => {
+    stop.abort();
+    await syncing;
+    expect(failures.filter((text) => !/Fewer replicas|updates to statefulset spec/.test(text))).toEqual([]);
+    await machine.shell("sync_release");
+  };
+}
 
-describe("a release", () => {
-  it("of 0.4.0 injects a pod", async () => {
+describe.each(["synced", "plain"])("a %s release", (life) => {
+  const isSynced = life === "synced";
+  const random = new SeededRandom(Number(process.env["STRONGROOM_SEED"] ?? 1));
+
+  /** The upgrade and its rollback each run the Job. */
+  async function failUpgrade(): Promise<void> {
+    const state = () =>
+      machine.field("-n secrets secrets strongroom-tls strongroom-tls-ca --ignore-not-found", "..data");
+    const before = await state();
+    const bad = `${UPGRADE} --set controller.nodeSelector.machine=none,server.tls.allowNewCA=true`;
+    if (isSynced) await machine.shell(`${bad}; flock commits.lock sed -i '$d' commits; sync_release`);
+    else await expect(machine.shell(`${bad} --rollback-on-failure --timeout=15s`)).rejects.toThrow("rolled back");
+    await machine.shell(PREPARED);
+    expect(await state()).toBe(before);
+  }
+
+  /** Git gets the number first. */
+  async function commitSize(count: number, { grows = false } = {}): Promise<void> {
+    const ready = `kubectl -n secrets wait --for=jsonpath={.status.readyReplicas}=${count} --timeout=10m sts/strongroom`;
+    if (isSynced)
+      await machine.shell(`commit --set server.ha.replicas=${count}; ${grows ? `sync_release; ${ready}` : ""}`);
+  }
+
+  beforeAll(async () => {
+    machine = await Machine.start();
+    shop = new Shop(machine);
+  });
+  afterAll(() => machine?.stop());
+
+  it.runIf(isSynced)("sets itself up without a command", async () => {
+    await machine.loadImage(`${IMAGE}:${VERSION}`);
+    const [values] = blocksOf("kubernetes/chart.md", { heading: UNATTENDED, language: "yaml" });
+    writeFileSync(join(machine.home, "values.yaml"), `${values}  seal: ${JSON.stringify(SEAL)}\n`);
+    writeFileSync(join(machine.home, "commits"), "");
+    shop.shares = [];
+    await shop.install({ flags: "-f values.yaml" });
+    await machine.shell(`kubectl -n secrets create secret generic first-admin --from-literal=password='${PASSWORD}'
+      kubectl wait --for=condition=Ready --timeout=10m ${SERVERS}
+      ${UPGRADE} --set server.ha.bootstrap=false`);
+    await shop.logIn();
+    await machine.shell("strongroom secrets enable -path=secret kv-v2");
+    await shop.deploy();
+  });
+
+  it.skipIf(isSynced)("of 0.4.0 injects a pod", async () => {
     const old = await releaseFolder(RELEASE_0_4_0);
     await machine.loadImage(`${IMAGE}:old`, old);
     await shop.install({ chart: `${old}/packaging/helm/strongroom`, flags: "--set server.image.tag=old" });
@@ -70,11 +127,10 @@ describe("a release", () => {
     await shop.expectDelivery();
   });
 
-  it("is upgraded with the shares given once", async () => {
+  it.skipIf(isSynced)("is upgraded with the shares given once", async () => {
     await machine.loadImage(`${IMAGE}:${VERSION}`);
-    await expect(machine.shell(`${UPGRADE} --set server.tls.days=365`)).rejects.toThrow(
-      /lacks the key.*-new-ca -days=365/,
-    );
+    const refusal = await machine.shell(UPGRADE).catch(String);
+    await machine.shell(present(/Run first: (kubectl .*keep)/.exec(refusal)?.[1], refusal));
     await shop.whileWriting(async () => {
       expect(await machine.shell(block("Unseal and upgrade"), shop.shares)).toContain("All pods serve");
       await machine.shell("kubectl -n secrets rollout status deployment");
@@ -83,7 +139,7 @@ describe("a release", () => {
     await shop.expectSize(3);
   });
 
-  it("changes its CA once the pods that 0.4.0 has injected were restarted", async () => {
+  it.skipIf(isSynced)("changes its CA once the pods that 0.4.0 has injected were restarted", async () => {
     const before = await served("ca");
     await expect(machine.shell(block("Renew the certificate"))).rejects.toThrow(/lacks the key.*-new-ca/);
     await shop.whileWriting(async () => {
@@ -98,141 +154,193 @@ describe("a release", () => {
     });
     expect((await served("ca")).match(/BEGIN/g)).toHaveLength(1);
     expect(await served("ca")).not.toBe(before);
+    await expect(machine.shell("helm rollback strongroom 1 -n secrets")).rejects.toThrow("has no 1 version");
   });
 
-  it("changes its CA again, and restarts no pod", async () => {
-    const [before, running] = [await served("ca"), await pods()];
-    await shop.whileWriting(() => machine.shell(`${block("Change the CA")}\n${block("Change the CA", 1)}`));
-    const ca = await served("ca");
-    expect(ca).not.toBe(before);
-    await soon(() => machine.field("-n shop pod/web", ".metadata.annotations.strongroom\\.io/ca")).toBe(ca);
-    expect(await pods()).toBe(running);
-  });
-
-  it("renews its certificate under the same CA, by the command and by an upgrade", async () => {
-    const [ca, running] = [await served("ca"), await pods()];
-    const renews = async (commands: string) => {
-      const before = await served("tls");
-      await machine.shell(commands);
-      expect([await served("tls"), await served("ca")]).toEqual([expect.not.stringContaining(before), ca]);
-      return daysOf(await served("tls"));
-    };
-    await shop.whileWriting(async () => {
-      expect(await renews(block("Renew the certificate"))).toBe(3650);
-      expect(await renews(`${UPGRADE} --set server.tls.days=365`)).toBe(365);
-      expect(await renews(`kubectl -n secrets delete secret strongroom-tls; ${UPGRADE}`)).toBe(365);
-      const kept = await served("tls");
-      await machine.shell(`${UPGRADE}; kubectl annotate --overwrite ${SERVERS} refresh=$RANDOM`);
-      expect(await served("tls")).toBe(kept);
-      await soon(() => machine.shell('openssl s_client -connect "$(basename "$VAULT_ADDR")" 2>&1')).toContain(kept);
+  describe("in operation", () => {
+    beforeEach(({ task }) => {
+      const stopSyncing = isSynced ? keepSyncing() : undefined;
+      return async () => {
+        await stopSyncing?.();
+        if (random.below(4) === 0 && task.result?.state !== "fail") await failUpgrade();
+      };
     });
-    expect(await pods()).toBe(running);
-    await expect(machine.shell(`${UPGRADE} --set server.tls.secretName=other`)).rejects.toThrow("-trust=FILE");
-  });
 
-  it("grows, refuses fewer replicas from any tool, and shrinks", async () => {
-    await shop.whileWriting(async () => {
-      await machine.shell(exampleOf(PAGE), [PASSWORD]);
-      await shop.expectSize(5);
-      expect(await machine.field("-n secrets pdb/strongroom", ".spec.maxUnavailable")).toBe("2");
-      await expect(machine.shell(UPGRADE)).rejects.toThrow(/server.ha.replicas=5.*kubernetes scale/);
-      await machine.shell(`${UPGRADE} --set server.ha.replicas=5`);
-      for (const command of [
-        "helm rollback strongroom -n secrets",
-        "kubectl -n secrets scale sts/strongroom --replicas=1",
-      ])
-        await expect(machine.shell(command)).rejects.toThrow("kubernetes scale");
-      await machine.shell("strongroom operator raft transfer-leader strongroom-4");
-      await machine.shell(block("Grow and shrink"), [PASSWORD]);
+    it.runIf(isSynced)("keeps its only recovery key until that is handed over", async () => {
+      const status = () => machine.shell("kubectl -n secrets exec strongroom-0 -- strongroom status || true");
+      const collect = present(blocksOf("kubernetes/chart.md", { heading: UNATTENDED })[0], "the page has it").trim();
+      expect(await status()).toContain("recovery_key_uncollected");
+      await expect(asAdmin("replace -yes strongroom-0")).rejects.toThrow(/only recovery key.*kubernetes recovery-key/);
+      const key = await machine.shell(`cat '${await machine.volumeOf("data-strongroom-0")}/data/recovery-key'`);
+      expect(await machine.shell(`${collect} -yes`)).toContain(`Recovery Key: ${key}`);
+      await soon(status).not.toContain("recovery_key_uncollected");
+      expect(await asAdmin("replace -plan strongroom-0")).toContain("Only the claim of strongroom-0 has");
     });
-    await shop.expectSize(3);
-  });
 
-  it("shrinks to one pod, and grows again", async () => {
-    await shop.whileWriting(async () => {
-      await asAdmin("scale 1");
-      await shop.expectSize(1);
-      await expect(asAdmin("replace strongroom-0")).rejects.toThrow("the only voter");
-      await asAdmin("scale 3");
+    it("changes its CA again, and restarts no pod", async () => {
+      const [before, running] = [await served("ca"), await pods()];
+      await shop.whileWriting(() => machine.shell(`${block("Change the CA")}\n${block("Change the CA", 1)}`));
+      const ca = await served("ca");
+      expect(ca).not.toBe(before);
+      await soon(() => machine.field("-n shop pod/web", ".metadata.annotations.strongroom\\.io/ca")).toBe(ca);
+      expect(await pods()).toBe(running);
+      await failUpgrade();
     });
-    await shop.expectSize(3);
-    expect(await asAdmin("scale 3")).toContain("Nothing is left to do");
-  });
 
-  it("takes a pod back whose member was removed by hand", async () => {
-    await machine.shell(`strongroom operator raft remove-peer strongroom-2
+    it("renews its certificate under the same CA, by the command and by an upgrade", async () => {
+      const [ca, running] = [await served("ca"), await pods()];
+      const renews = async (commands: string) => {
+        const before = await served("tls");
+        await machine.shell(`${commands}\n${PREPARED}`);
+        expect([await served("tls"), await served("ca")]).toEqual([expect.not.stringContaining(before), ca]);
+        return daysOf(await served("tls"));
+      };
+      await shop.whileWriting(async () => {
+        expect(await renews(block("Renew the certificate"))).toBe(3650);
+        expect(await renews(`${UPGRADE} --set server.tls.days=365`)).toBe(365);
+        const [again] = blocksOf("kubernetes/chart.md", { heading: "Deploy from Git" });
+        expect(await renews(`kubectl -n secrets delete secret strongroom-tls; ${again}${UPGRADE}`)).toBe(365);
+        const kept = await served("tls");
+        await machine.shell(`${UPGRADE}; kubectl annotate --overwrite ${SERVERS} refresh=$RANDOM`);
+        expect(await served("tls")).toBe(kept);
+        await soon(() => machine.shell('openssl s_client -connect "$(basename "$VAULT_ADDR")" 2>&1')).toContain(kept);
+      });
+      expect(await pods()).toBe(running);
+      if (!isSynced)
+        await expect(machine.shell(`${UPGRADE} --set server.tls.secretName=other`)).rejects.toThrow("-trust=FILE");
+    });
+
+    it("grows, refuses fewer replicas from any tool, and shrinks", async () => {
+      await shop.whileWriting(async () => {
+        await commitSize(5, { grows: true });
+        await machine.shell(exampleOf(PAGE), [PASSWORD]);
+        await shop.expectSize(5);
+        expect(await machine.field("-n secrets pdb/strongroom", ".spec.maxUnavailable")).toBe("2");
+        if (!isSynced) await expect(machine.shell(UPGRADE)).rejects.toThrow(/server.ha.replicas=5.*kubernetes scale/);
+        await machine.shell(`${UPGRADE} --set server.ha.replicas=5`);
+        for (const command of [
+          isSynced ? `${UPGRADE} --set server.ha.replicas=3` : "helm rollback strongroom -n secrets",
+          "kubectl -n secrets scale sts/strongroom --replicas=1",
+        ])
+          await expect(machine.shell(command)).rejects.toThrow("kubernetes scale");
+        await machine.shell("strongroom operator raft transfer-leader strongroom-4");
+        await machine.shell(block("Grow and shrink"), [PASSWORD]);
+      });
+      await shop.expectSize(3);
+    });
+
+    it("shrinks to one pod, and grows again", async () => {
+      await shop.whileWriting(async () => {
+        await commitSize(1);
+        await asAdmin("scale 1");
+        await shop.expectSize(1);
+        await expect(asAdmin("replace strongroom-0")).rejects.toThrow("the only voter");
+        await commitSize(3, { grows: true });
+        await asAdmin("scale 3");
+      });
+      await shop.expectSize(3);
+      expect(await asAdmin("scale 3")).toContain("Nothing is left to do");
+    });
+
+    it("takes a pod back whose member was removed by hand", async () => {
+      await machine.shell(`strongroom operator raft remove-peer strongroom-2
       kubectl -n secrets wait --for=condition=Ready=false --timeout=5m pod/strongroom-2`);
-    await shop.whileWriting(() => asAdmin("scale 3"));
-    await shop.expectSize(3);
-  });
-
-  it("replaces a sound leader", async () => {
-    const claim = () => machine.field("-n secrets pvc/data-strongroom-1", ".metadata.uid");
-    const before = await claim();
-    if ((await shop.leader()) !== "strongroom-1")
-      await machine.shell("strongroom operator raft transfer-leader strongroom-1");
-    await shop.whileWriting(async () => {
-      const printed = await machine.shell(block("Replace a node"), [PASSWORD]);
-      expect(printed).toMatch(/\[ok\] +The certificate.*Failures: 0/s);
+      await shop.whileWriting(() => asAdmin("scale 3"));
+      await shop.expectSize(3);
     });
-    expect(await claim()).not.toBe(before);
-    await shop.expectSize(3);
-  });
 
-  it("lets pod 0 wait after it has lost its volume, found no second cluster, and be replaced", async () => {
-    await shop.whileWriting(async () => {
-      await loseData("strongroom-0");
-      await soon(() => machine.shell("kubectl -n secrets logs strongroom-0")).toContain(
-        "this node waits for a join token",
+    it("enlarges its volumes, and keeps its pods and its notes", async () => {
+      const kept = async () => [
+        await machine.field(SERVERS, ".items[*].metadata.uid} {..restartCount"),
+        await machine.field("-n secrets secret/strongroom-state", ".data"),
+      ];
+      const before = await kept();
+      await expect(machine.shell(`${UPGRADE} --set server.dataStorage.size=20Gi`)).rejects.toThrow(
+        isSynced ? "updates to statefulset spec" : "Enlarge the volumes",
       );
-      expect(await machine.shell(`${firstDay("kubernetes init").trim()} || true`)).toContain("set up already");
-      await expect(asAdmin("replace strongroom-2")).rejects.toThrow("strongroom-0 has no data");
-      await expect(asAdmin("recover -yes")).rejects.toThrow("needs no recovery");
-      await asAdmin("replace strongroom-0");
+      await shop.whileWriting(() => machine.shell(block("Enlarge the volumes")));
+      expect(await kept()).toEqual(before);
+      await shop.expectSize(3);
     });
-    await shop.expectSize(3);
-  });
 
-  it("recovers from a lost majority with all writes, also after an interruption", async () => {
-    // As fsGroup does at a later mount.
-    await machine.shell(`chmod -R g+rwX '${await machine.volumeOf("data-strongroom-2")}'`);
-    const broken = await machine.volumeOf("data-strongroom-1");
-    await loseData("strongroom-0");
-    await machine.shell(`mv '${broken}' '${broken}.broken'; kubectl -n secrets delete pod strongroom-1`);
-    await soon(() => machine.field("-n secrets statefulset/strongroom", ".status.readyReplicas")).toBe("");
+    it("replaces a sound leader, whose new claim has that size", async () => {
+      const claim = () => machine.field("-n secrets pvc/data-strongroom-1", ".metadata.uid");
+      const before = await claim();
+      if ((await shop.leader()) !== "strongroom-1")
+        await machine.shell("strongroom operator raft transfer-leader strongroom-1");
+      await shop.whileWriting(async () => {
+        const printed = await machine.shell(block("Replace a node"), [PASSWORD]);
+        expect(printed).toMatch(/\[ok\] +The certificate.*Failures: 0/s);
+      });
+      expect(await claim()).not.toBe(before);
+      expect(await machine.field("-n secrets pvc", ".items[*].spec..storage")).toBe("20Gi 20Gi 20Gi");
+      await shop.expectSize(3);
+    });
 
-    const recover = `${block("Recover from a lost majority")} -yes`;
-    await expect(machine.shell(`${recover} -timeout=40s`, [PASSWORD])).rejects.toThrow("-lost=strongroom-1");
-    await expect(machine.shell(UPGRADE)).rejects.toThrow("A recovery has stopped the pods");
-    await expect(asAdmin("scale 1")).rejects.toThrow("A recovery is under way");
-    const printed = await machine.shell(`${recover} -lost=strongroom-1`, [PASSWORD, ...shop.shares]);
-    expect(printed).toMatch(/The most advanced survivor is \S+strongroom-2/);
-    await shop.expectSize(3);
-    await shop.expectDelivery();
-    await machine.shell(UPGRADE);
-  });
+    it.skipIf(isSynced)(
+      "lets pod 0 wait after it has lost its volume, found no second cluster, and be replaced",
+      async () => {
+        await shop.whileWriting(async () => {
+          await loseData("strongroom-0");
+          await soon(() => machine.shell("kubectl -n secrets logs strongroom-0")).toContain(
+            "this node waits for a join token",
+          );
+          expect(await machine.shell(`${firstDay("kubernetes init").trim()} || true`)).toContain("set up already");
+          await expect(asAdmin("replace strongroom-2")).rejects.toThrow("strongroom-0 has no data");
+          await expect(asAdmin("recover -yes")).rejects.toThrow("needs no recovery");
+          await asAdmin("replace strongroom-0");
+        });
+        await shop.expectSize(3);
+      },
+    );
 
-  it("takes empty volumes for lost data, restores a backup from the operator's machine, and reconciles it", async () => {
-    await machine.shell(`strongroom token create -policy=default -field=token >token
+    it("recovers from a lost majority with all writes, also after an interruption", async () => {
+      // As fsGroup does at a later mount.
+      await machine.shell(`chmod -R g+rwX '${await machine.volumeOf("data-strongroom-2")}'`);
+      const broken = await machine.volumeOf("data-strongroom-1");
+      await machine.shell(`mv '${broken}' '${broken}.broken'; kubectl -n secrets delete pod strongroom-1`);
+      await loseData("strongroom-0");
+      await soon(() => machine.field("-n secrets statefulset/strongroom", ".status.readyReplicas")).toBe("");
+
+      const recover = `${block("Recover from a lost majority")} -yes`;
+      await expect(machine.shell(`${recover} -timeout=40s`, [PASSWORD])).rejects.toThrow("-lost=strongroom-1");
+      await machine.shell(UPGRADE);
+      expect(await machine.field(SERVERS, ".items[*].status.phase")).toBe("Pending Pending Pending");
+      await expect(asAdmin("scale 1")).rejects.toThrow("A recovery is under way");
+      const printed = await machine.shell(`${recover} -lost=strongroom-1`, [PASSWORD, ...shop.shares]);
+      expect(printed).toMatch(/The most advanced survivor is \S+strongroom-2/);
+      await shop.expectSize(3);
+      await shop.expectDelivery();
+      await machine.shell(UPGRADE);
+    });
+
+    it("takes empty volumes for lost data, restores a backup from the operator's machine, and reconciles it", async () => {
+      await machine.shell(`strongroom token create -policy=default -field=token >token
       strongroom operator raft snapshot save backup.snap
       strongroom token revoke "$(cat token)"`);
-    const restore = () => machine.shell(`${block("Recover from a lost majority", 1)} -yes`, [PASSWORD, ...shop.shares]);
-    const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
-    await restore();
-    await lookUp();
-    const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
-    // The records on the volumes that earlier steps have lost are missing.
-    await expect(machine.shell(reconcile)).rejects.toThrow(
-      /^exit code 2.*Revoked again:\n.*responses: 1\n.*no records/s,
-    );
-    await machine.shell(release);
-    await expect(lookUp()).rejects.toThrow("exit code 2");
+      const restore = () =>
+        machine.shell(`${block("Recover from a lost majority", 1)} -yes`, [PASSWORD, ...shop.shares]);
+      const lookUp = () => machine.shell('strongroom token lookup "$(cat token)"');
+      await restore();
+      await lookUp();
+      const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
+      // The records on the volumes that earlier steps have lost are missing.
+      await expect(machine.shell(reconcile)).rejects.toThrow(
+        /^exit code 2.*Revoked again:\n.*responses: 1\n.*no records/s,
+      );
+      await machine.shell(release);
+      await expect(lookUp()).rejects.toThrow("exit code 2");
 
-    for (const pod of ["strongroom-0", "strongroom-1", "strongroom-2"]) await loseData(pod);
-    await expect(machine.shell(firstDay("kubernetes init"))).rejects.toThrow(/its data is lost.*-snapshot=FILE/);
-    rmSync(join(machine.home, "strongroom-recovery"), { recursive: true });
-    await restore();
-    await shop.expectSize(3);
-    await shop.expectDelivery();
+      await loseData("strongroom-0", "strongroom-1", "strongroom-2");
+      // Only the claims are left to tell.
+      await machine.shell(
+        `kubectl -n secrets delete --cascade=orphan statefulset/strongroom secret/strongroom-state; ${UPGRADE}`,
+      );
+      await expect(machine.shell(firstDay("kubernetes init"))).rejects.toThrow(/its data is lost.*-snapshot=FILE/);
+      rmSync(join(machine.home, "strongroom-recovery"), { recursive: true });
+      await restore();
+      await shop.expectSize(3);
+      await shop.expectDelivery();
+    });
   });
 });

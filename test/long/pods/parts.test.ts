@@ -1,5 +1,5 @@
 /** The injector, the controller and the plugins on real pods, beside servers that a key unseals. The tests build on each other. */
-import { randomBytes, X509Certificate } from "node:crypto";
+import { X509Certificate } from "node:crypto";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { issue } from "@strongroom/network/testing";
@@ -9,9 +9,8 @@ import { parse } from "yaml";
 import { exampleOf } from "../../services/docs/guide.ts";
 import { callPlugin, tool } from "../../services/kubernetes/kubernetes-clients.ts";
 import { Machine } from "./machine.ts";
-import { firstDay, IMAGE, PASSWORD, Shop, soon } from "./shop.ts";
+import { firstDay, IMAGE, PASSWORD, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
 
-const UPGRADE = "helm upgrade strongroom packaging/helm/strongroom -n secrets --reuse-values";
 const WEBHOOK = "secrets-strongroom-injector";
 const TEMPLATE = '{{ env "NAMESPACE" }} {{ with secret "secret/data/shop/parts" }}{{ .Data.data.n }}{{ end }} $(HOME)';
 const WEB = parse(firstDay("kind: Pod", "yaml"));
@@ -45,7 +44,7 @@ describe("a release with a seal", () => {
   it("is set up by the same command, which begins the empty cluster of an interrupted run again", async () => {
     const values = {
       server: {
-        seal: `seal "static" {\n current_key_id = "test"\n current_key = "${randomBytes(32).toString("base64")}"\n}`,
+        seal: SEAL,
         backupStorage: { claimName: "backups" },
       },
       injector: { extraArgs: ["-certificate-ttl=30s"] },
@@ -176,7 +175,7 @@ describe("the injector", () => {
 describe("the controller", () => {
   it("opens what kubeseal seals through the chart's Service, for an account without roles", async () => {
     await machine.shell(`${exampleOf("kubernetes/sealed-secrets.md").replace("rsa-4096", "rsa-2048")}
-      ${UPGRADE} --set controller.sealedSecrets.enabled=true; kubectl -n secrets rollout status deployment`);
+      ${UPGRADE} --set controller.sealedSecrets.enabled=true; ${PREPARED}; kubectl -n secrets rollout status deployment`);
     const kubeseal = `'${await tool("kubeseal")}' --controller-namespace=secrets -n shop --token="$(kubectl -n shop create token web)"`;
     await soon(() => machine.shell(`${kubeseal} --fetch-cert`)).toContain("BEGIN CERTIFICATE");
     await machine.shell(`kubectl create secret generic sealed --from-literal=a=b --dry-run=client -o yaml | ${kubeseal} |

@@ -9,6 +9,10 @@ import type { Written } from "./writer.ts";
 
 export const IMAGE = "registry.example.com/strongroom";
 export const PASSWORD = "a password for tests";
+export const UPGRADE = "helm upgrade strongroom packaging/helm/strongroom -n secrets --reuse-values";
+/** Waits for the release's Job. */
+export const PREPARED = "kubectl -n secrets wait --for=condition=Complete --timeout=5m job --all";
+export const SEAL = `seal "static" {\n current_key_id = "test"\n current_key = "${"61".repeat(32)}"\n}`;
 const RESTRICTED = "pod-security.kubernetes.io/enforce=restricted";
 
 /** Like `expect.poll`, for looks that each start a program. */

@@ -36,7 +36,7 @@ async function open() {
     await decides;
     return shown;
   };
-  return { site, ann, bob, pending, decided };
+  return { site, ann, bob, pending, decided, people };
 }
 
 describe("a request at a gate", () => {
@@ -54,7 +54,7 @@ describe("a request at a gate", () => {
       $ approvals list
       No request waits for your approval.
       $ kv put -approval-reason=leak secret/db password=second
-      ! The request has not run. It needs 1 approval from the group "security".
+      ! The request has not run. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
       ! Then run it with: strongroom approvals run <accessor>
       exit 2"
@@ -68,10 +68,10 @@ describe("a request at a gate", () => {
     );
     expect(shown.replace(/(?<=Change ID: )\S+/, "<id>")).toMatchInlineSnapshot(`
       "$ approvals list
-      ID | State | Requester | Request | Reason | Parameters
-      <accessor> | pending | ann | update secret/data/db | leak | {"data":{"password":"(hidden)"}}
+      ID | State | Requester | Request | Reason | Details
+      <accessor> | pending | ann | Change secret/db | leak | keys: password
       $ approvals watch -count=1
-      <accessor>  pending  ann  update secret/data/db  leak  {"data":{"password":"(hidden)"}}
+      <accessor>  pending  ann  Change secret/db  leak  keys: password
       $ approvals run <accessor>
       ! POST sys/approvals/run: 400 * the request still needs 1 approval from the group "security"
       exit 2
@@ -80,9 +80,9 @@ describe("a request at a gate", () => {
       ID | <accessor>
       State | approved
       Requester | ann
-      Request | update secret/data/db
+      Request | Change secret/db
       Reason | leak
-      Parameters | {"data":{"password":"(hidden)"}}
+      Details | keys: password
       Approved by | bob
       Expires | 2030-01-02T00:00:00Z
 
@@ -99,6 +99,34 @@ describe("a request at a gate", () => {
     expect(await site.get("db")).toEqual({ password: "second" });
   });
 
+  it("names the people who can agree, and says when they have left", async () => {
+    const { site, ann, bob, pending, people } = await open();
+    const cat = await site.person("cat", ["people"]);
+    const team = await site.write("identity/group", { name: "team", member_entity_ids: [cat.id, people.ann.id] });
+    await site.write("identity/group/name/security", { member_group_ids: [team["id"]] });
+    expect((await site.run(ann("kv get -approval-reason=debug secret/db"))).err).toContain(
+      'It waits for "bob" or "cat".',
+    );
+    const id = await pending();
+    const shown = async () => (await site.run(ann(`approvals show ${id}`))).out;
+    await site.run(bob(`approvals approve ${id}`));
+    expect(await shown()).not.toContain("Waits for");
+    await site.run(`delete identity/entity/id/${people.bob.id}`);
+    expect(await shown()).toMatch(/Approved by +a deleted or disabled person\n.*\nWaits for +"cat"\n/);
+    await site.write(`identity/entity/id/${cat.id}`, { disabled: true });
+    expect(await shown()).toMatch(/Waits for +more approvers than there are/);
+  });
+
+  it("has one name for both forms of a secret's path", async () => {
+    const { site, ann, bob } = await open();
+    await site.run(ann("kv get -approval-reason=debug secret/db"));
+    await site.run(ann("read -approval-reason=debug secret/data/db"));
+    expect((await site.run(bob("approvals list"))).out.match(/Read \S+/g)).toEqual([
+      "Read secret/db",
+      "Read secret/db",
+    ]);
+  });
+
   it("waits for the decision on request", async () => {
     const { decided } = await open();
     const line = "kv get -approval-reason=debug -approval-wait -field=password secret/db";
@@ -109,16 +137,16 @@ describe("a request at a gate", () => {
     ];
     expect(shown.join("\n")).toMatchInlineSnapshot(`
       "$ kv get -approval-reason=debug -approval-wait -field=password secret/db
-      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Waiting for approval. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
       first
       $ kv get -approval-reason=debug -approval-wait -field=password secret/db
-      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Waiting for approval. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
       ! The request was refused by "bob": "no"
       exit 2
       $ kv get -approval-reason=debug -approval-wait -field=password secret/db
-      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Waiting for approval. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
       ! The request was refused by "bob".
       exit 2"
@@ -171,7 +199,7 @@ describe("access request", () => {
       ! Give -for and -reason, as in -for=2h -reason="incident 4711".
       exit 1
       $ access request -for=1h -reason=outage prod
-      The request is pending. It needs 1 approval from the group "security".
+      The request is pending. It needs 1 approval from the group "security". It waits for "bob".
       Approvers use: strongroom approvals approve <accessor>"
     `);
     expect(await site.json(bob("approvals watch -count=1 -format=json"))).toMatchObject({
@@ -182,7 +210,7 @@ describe("access request", () => {
     expect(await may()).toBe("deny\n");
     expect(await decided("access request -for=1h -reason=outage -wait prod", "approve")).toMatchInlineSnapshot(`
       "$ access request -for=1h -reason=outage -wait prod
-      ! Waiting for approval. It needs 1 approval from the group "security".
+      ! Waiting for approval. It needs 1 approval from the group "security". It waits for "bob".
       ! Approvers use: strongroom approvals approve <accessor>
       Success! You are a member of prod for 1h."
     `);

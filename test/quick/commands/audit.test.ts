@@ -55,7 +55,7 @@ describe("audit search", () => {
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
       2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/data/app | ok
       $ audit search -path=secret/app -source=10.0.0.1
-      ! No request matches. The path of a versioned secret is MOUNT/data/NAME.
+      ! No request matches.
       $ audit search -path=secret/data/none -format=json
       ! No request matches.
       {"requests":[],"more":false,"complete":true,"gaps":[],"verdict":{"answer":"yes"}}"
@@ -74,6 +74,21 @@ describe("audit search", () => {
     expect(await idsOf(`-request-id=${ids[2]}`)).toEqual([ids[2]]);
     expect(await idsOf("-client=token-ann ~/audit")).toEqual(ids.slice(1, 3));
     expect(await found("-path=secret/ -limit=3 ~/audit")).toMatchObject({ requests: { length: 3 }, more: true });
+  });
+
+  it("finds a secret by its name and by its path in the API, also in files", async () => {
+    const { site, save } = await open();
+    for (const name of ["shop/db", "shop/data/db"]) await site.put(name, { n: 1 });
+    save();
+    const counts = { app: 3, "shop/db": 1, "shop/data/db": 1, "shop/data/": 1, "shop/": 2, "sh*": 2 };
+    for (const [name, count] of Object.entries(counts)) {
+      for (const words of [name, `data/${name}`, `${name} ~/audit`, `data/${name} ~/audit`]) {
+        const { requests } = await site.json<{ requests: unknown[] }>(
+          `audit search -format=json -path=secret/${words}`,
+        );
+        expect(requests, words).toHaveLength(count);
+      }
+    }
   });
 
   it("says that only a server finds the readers of followers", async () => {

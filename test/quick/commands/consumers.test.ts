@@ -17,6 +17,16 @@ async function open() {
 }
 
 describe("consumers", () => {
+  it("gives one answer for both forms of a secret's path", async () => {
+    const { site, report } = await open();
+    await report("a", 1);
+    for (const name of ["app/db", "app/"]) {
+      const answer = await site.run(`consumers secret/${name}`);
+      expect(answer.out).toContain("a/1");
+      expect(await site.run(`consumers secret/data/${name}`)).toEqual(answer);
+    }
+  });
+
   it("follows consumers from outdated to current, silent and stopped", async () => {
     const { site, report } = await open();
     expect(await site.session("consumers secret/app/db", "consumers -wait secret/app/db")).toMatchInlineSnapshot(`

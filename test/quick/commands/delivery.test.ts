@@ -151,8 +151,8 @@ describe("run", () => {
     );
     expect(shown).toMatchInlineSnapshot(`
       "$ run -env-file=~/env -- true
-      ! ~/env, line 1: cannot resolve V0: secret/data/db has no key "pin".
-      ! ~/env, line 2: cannot resolve V1: No data found at secret/data/db in version 2
+      ! ~/env, line 1: cannot resolve V0: secret/db has no key "pin".
+      ! ~/env, line 2: cannot resolve V1: No data found at secret/db in version 2
       ! ~/env, line 3: cannot resolve V2: old/db has no versions. Only KV version 2 keeps them.
       exit 2
       $ run -cache=~/cache leased/creds/app -- true

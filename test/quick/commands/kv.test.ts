@@ -189,6 +189,7 @@ describe("a secret whose current version is deleted", () => {
       ! There is no value to match at secret/app/deleted: all are deleted, short, common or public.
       exit 2
       $ leaks scan -match=secret/data/app ~/notes
+      ! WARNING! Did you mean secret/app? This command takes data/ for a folder. If it is one, write -mount=secret data/app
       ! There is no secret at secret/data/app that this token may list and read. Give the path as for kv get, without data/.
       exit 2"
     `);
@@ -218,19 +219,19 @@ describe("a secret whose current version is deleted", () => {
     );
     expect(shown).toMatchInlineSnapshot(`
       "$ run secret/app/live secret/app/deleted -- true
-      ! No data found at secret/data/app/deleted
+      ! No data found at secret/app/deleted
       exit 2
       $ run -env-file=~/env -- true
-      ! ~/env, line 2: cannot resolve B: No data found at secret/data/app/deleted
+      ! ~/env, line 2: cannot resolve B: No data found at secret/app/deleted
       exit 2
       $ render -
       ! Cannot render: the template, line 1, column 9: secret: no secret exists at secret/app/deleted.
       exit 1
       $ kv get -format=env secret/app/destroyed
-      ! No data found at secret/data/app/destroyed
+      ! No data found at secret/app/destroyed
       exit 2
       $ kv diff secret/app/live secret/app/deleted
-      ! No data found at secret/data/app/deleted
+      ! No data found at secret/app/deleted
       exit 2"
     `);
   });

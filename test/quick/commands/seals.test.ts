@@ -157,7 +157,8 @@ describe("operator rekey", () => {
       Verification Progress | 1/2
       $ operator rekey -verify
       ! New key share (will be hidden):
-      Success! The new shares are valid now, and the old ones no longer are."
+      Success! The new shares are valid now, and the old ones no longer are.
+      Backups from before this rekey still need the old shares: keep those for as long as these backups."
     `);
     expect([await areValid(site, fresh), await areValid(site, old)]).toEqual([true, false]);
   });
@@ -181,7 +182,7 @@ describe("operator rekey", () => {
     await site.run(giving(command, site.node.unsealKeys[0]));
     const { out } = await site.run(giving(command, site.node.unsealKeys[1]));
     expect(withoutShares(out)).toBe(
-      "Key 1: <secret>\n\nThe new shares are valid now, and the old ones no longer are.\n",
+      "Key 1: <secret>\n\nThe new shares are valid now, and the old ones no longer are.\nBackups from before this rekey still need the old shares: keep those for as long as these backups.\n",
     );
     expect(await areValid(site, sharesIn(out))).toBe(true);
   });

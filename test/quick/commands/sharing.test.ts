@@ -59,7 +59,7 @@ describe("kv share", () => {
       Create the token token-web
       This is the plan. Nothing was changed.
       $ kv share -app=token -for=1h secret/shop web viewer
-      ! WARNING! The line does not name every secret below the folder. Add those that the program needs.
+      ! WARNING! The line leaves out subfolders. Add those that the program needs.
       Write the policy share/web-viewer-<id>
       Add the application web as viewer of secret/shop/
       Create the token token-web
@@ -67,7 +67,7 @@ describe("kv share", () => {
 
       This line starts a program with the secrets. It contains the credential, and is shown only once:
 
-        VAULT_ADDR=<address> VAULT_TOKEN=<token> strongroom run secret/shop/db -- PROGRAM"
+        VAULT_ADDR=<address> VAULT_TOKEN=<token> strongroom run secret/shop/ -- PROGRAM"
     `);
     const { out: token } = await site.run("kv share -app=token -field=token secret/shop/prod job editor");
     expect([await may(token), await may(token, "secret/data/shop/prod/db")]).toEqual([
@@ -82,7 +82,7 @@ describe("kv share", () => {
     await site.write("team/sys/mounts/kv", { type: "kv" });
     const { out } = await site.run("kv share -app=token -field=command team/kv/shop web viewer");
     expect(site.shown({ code: 0, out, err: "" })).toMatchInlineSnapshot(
-      `"VAULT_ADDR=<address> VAULT_NAMESPACE=team VAULT_TOKEN=<token> strongroom run kv/shop/SECRET -- PROGRAM"`,
+      `"VAULT_ADDR=<address> VAULT_NAMESPACE=team VAULT_TOKEN=<token> strongroom run kv/shop/ -- PROGRAM"`,
     );
     expect((await site.run("policy list")).out).toBe("default\nroot\n");
     expect((await site.run("policy list -namespace=team")).out).toMatch(/^share\//m);

@@ -124,8 +124,8 @@ describe("the questions about access", () => {
   it("name the deciding rule of another token", async () => {
     const accessor = String((await site.read("auth/token/lookup-self", { token: mia.token }))?.["accessor"]);
     await site.open("access/explain");
-    await fill({ "API path": "secret/data/shop/db", "Token accessor": accessor });
-    await submit("API path");
+    await fill({ "Secret or API path": "secret/data/shop/db", "Token accessor": accessor });
+    await submit("Secret or API path");
     await sees("Decision allowed");
     expect(facts()).toMatchObject({ Capabilities: "read", Rules: "shop, line 1: secret/data/shop/*" });
     expect(commands()).toEqual([`policy explain -accessor=${accessor} secret/data/shop/db read`]);
@@ -134,7 +134,7 @@ describe("the questions about access", () => {
   it("list the holders of a path, and revoke a token", async () => {
     const token = await site.tokenWith({ "secret/data/lone/*": "read" }, { display_name: "ci" });
     await site.open("access/who-can");
-    await fill({ "API path": "secret/data/lone/db" });
+    await fill({ "Secret or API path": "secret/data/lone/db" });
     await press("Find");
     await shows(() => rows("Holders")().map((row) => row.split(" ", 1).join()), ["root", "token-ci"]);
     await press("Revoke", "token-ci");
@@ -182,9 +182,9 @@ describe("a request that needs approval", () => {
     expect(facts()).toMatchObject({ "Asked by": "mia, TIME", Reason: "an outage", Expires: "TIME" });
     expect(actions()).toEqual(["Withdraw"]);
     await site.open("", lee.token);
-    await press("Read secret/data/prod/db mia, TIME: an outage pending");
+    await press("Read secret/prod/db mia, TIME: an outage pending");
     await press("Approve");
-    await sees("With all approvals, mia can read secret/data/prod/db once.");
+    await sees("With all approvals, mia may do this once: Read secret/prod/db");
     await confirm("Approve");
     await sees("Approved by lee, TIME");
     expect(actions()).toEqual(["Refuse"]);
@@ -203,7 +203,7 @@ describe("a request that needs approval", () => {
     await press("Save");
     const page = await ask("a new key");
     await site.open(page, lee.token);
-    await sees("The object does not exist yet.", "Reading the values is audited");
+    await sees("The secret does not exist yet.", "Reading the values is audited");
     expect(rows("Changes")()).toEqual(["key | added"]);
     await press("Read the values");
     await press("Show the new key");

@@ -93,8 +93,8 @@ describe("an approval", () => {
     } }
   }\n`;
 
-  /** Asks for the approval, which comes after the other client's change, and runs the request. */
-  async function runAfter(path: string, change: object): Promise<void> {
+  /** Asks for the approval, which comes after the other client's change and so ends the request. */
+  async function approveAfter(path: string, change: object): Promise<void> {
     await press("Ask for approval");
     await fill({ Reason: "a change" });
     await confirm("Ask");
@@ -103,7 +103,6 @@ describe("an approval", () => {
     await site.callAs("bob", "update", "sys/control-group/authorize", {
       body: { accessor: address().split("/").at(-1) },
     });
-    await press("Run the request");
   }
 
   it("holds a policy's edit, which then undoes no later change", async () => {
@@ -115,8 +114,8 @@ describe("an approval", () => {
     await press("Review changes");
     await shows(commands, ["policy write -cas=1 shop -"]);
     await press("Save");
-    await runAfter(path, { policy: "# The shop no longer pays." });
-    await sees("the policy has the version 2");
+    await approveAfter(path, { policy: "# The shop no longer pays." });
+    await sees("was changed after this request was made");
     expect(await site.read(path)).toMatchObject({ policy: "# The shop no longer pays." });
   });
 
@@ -131,8 +130,8 @@ describe("an approval", () => {
     await press("Add members");
     await pick("People", "ivy");
     await press("Add");
-    await runAfter(path, { member_entity_ids: [site.id("bob")] });
-    await sees("Cas did not match");
+    await approveAfter(path, { member_entity_ids: [site.id("bob")] });
+    await sees("the group was changed after this request was made");
     expect(await site.read(path)).toMatchObject({ member_entity_ids: [site.id("bob")] });
   });
 });

@@ -62,7 +62,7 @@ describe("a folder", () => {
     await press("Open");
     await sees("Version 1");
     expect(address()).toBe("secrets/secret/shop/dev/db");
-    expect(actions()).toEqual([]);
+    expect(actions()).toEqual(["Use in a program"]);
   });
 
   it("says that it is empty, or that no engine is there", async () => {

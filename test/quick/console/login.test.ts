@@ -78,7 +78,7 @@ describe("the login", () => {
         "From your person and groups": "shop",
       }),
     );
-    await shows(menu, ["Start", "Secrets", "Engines", "Approvals", "Access", "Ceremonies"]);
+    await shows(menu, ["Start", "Secrets", "Engines", "Approvals", "Access"]);
     await fill({ "Search rules": "secret/data" });
     await shows(rows("Rules"), ["secret/data/shop/* | read, update", "secret/data/shop/hidden | deny"]);
     await press("Renew");
@@ -140,7 +140,7 @@ describe("the login", () => {
       "Authenticator app code": String((await site.read("totp/code/phone"))?.["code"]).replace(/^.../, "$& "),
     });
     await press("Continue");
-    await sees("What userpass-tom can do.", "Your policies name no secret.", "No role issues");
+    await sees("What tom can do.", "Nothing is shared with you yet.", "None yet.");
   });
 
   it("does not spend a wrapping token unasked", async () => {

@@ -24,7 +24,7 @@ function textOf(node: Node | null | undefined): string {
     if (tagName === "TIME") return "TIME";
     if (["svg", "SELECT", "TEXTAREA"].includes(tagName) || each.hasAttribute("hidden")) return " ";
     const inner = [...each.childNodes].map(partsOf).join("");
-    return INLINE.includes(tagName) ? inner : ` ${inner} `;
+    return INLINE.includes(tagName) || each.matches(".command code span") ? inner : ` ${inner} `;
   };
   return node === null || node === undefined ? "" : partsOf(node).replaceAll(/\s+/g, " ").trim();
 }

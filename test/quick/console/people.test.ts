@@ -261,7 +261,7 @@ describe("an invitation", () => {
     await shows(notices, ["This browser is logged in as root. Accepting ends that login."]);
     await fill({ Password: "a long password" });
     await press("Set password and log in");
-    await sees("What userpass-zoe can do.");
+    await sees("What zoe can do.");
     await expect.poll(menu).toContain("Approvals");
   });
 

@@ -51,6 +51,7 @@ describe("the values of a secret", () => {
       "Edit",
       "Change password",
       "Change port",
+      "Use in a program",
     ]);
     expect([commands(), notices()]).toEqual([["kv get secret/db"], []]);
     await press("Show port");
@@ -143,7 +144,7 @@ describe("the values of a secret", () => {
     await press("Add a key");
     await fill({ "Key 2": "b", "Type of b": "Remove" });
     await press("Review changes");
-    await sees("a set", "b removed", "This may erase the oldest version.");
+    await sees("a set", "b removed");
     expect([commands(), notices()]).toEqual([["kv patch -cas=1 -remove-data=b secret/blind -ask=a"], []]);
     await confirm("Save");
     expect(await valuesOf("blind")).toEqual({ a: "2", c: "1" });

@@ -92,7 +92,7 @@ describe("the conditions of a node", () => {
 
   it("name the members that are offline or sealed, and the loss of failure tolerance", async () => {
     setMembers([{ sealed: true }, { ...DOWN, lastContactMs: 4999 }]);
-    expect(await list()).toEqual(["member_sealed 1 node-2"]);
+    expect(await list()).toEqual(["member_sealed 1 node-2", "member_offline 0", "no_failure_tolerance 0"]);
     setMembers([{}, DOWN]);
     expect(await list()).toEqual(["no_failure_tolerance 1 node-3", "member_offline 1 node-3"]);
     expect((await report()).conditions[1]).toMatchObject({
@@ -287,6 +287,20 @@ describe("the conditions of the cluster", () => {
     expect(await report(await readerOf(["*"], "b/"))).toMatchObject({ unseen: [], verdict: { answer: "yes" } });
   });
 
+  it("are still counted in a locked namespace, or unknown if its jobs wait", async () => {
+    await write("sys/namespaces/a");
+    await write("a/sys/mounts/pki", { type: "pki" });
+    await write("a/pki/root/generate/internal", { common_name: "Example", key_type: "ec", ttl: "100h" });
+    await pass(81);
+    await write("a/sys/mounts/kv", { type: "kv-v2" });
+    await write("a/kv/data/app", { data: { password: "first" } });
+    await write("a/kv/rotation/app", { period: "1h", key: "password" });
+    await write("sys/namespaces/api-lock/lock/a");
+    expect(await counted("ca_expiring")).toBe("1");
+    expect(await scrape()).toContain('strongroom_condition_unknown{kind="rotation_failing"} 1');
+    expect(await list()).toEqual(["ca_expiring 1", "rotation_failing 0"]);
+  });
+
   it("are unknown if their search fails", async () => {
     node.services.schedules.names = () => {
       throw new Error("unreadable");
@@ -295,7 +309,9 @@ describe("the conditions of the cluster", () => {
       conditions: [
         { kind: "backup_failing", state: "unknown" },
         { kind: "backup_old" },
+        { kind: "backup_outdated" },
         { kind: "backup_shares_disk" },
+        { kind: "backup_unscheduled" },
       ],
       verdict: { answer: "unknown" },
     });

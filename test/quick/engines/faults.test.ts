@@ -2,10 +2,13 @@
  * The contract for faults, for the engines and links whose other system is a test server. Those with a real service run it in
  * the file that starts the service, and the last test here finds any that does not.
  */
+
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { azureApi, googleApi } from "@strongroom/cloud/providers";
 import { AzureGraph, AzureServer, GoogleIam, GoogleServer } from "@strongroom/cloud/testing";
 import type { BackendFactory } from "@strongroom/logical";
+import { testContext } from "@strongroom/logical/testing";
 import { EffectMount, EngineTrials, faultContract, HttpProxy, Receiver } from "@strongroom/secrets/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -24,14 +27,14 @@ function proxied(server: { url: string; listen(): Promise<void>; close(): Promis
   return proxy;
 }
 
-function engineOn(type: string, cloud: AzureGraph | GoogleIam) {
-  const factory = BACKENDS.find((each) => each.category === "secret" && each.type === type) as BackendFactory;
+function engineOn(type: string, cloud: AzureGraph | GoogleIam, category = "secret") {
+  const factory = BACKENDS.find((each) => each.category === category && each.type === type) as BackendFactory;
   const [mount, proxy] = [new EffectMount(factory), proxied(cloud)];
   const trials = new EngineTrials({ mount, objects: () => cloud.objects() });
   mount.clusterVersion = 10;
-  beforeAll(() => trials.must("POST config", cloud.fields()));
+  beforeAll(() => trials.must("POST config", { resource: "api", ...cloud.fields() }));
   afterAll(() => mount.close());
-  return { proxy, trials };
+  return { mount, proxy, trials };
 }
 
 describe("Azure", () => {
@@ -93,6 +96,22 @@ describe("Google Cloud", () => {
       ...trials.root("POST config/rotate-root", () => trials.must("GET impersonated-account/web/token")),
     },
   });
+});
+
+describe.each([
+  { type: "azure", cloud: new AzureGraph(), path: "rotate-root" },
+  { type: "gcp", cloud: new GoogleIam(), path: "config/rotate-root" },
+])("a login", ({ type, cloud, path }) => {
+  const { mount, proxy, trials } = engineOn(type, cloud, "auth");
+  /** Any answer shows that the cloud has issued a token for the stored credential. */
+  const use = () => {
+    const config = JSON.parse(Buffer.from(mount.storage.get("config") ?? []).toString());
+    const api =
+      type === "azure" ? azureApi(config, testContext().mount, "graph") : googleApi(config, testContext().mount);
+    const url = type === "azure" ? "v1.0/applications/none" : "v1/projects/shop/serviceAccounts/none";
+    return api.send({ method: "GET", url: `${proxy.url}/${url}` }, AbortSignal.timeout(60_000));
+  };
+  faultContract({ covers: `auth/${type}`, proxy, sample: 1, operations: trials.root(`POST ${path}`, use) });
 });
 
 describe.each([

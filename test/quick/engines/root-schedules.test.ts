@@ -107,7 +107,7 @@ describe("the settings of a root credential", () => {
   it("warn of a schedule without a credential", async () => {
     await enable("aws");
     expect(await world.node.call("update", "aws/config/root", { body: { rotation_period: "1h" } })).toMatchObject({
-      warnings: [expect.stringContaining("will fail: there is no access key")],
+      warnings: [expect.stringContaining("will fail: there is nothing to rotate: configure access_key")],
     });
   });
 

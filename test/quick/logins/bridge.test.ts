@@ -203,6 +203,14 @@ describe("a transit key", () => {
     expect([await decrypt(ciphertext), world.asked]).toEqual([{ plaintext: PLAINTEXT }, ["transit/decrypt/cards"]]);
   });
 
+  it("does not become exportable when the backup of another key is restored below its own version", async () => {
+    await setClusterVersion(world.ours.node, 10);
+    await world.ours.write("transit/keys/open", { exportable: true, allow_plaintext_backup: true });
+    await world.ours.write("transit/restore/cards", { ...(await read("transit/backup/open")), force: true });
+    const flags = { exportable: false, allow_plaintext_backup: false };
+    expect(await read("transit/keys/cards")).toMatchObject({ latest_version: 2, ...flags });
+  });
+
   it("is not made again after a deletion, by the bridge or by an encryption", async () => {
     await world.ours.write("transit/keys/cards/config", { deletion_allowed: true });
     await world.ours.call("delete", "transit/keys/cards");

@@ -76,7 +76,11 @@ describe("a certificate login", () => {
   });
 
   it("takes ocsp_ca_certificates in base64, and shows them as they were written", async () => {
-    for (const text of [Buffer.from(root.cert).toString("base64"), root.cert]) {
+    for (const text of [
+      Buffer.from(root.cert).toString("base64"),
+      root.cert,
+      root.cert.replace(/-----[A-Z ]+-----/g, ""),
+    ]) {
       await mount.write("certs/shop", { ocsp_ca_certificates: text });
       await mount.write("certs/shop", { ttl: 60 });
       expect(await mount.read("certs/shop")).toMatchObject({ ocsp_ca_certificates: text });

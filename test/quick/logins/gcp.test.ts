@@ -143,8 +143,8 @@ describe("a gcp role of type gce", () => {
     }
   });
 
-  it("finds a zonal group in a bound region, takes links, and refuses bounds that cannot match", async () => {
-    const { google, asInstance, write, read } = await open({
+  it("finds a zonal group in a bound region, takes links, and warns of bounds that cannot match", async () => {
+    const { google, asInstance, write, read, world } = await open({
       ...GCE,
       bound_regions: "europe-west1",
       bound_instance_groups: "web",
@@ -161,8 +161,13 @@ describe("a gcp role of type gce", () => {
       [{ bound_regions: "europe-west1-b" }, "must be regions"],
       [{ bound_zones: "europe-west1" }, "must be zones"],
       [{ bound_instance_groups: "zones/europe-west1-b/instanceGroups/web" }, "not links"],
-    ] as const)
-      await expect(write("role/web", bound)).rejects.toThrow(reason);
+    ] as const) {
+      const body = { bound_zones: "europe-west1-b", bound_regions: "europe-west1", ...bound };
+      expect(JSON.stringify(await world.call("update", "auth/it/role/web", { body }))).toContain(reason);
+      await expect(asInstance()).rejects.toThrow(Object.keys(bound).join());
+    }
+    await write("role/web", { bound_zones: "europe-west1-b,us-east1-b", bound_instance_groups: "web" });
+    await asInstance();
   });
 
   it("blames no account for an API that is off, and shows Google's words only to a client with a token", async () => {

@@ -125,10 +125,15 @@ describe("a placeholder as kubernetes_ca_cert", () => {
       world.call("update", "auth/it/config", { body: { kubernetes_host: host, kubernetes_ca_cert: pem } });
     await trust("");
     expect(await wireCode(logIn())).toBe("ok");
-    expect(await trust("-----BEGIN CERTIFICATE-----\n.....\n-----END CERTIFICATE-----")).toMatchObject({
-      warnings: [expect.stringContaining("holds no certificate")],
-    });
-    expect(await wireCode(logIn())).toContain("certificate was not accepted");
+    for (const text of [
+      "-----BEGIN CERTIFICATE-----\n.....\n-----END CERTIFICATE-----",
+      "x",
+      " ",
+      btoa(LOCALHOST_CERTIFICATE),
+    ]) {
+      expect(await trust(text)).toMatchObject({ warnings: [expect.stringContaining("holds no certificate")] });
+      expect(await wireCode(logIn())).toMatch(/certificate was not accepted.*kubernetes_ca_cert/);
+    }
     expect(await wireCode(trust(LOCALHOST_CERTIFICATE.slice(0, 300)))).toContain("damaged or cut off");
   });
 });

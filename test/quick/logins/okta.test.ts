@@ -24,6 +24,12 @@ describe("an okta login", () => {
     expect(JSON.stringify(await read("config"))).not.toContain("test-api-token");
   });
 
+  it("names an api_token that cannot be sent", async () => {
+    const { logIn, write } = await open();
+    await write("config", { api_token: "a b" });
+    await expect(logIn()).rejects.toThrow("api_token has a blank");
+  });
+
   it("refuses a wrong password and every unfinished state, and locks the name out", async () => {
     const { logIn, user } = await open();
     await expect(logIn({ password: "wrong" })).rejects.toThrow("refused the login");

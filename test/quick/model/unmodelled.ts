@@ -81,6 +81,7 @@ export const UNMODELLED: Readonly<Record<string, readonly string[]>> = {
     "sys/bridge/sync",
     "sys/config/reload/:subsystem",
     "sys/consumer-reports",
+    "sys/control-group/request",
     "sys/import-record",
     "sys/import-record/gaps/dismiss",
     "sys/import-record/gaps/store",

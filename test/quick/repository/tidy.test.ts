@@ -21,6 +21,9 @@ const LINES_MAX = 500;
 const CONDITIONAL_TESTS = [
   // Only Linux has a filter for core dumps.
   "apps/server/src/run-server.test.ts: it.runIf(IS_LINUX)",
+  // Each of these steps belongs to one of the two lives, and both lives run.
+  "test/long/pods/life.test.ts: it.runIf(isSynced)",
+  "test/long/pods/life.test.ts: it.skipIf(isSynced)",
   // Not every database of the contract has TLS.
   "packages/secrets/src/database/testing/driver-contract.ts: it.runIf(suite.tls !== undefined)",
   // Only root can configure PAM.
@@ -124,7 +127,7 @@ describe("the layers", () => {
         owner === "cli" &&
         specifier.startsWith("@strongroom/server") &&
         !(specifier === "@strongroom/server/configured-node" && file.includes("/setup/")) &&
-        !/commands\/(server|operator\/(diagnose|raft\/(recover|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
+        !/commands\/(server|common\/setup-backup|operator\/(diagnose|raft\/(recover|snapshot-(drill|list|restore|source))|validate-config))\.ts$/.test(
           file,
         ),
     );

@@ -4,25 +4,16 @@ import { CATALOGUE, routeOf } from "@strongroom/catalogue";
 import { ROOT_NAMESPACE } from "@strongroom/core/common";
 import { effectPathsOf, targetOf } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
-import { effectOf, type Operation, parseJson } from "@strongroom/logical";
+import { effectOf, parseJson } from "@strongroom/logical";
 import { matchesPattern, parsePattern } from "@strongroom/policy";
 import { toHex, utf8 } from "@strongroom/runtime";
 import { KEY_KIND, type Mutation, type Row, UNPACED } from "@strongroom/storage";
 import { authOf, wrapOf } from "@strongroom/system/testing";
 import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { cutOffNetwork } from "./no-network.ts";
-import { capturesOf, isWrite, MOUNT_PATHS, pathOf, type Route, RouteTable } from "./route-table.ts";
-import { type Body, NOT_WALKED, openMove, SAMPLE_CHANGES } from "./sample-changes.ts";
-
-interface Write {
-  readonly route: Route;
-  readonly operation: Operation;
-  readonly name: string;
-  readonly path: string;
-  readonly body: Body;
-  readonly token?: string | undefined;
-  readonly change?: (typeof SAMPLE_CHANGES)[string] | undefined;
-}
+import { capturesOf, isWrite, MOUNT_PATHS, RouteTable } from "./route-table.ts";
+import { NOT_WALKED } from "./sample-changes.ts";
+import { prepared, type Write, writesOf } from "./writes.ts";
 
 const GATE = 'control_group = { factor "f" { identity { group_names = ["walk-approvers"] approvals = 1 } } }';
 const ALL = 'capabilities = ["create", "read", "update", "patch", "delete", "list", "sudo"]';
@@ -32,40 +23,6 @@ beforeAll(() => {
   restoreNetwork = cutOffNetwork();
 });
 afterAll(() => restoreNetwork());
-
-/** The writes that policies decide about. Deletions come last, those of parts before those of the whole. */
-function writesOf(table: RouteTable, mount: string): readonly Write[] {
-  const system = table.node.core.systems.find((each) => each.mount.path === mount);
-  const routes = table.routes(mount).filter(({ definition }) => {
-    const access = system?.declaration(definition).access ?? definition.access;
-    return access !== "login" && access !== "open";
-  });
-  const of = (operation: Operation, some: readonly Route[]): Write[] =>
-    some
-      .filter(({ definition }) => definition.operations[operation] !== undefined)
-      .map((route) => {
-        const name = `${operation} ${route.name}`;
-        const change = SAMPLE_CHANGES[name] ?? (operation === "delete" ? undefined : SAMPLE_CHANGES[route.name]);
-        const body = typeof change === "object" ? change : operation === "delete" ? {} : route.sample;
-        return { route, operation, name, change, ...requestOf(route, body) };
-      });
-  const longestFirst = routes.toSorted((a, b) => b.name.length - a.name.length);
-  const rank = ({ path }: Write): number => (path === "sys/move/cut-over" ? 1 : 0);
-  const all = [...of("update", routes), ...of("patch", routes), ...of("delete", longestFirst)];
-  // A move that was cut over takes no other write.
-  return all.toSorted((a, b) => rank(a) - rank(b));
-}
-
-function requestOf(route: Route, { as: token, ...given }: Body): Pick<Write, "body" | "path" | "token"> {
-  const body = Object.fromEntries(Object.entries(given).filter(([name]) => !capturesOf(route).includes(name)));
-  return { body, path: pathOf(route, given as Record<string, string>), token: token as string | undefined };
-}
-
-async function prepared(table: RouteTable, write: Write): Promise<Write> {
-  const { route, change } = write;
-  if (route.definition.move === "open") await openMove(table);
-  return typeof change === "function" ? { ...write, ...requestOf(route, await change(table)) } : write;
-}
 
 /** Sends a write, and returns the keys of the rows that it has changed, and its faults. Epochs are empty, and no object. */
 async function outcomeOf(table: RouteTable, write: Write): Promise<Record<"rows" | "faults", readonly string[]>> {

@@ -54,9 +54,9 @@ export class RouteTable {
   }
 
   /** Works like `open`, for several mounts. */
-  async start(mounts: readonly string[]): Promise<this> {
+  async start(mounts: readonly string[], samples: typeof SAMPLE_BODIES = SAMPLE_BODIES): Promise<this> {
     await this.#cluster.start();
-    for (const mount of mounts) await this.#fill(mount);
+    for (const mount of mounts) await this.#fill(mount, samples);
     return this;
   }
 
@@ -115,16 +115,16 @@ export class RouteTable {
     return this.node.core.close();
   }
 
-  async #fill(mount: string): Promise<void> {
+  async #fill(mount: string, samples: typeof SAMPLE_BODIES): Promise<void> {
     const { type, category, name, options } = MOUNTS.find(({ path }) => path === mount) ?? {};
     if (type !== undefined && type !== "cubbyhole") {
       await this.#require(`sys/${category === "auth" ? "auth" : "mounts"}/${name}`, { type, options });
     }
     const routes = new Map(this.routes(mount).map((route) => [route.name, route]));
-    for (const each of Object.keys(SAMPLE_BODIES).filter((pattern) => pattern.startsWith(mount))) {
+    for (const [each, body] of Object.entries(samples).filter(([pattern]) => pattern.startsWith(mount))) {
       const route = routes.get(each);
       if (route === undefined) throw new Error(`the sample ${each} has no route`);
-      await this.#require(pathOf(route), route.sample);
+      await this.#require(pathOf(route), body);
     }
   }
 

@@ -110,6 +110,7 @@ export const SAMPLE_CHANGES: Readonly<Record<string, Change>> = {
   ...each(["sys/shares/*path", "delete sys/shares/*path"], share),
   ...each(["sys/former-shares/*name", "delete sys/former-shares/*name"], formerShare),
   "sys/move": MOVE,
+  "sys/move/audit-salt": { device: "file", salt: "a" },
   "sys/move/cut-over": async (table) => {
     await openMove(table);
     await made(table, "sys/move/proof", { snapshot_time: new Date(table.time.wallMs()).toISOString() });

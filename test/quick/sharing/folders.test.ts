@@ -77,7 +77,7 @@ describe("requiring approval", () => {
     );
     const queue = JSON.stringify(await office.as("bob").send({ operation: "read", path: "sys/approvals" }));
     expect(queue).toContain(held.accessor);
-    expect(queue).toContain('"entity_names":["userpass-bob"]');
+    expect(queue).toContain('"entity_names":["bob"]');
     expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor: held.accessor })).toBe(
       "allowed",
     );

@@ -365,7 +365,7 @@ describe("an application", () => {
     await office.group("admins", ["admin"], "ada");
     const { credential, command } = await shareWithApplication(office.as("ada"), application("web"));
     const token = credential.token ?? "";
-    expect(command).toBe(`VAULT_ADDR=https://node:8200 VAULT_TOKEN=${token} strongroom run secret/shop/db -- PROGRAM`);
+    expect(command).toBe(`VAULT_ADDR=https://node:8200 VAULT_TOKEN=${token} strongroom run secret/shop/ -- PROGRAM`);
     await office.cluster.sweepDuring(
       office.as("ada").send({ operation: "update", path: "auth/token/revoke-self", body: {} }),
     );

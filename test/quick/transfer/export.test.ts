@@ -1,6 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { ExportFileTarget } from "@strongroom/transfer";
 import { newAgeKeys } from "@strongroom/transfer/testing";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { has, MemoryServer, rule } from "./memory-server.ts";
@@ -86,15 +87,15 @@ describe("an export to a file", () => {
     const imported = (...flags: string[]) => to.report(["import", "-rate=0", `-identity=${identity}`, ...flags, file]);
     expect(await imported("-only=auth/approle/", "-only=policies")).toMatchObject({
       code: 0,
-      verified: 4,
+      verified: 3,
       roles_without_secret_ids: ["auth/approle/role/web"],
     });
     expect(await to.keys("secret/metadata/")).toEqual([]);
     expect(await imported()).toMatchObject({
       code: 0,
-      verified: 11,
+      verified: 9,
       users_without_password: ["auth/userpass/users/ann"],
-      roles_without_secret_ids: [],
+      roles_without_secret_ids: ["auth/approle/role/web"],
       not_exported: expect.arrayContaining([has("keys of transit/")]),
     });
     for (const path of ["secret/data/app?version=1", "secret/data/app", "plain/a/b", "auth/approle/role/web/role-id"])
@@ -117,6 +118,65 @@ describe("an export to a file", () => {
   });
 });
 
+describe("the guard of an import", () => {
+  const ROLE = "auth/approle/role/web";
+  const withheld = (reason: string) => ({ code: 2, withheld: { [ROLE]: has(reason) } });
+  const importOf = (path: string) => ["import", "-rate=0", `-identity=${identity}`, "-only=auth/approle/", path];
+
+  it("withholds a role of a file or of an export whose policy is wider here, unless the operator accepts that", async () => {
+    const to = await destination();
+    await to.write("sys/policies/acl/reader", { policy: rule("*") });
+    expect(await to.report(importOf(file))).toMatchObject(withheld("reader is not the same"));
+    expect(await from.report(["export", "-only=auth/approle/"], { other: to })).toMatchObject(withheld("reader"));
+    expect(await to.keys("auth/approle/role")).toEqual([]);
+    expect(await to.report(importOf(file).toSpliced(1, 0, `-accept=${ROLE}`))).toMatchObject({ code: 3 });
+    expect(await to.keys("auth/approle/role")).toEqual(["web"]);
+  });
+
+  it("knows from a file of the MFA that it cannot bring", async () => {
+    const [to, guarded, path] = [await destination(), join(directory, "mfa.age"), "identity/mfa/login-enforcement/all"];
+    const { method_id } = await from.write("identity/mfa/method/totp", { issuer: "shop" });
+    await from.write(path, { mfa_method_ids: [method_id], auth_method_types: ["approle"] });
+    await from.run(["export", "-rate=0", "-only=auth/approle/", `-recipient=${keys.recipient}`, guarded]);
+    await from.remove(path);
+    expect(await to.report(importOf(guarded))).toMatchObject(withheld(path));
+  });
+
+  it("admits a file of an earlier release, and says what it could not compare", async () => {
+    const [to, old] = [await destination(), join(directory, "old.age")];
+    const writer = new ExportFileTarget(old, { recipients: [keys.recipient] });
+    const config = {
+      default_lease_ttl: "0s",
+      max_lease_ttl: "7200s",
+      force_no_cache: false,
+      token_type: "default-service",
+    };
+    for (const entry of [
+      {
+        kind: "auth method",
+        path: "sys/auth/approle",
+        body: { type: "approle", description: "", options: {}, config },
+      },
+      { kind: "role", path: ROLE, body: { policies: ["reader"], token_policies: ["reader"] } },
+      { kind: "role ID", path: `${ROLE}/role-id`, body: { role_id: "web" } },
+    ] as const)
+      await writer.put({ entry });
+    await writer.finish([]);
+    expect(await to.report(importOf(old))).toMatchObject({ code: 0, access: { verdict: { answer: "unknown" } } });
+    expect(await to.read(`${ROLE}/role-id`)).toEqual({ role_id: "web" });
+    expect(await to.read("sys/auth/approle/tune")).toMatchObject({ max_lease_ttl: 7200 });
+
+    // Such a file cannot show that the source's policy granted as much as this one.
+    await to.remove(ROLE);
+    await to.write("sys/policies/acl/reader", { policy: rule("*") });
+    const remedy = `-accept=${ROLE}`;
+    expect(await to.report(importOf(old))).toMatchObject(withheld(remedy));
+    expect(await to.keys("auth/approle/role")).toEqual([]);
+    expect(await to.report(importOf(old).toSpliced(1, 0, remedy))).toMatchObject({ code: 3 });
+    expect(await to.read(`${ROLE}/role-id`)).toEqual({ role_id: "web" });
+  });
+});
+
 describe("an export to a server", () => {
   it("writes version after version to one without restore/, and continues after a failure", async () => {
     const to = await destination();
@@ -127,7 +187,7 @@ describe("an export to a server", () => {
       ++writes === 3 ? { kind: "plain", status: 400, body: { errors: ["not now"] } } : own(),
     );
     expect(await exported()).toMatchObject({ code: 2, complete: false, failed: { "secret/app": "not now" } });
-    expect(await exported()).toMatchObject({ code: 0, complete: true, verified: 3 });
+    expect(await exported()).toMatchObject({ code: 0, complete: true, verified: 2 });
     expect(await to.read("secret/data/app?version=1")).toMatchObject({ data: { key: "first" } });
     expect(await to.read("secret/metadata/app")).toMatchObject({
       current_version: 3,

@@ -72,6 +72,13 @@ describe("an import from Vault", () => {
     await from.write("auth/jwt/config", { jwt_validation_pubkeys: [key] });
     await imported("-only=auth/jwt/");
     expect(await to.read("auth/jwt/config")).toMatchObject({ aliases_ignore_case: true });
+
+    // Two names that differ only in case make Vault match all names exactly.
+    const { id: canonical_id } = await from.read("identity/entity/name/eve");
+    const twin = { name: "Bob", canonical_id, mount_accessor: await from.accessor("jwt") };
+    await from.write("identity/entity-alias", twin);
+    await imported("-replace", "-only=auth/jwt/");
+    expect((await to.read("auth/jwt/config"))["aliases_ignore_case"]).toBeFalsy();
   });
 
   it("merges the entity of a trial login into the source's", async () => {
@@ -89,6 +96,16 @@ describe("an import from Vault", () => {
     expect(await to.keys("identity/entity/name")).toEqual(["bob", "eve", "tried"]);
     expect(await to.logIn("auth/approle/login", login)).toMatchObject({ entityId: here });
     expect(await to.read("auth/token/lookup-self", { token })).toHaveProperty("accessor");
+  });
+
+  it("makes no rule of what follows a bare CR in a comment", async () => {
+    const path = "sys/policies/acl/commented";
+    const text = (blank: string) => `# old${blank}path "*" { capabilities = ["read"] }\r\n${rule("a")}`;
+    await from.write(path, { policy: rule("a") });
+    await imported("-only=policies");
+    from.amend(`read ${path}`, (data) => ({ ...data, policy: text("\r") }));
+    expect(await imported("-replace", "-only=policies")).toMatchObject({ different: [] });
+    expect(await to.read(path)).toMatchObject({ policy: text("\t") });
   });
 
   it("keeps an issuer silent until its revocations have arrived, and takes a lost certificate's from the CRL", async () => {

@@ -57,7 +57,9 @@ describe("imports of a whole server, one after the other", () => {
       "identity/group/name/staff": { member_entity_ids: [entity], policies: ["reader"] },
     });
     const { id } = await from.read("identity/group/name/staff");
-    await from.write("identity/group/name/all", { member_group_ids: [id] });
+    const all = await from.write("identity/group/name/all", { member_group_ids: [id] });
+    const timed = { approver_group_ids: [id, all["id"]], required_approvals: 2, max_access_ttl: 3600 };
+    await from.write("identity/group/name/all", timed);
     await from.logIn("auth/userpass/login/ann", { password: "hunter2" });
     const issue = async () => (await from.write("pki/issue/web", { common_name: "web" }))["serial_number"];
     serials = [await issue(), await issue()];
@@ -79,7 +81,7 @@ describe("imports of a whole server, one after the other", () => {
       ]),
     );
     expect(new Set(to.seen.filter((one) => !/^(?:read|list|help|scan) /.test(one)))).toEqual(
-      new Set(["update sys/import-record"]),
+      new Set(["update sys/import-record", "update sys/import-record/gaps/list"]),
     );
   });
 
@@ -140,7 +142,9 @@ describe("imports of a whole server, one after the other", () => {
     expect(ann["id"]).not.toBe(entity);
     expect(ann).toMatchObject({ metadata: { floor: "2" }, disabled: false, aliases: [{ mount_accessor: accessor }] });
     expect(staff).toMatchObject({ member_entity_ids: [ann["id"]] });
-    expect(await to.read("identity/group/name/all")).toMatchObject({ member_group_ids: [staff["id"]] });
+    const all = await to.read("identity/group/name/all");
+    expect(all).toMatchObject({ member_group_ids: [staff["id"]], required_approvals: 2, max_access_ttl: 3600 });
+    expect(all["approver_group_ids"]).toEqual([staff["id"], all["id"]]);
     expect(await to.read("sys/policies/acl/home")).toMatchObject({ policy: home(accessor) });
     expect(await to.read("auth/approle/role/web/role-id")).toEqual(await from.read("auth/approle/role/web/role-id"));
     await expect(to.logIn("auth/userpass/login/ann", { password: "hunter2" })).rejects.toThrow("invalid");
@@ -439,6 +443,5 @@ describe("an import of settings with secrets", () => {
     expect(await printed("-complete")).toMatchObject({ err: has("The source is a Strongroom") });
     expect(await to.run(["import", "-rate=-1", "file"])).toMatchObject(refusal("Invalid -rate"));
     expect(await to.run(["import", "-delete", "file"])).toMatchObject(refusal("-delete needs a server as the source"));
-    expect(await to.run(["import", "-accept=a", "file"])).toMatchObject(refusal("-accept needs a server"));
   });
 });

@@ -109,9 +109,9 @@ describe("a gate", () => {
     });
     const waiting = ours("ann", "kv get -field=password -approval-reason=Störung -approval-wait secret/db");
     const id = await nextRequest();
-    expect((await ours("bob", "approvals watch -count=1")).out).toContain("read secret/data/db");
+    expect((await ours("bob", "approvals watch -count=1")).out).toContain("Read secret/db");
     expect((await ours("bob", `approvals approve ${id}`)).out).toMatch(
-      /State +approved.*Reason +Störung.*Approved by +entity_\w+ \(bob\)/s,
+      /State +approved.*Reason +Störung.*Approved by +bob/s,
     );
     expect(await waiting).toMatchObject({ code: 0, out: expect.stringContaining("first") });
   });
@@ -129,7 +129,7 @@ describe("a gate", () => {
     const held = await ours("ann", "kv put -approval-reason=rotation secret/db password=second");
     const id = await nextRequest();
     expect(held).toMatchObject({ code: 2, err: expect.stringContaining(`approvals run ${id}`) });
-    expect((await ours("bob", "approvals list")).out).toContain('"password":"(hidden)"');
+    expect((await ours("bob", "approvals list")).out).toContain("keys: password");
     const { out } = await ours("bob", `approvals show ${id}`);
     expect(out).toMatch(/password +written/);
     expect(out).not.toMatch(/first|second/);

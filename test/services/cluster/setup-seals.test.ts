@@ -77,6 +77,7 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
     const admin = await clientOf(printed);
     const unsealed = async () => (await admin("operator raft list-peers")).out.match(/ true +false /g);
     await expect.poll(unsealed, { timeout: 60_000 }).toHaveLength(2);
+    await admin(`operator raft snapshot save ${at("saved.snap")}`);
   });
 
   it("says so if the key service would not unseal a node that has joined", async () => {
@@ -88,6 +89,16 @@ describe("setup with a key service", { timeout: 180_000 }, () => {
       code: 3,
       out: expect.stringContaining("] key_service_failing"),
     });
+  });
+
+  it("restores with the key service, and takes an administrator's login in place of recovery keys", async () => {
+    onTestFinished(() => stop("d"));
+    const restore = `-restore=${at("saved.snap")} -nodes=2 -address=localhost:${await basePort()}`;
+    const first = await setUp("d", `${restore} -seal-option current_key=- -seal-option current_key_id=one`, KEY);
+    expect(first.err).toContain("needs 2 different shares");
+    const token = (await (await clientOf(printed))("token create -field=token")).out.trim();
+    const { out, err } = await setUpHere("d", restore, { environment: { VAULT_TOKEN: token } });
+    expect(out.match(/srsetup\./g), out + err).toHaveLength(1);
   });
 });
 

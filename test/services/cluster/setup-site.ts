@@ -24,8 +24,10 @@ export function setupSite() {
     if (pid === undefined || !isRunning()) return;
     process.kill(pid, "SIGKILL");
     await eventually(() => {
-      const threads = existsSync(`/proc/${pid}`) ? readdirSync(`/proc/${pid}/task`).length : 0;
-      if (threads > 1 || isRunning()) throw new Error("the server still runs");
+      // A process loses its command line before it releases its locks.
+      const status = existsSync(`/proc/${pid}`) ? readFileSync(`/proc/${pid}/status`, "utf8") : undefined;
+      if (status !== undefined && !(status.includes("State:\tZ") && status.includes("Threads:\t1\n")))
+        throw new Error("the server still runs");
     });
   };
   // A server starts faster from the bundle.

@@ -1,6 +1,7 @@
 /** `strongroom setup` with custodians. The tests share their machines, and run in order. `test/long/install` has systemd. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { ServerApi } from "@strongroom/cli";
+import { holdsEntries } from "@strongroom/cluster";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { portBlock } from "../port-block.ts";
 import { clientOf, PASSWORD, setupSite, sharesIn } from "./setup-site.ts";
@@ -8,7 +9,7 @@ import { clientOf, PASSWORD, setupSite, sharesIn } from "./setup-site.ts";
 const basePort = portBlock({ nodes: 3 });
 const { at, stop, setUp, setUpHere, filesWith } = setupSite();
 const address = async (node: number) => `-address=127.0.0.1:${(await basePort()) + 10 * node}`;
-const FLAGS = "-admin=Ana -custodians=Ana,Bo,Chen -member-unseal -yes";
+const FLAGS = "-admin=Ana -custodians=Ana,Bo,Chen -member-unseal -tls-alt-name=vault.test -yes";
 let shares: string[] = [];
 let printed = "";
 let admin: Awaited<ReturnType<typeof clientOf>>;
@@ -37,6 +38,11 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     ["-unseal=magic", "Invalid -unseal"],
     ["-unseal=static -seal-option current_key=abc", "is a secret"],
     ["-join -admin=ana", "is for the first machine"],
+    ["-join -restore=x", "is for the first machine"],
+    ["-restore=x -admin=ana", "is for a new cluster"],
+    ["-restore=-", "Standard input is for the shares"],
+    [`-restore=${at("missing")}`, "Cannot read"],
+    ["-accept-unsigned", "needs -restore"],
   ])("refuses %s before it changes anything", async (flags, reason) => {
     const refused = await setUpHere("a", `${await address(0)} -yes ${flags}`, custodians());
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining(reason) });
@@ -101,7 +107,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
     const [one = "", two = ""] = shares;
     const typos = ["x!", abandoned[0] ?? "", one, Buffer.from(one, "base64").toString("hex"), two];
     while (result.err.endsWith("interrupted\n")) {
-      result = await setUpHere("a", FLAGS, { ...custodians(typos), answer: "" });
+      result = await setUpHere("a", FLAGS, { ...custodians(typos), answer: "", outputIsFile: true });
       expect(sharesIn(result.out)).toEqual([]);
       // A wrong share must not leave a ceremony that blocks the next run.
       if (interrupted.size === 3) await setUpHere("a", FLAGS, custodians([shares[0] ?? "", abandoned[0] ?? ""]));
@@ -116,6 +122,7 @@ describe("setup on the first machine", { timeout: 180_000 }, () => {
       ]),
     );
     printed = result.out;
+    expect(result.err).toContain("standard output is a file, and gets the join lines");
     expect(filesWith([...shares, ...rootTokens, PASSWORD])).toEqual([]);
   });
 
@@ -160,7 +167,8 @@ describe("setup -join", { timeout: 180_000 }, () => {
     const [prefix, facts = "", ...rest] = line(0).split(".");
     const other = Buffer.from(Buffer.from(facts, "base64url").toString().replace("/log", "/lof")).toString("base64url");
     expect((await setUpHere("b", "-join", { typed: [prefix, other, ...rest].join(".") })).err).toContain("mistyped");
-    const short = (await admin("setup join-line -join-ttl=1s")).out;
+    const { out: short, err } = await admin("setup join-line -join-ttl=1s", { outputIsFile: true });
+    expect(err).toContain("standard output is a file");
     await expect.poll(Date.now, { timeout: 10_000 }).toBeGreaterThan(Date.now() + 1000);
     const refused = await setUp("b", `-join ${await address(1)}`, short);
     expect(refused).toMatchObject({ code: 1, err: expect.stringContaining("The join line has expired") });
@@ -175,8 +183,18 @@ describe("setup -join", { timeout: 180_000 }, () => {
     expect(joined, joined.out + joined.err).toMatchObject({ code: 0, out: expect.stringContaining("voting member") });
     expect(joined.out).toContain(/STRONGROOM_CA_FINGERPRINT=\w+/.exec(printed)?.[0] ?? "the first machine's CA");
     await expect.poll(voters).toEqual(Array(2).fill(expect.stringMatching(/ true +false$/)));
+    expect(readFileSync(at("b/config/strongroom.hcl"), "utf8")).toContain('["vault.test"]');
     expect(filesWith([line(0).replace(/.*srjoin/, "")])).toEqual([]);
     expect((await setUpHere("b", "-join", { typed: line(1) })).out).toContain("no join line was read");
+  });
+
+  it("keeps a first node that gets a line of its own cluster after a failed join", async () => {
+    writeFileSync(at("a/config/setup-phase"), "joining\n");
+    const identity = readFileSync(at("a/data/identity.json"), "utf8");
+    const { out, err } = await setUpHere("a", "-join", { typed: line(1) });
+    expect(out, err).toContain("voting member");
+    expect(readFileSync(at("a/data/identity.json"), "utf8")).toBe(identity);
+    expect(await admin(`operator raft snapshot save ${at("later.snap")}`)).toMatchObject({ code: 0 });
   });
 
   it("refuses a line that a finished join has spent", async () => {
@@ -189,10 +207,28 @@ describe("setup on a machine with a past", { timeout: 180_000 }, () => {
     for (const machine of ["b", "a"]) {
       await stop(machine);
       renameSync(at(machine, "data"), at(machine, "lost"));
+      expect(await holdsEntries(at(machine, "lost"))).toBe(true);
+      expect(readFileSync(at(machine, "config/setup-join.hcl"), "utf8")).toContain("join_file");
       const refused = await setUpHere(machine, FLAGS, custodians());
-      expect(refused).toMatchObject({ code: 1, out: "", err: expect.stringContaining("snapshot restore") });
+      expect(refused).toMatchObject({ code: 1, out: "", err: expect.stringContaining("setup -restore=BACKUP") });
       expect(existsSync(at(machine, "data"))).toBe(false);
     }
+  });
+
+  it("restores a backup on a new machine, and resumes only with the same one", async () => {
+    onTestFinished(() => stop("e"));
+    const flags = `${await address(0)} -restore=${at("later.snap")}`;
+    expect((await setUp("e", flags)).err).toContain("needs 2 different shares");
+    expect((await setUpHere("e", `-restore=${at("a/backups")}`)).err).toContain("has another backup");
+    for (const other of [FLAGS, "-join"]) expect((await setUpHere("e", other)).err).toContain("has begun to restore");
+    const { code, out, err } = await setUpHere("e", flags, custodians());
+    expect([code, out.match(/srsetup\./g)?.length], out + err).toEqual([3, 2]);
+    expect(out).toContain("] restore_unreconciled");
+    expect(out).toContain(/STRONGROOM_CA_FINGERPRINT=\w+/.exec(printed)?.[0] ?? "the old cluster's CA");
+    expect(readFileSync(at("e/config/strongroom.hcl"), "utf8")).toContain('["vault.test"]');
+    expect((await admin("kv get -field=user secret/app")).out).toContain("alice");
+    expect((await setUpHere("e", flags)).err).toContain("has the data of a node");
+    expect(filesWith(shares)).toEqual([]);
   });
 
   it("never touches data that it has not set up", async () => {

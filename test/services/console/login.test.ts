@@ -112,8 +112,10 @@ describe("a login", () => {
     await button(page, "Log out").click();
     await logIn(page, url("secrets/secret/app"), token);
     await button(page, "Show password").waitFor();
+    // An open page reads again by itself, and could end the login before the new load does.
+    await page.goto("about:blank");
     await api("POST", "auth/token/revoke", { token });
-    await page.reload();
+    await page.goto(url("secrets/secret/app"));
     await sees(page, "Your token has expired or was revoked");
     await page.getByLabel("Token", { exact: true }).fill(token);
     await page.keyboard.press("Enter");
@@ -175,7 +177,7 @@ describe("a login", () => {
     await inspect(page, "second-factor");
     await page.getByLabel("Authenticator app code").fill(String((await api("GET", "totp/code/phone")).data.code));
     await page.keyboard.press("Enter");
-    await sees(page, "corp-ada");
+    await link(page, "Your token ada").waitFor();
     await page.waitForURL(url("?namespace=team"));
   });
 

@@ -95,7 +95,7 @@ describe("a developer with a narrow policy", () => {
     await choose(link(page, "mail"));
     await choose(button(page, "Change token"));
     await page.keyboard.type(`${way}\n`);
-    await sees(page, "Your token may not read that setting");
+    await button(page, "Save").and(page.locator("[aria-disabled=false]")).waitFor();
     await choose(button(page, "Save"));
     await sees(page, "Saved.");
     expect(await stored("shop/dev/mail")).toEqual({ token: way });

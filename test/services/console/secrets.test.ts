@@ -45,7 +45,7 @@ async function runShown(page: Page, typed?: string): Promise<number> {
     VAULT_CACERT: caCertificateFile,
     VAULT_TOKEN: nodes.cluster.rootToken,
   };
-  const line = await page.getByRole("dialog").locator(".command code").innerText();
+  const line = String(await page.getByRole("dialog").locator(".command code").textContent());
   const words = line.replaceAll("'", "").split(" ").slice(1);
   return (await run(words, { environment, ...(typed !== undefined && { answer: "", typed }) })).code;
 }
@@ -314,6 +314,7 @@ describe("a narrow policy", () => {
     await button(page, "Review changes").click();
     await button(page, "Save").click();
     await page.getByLabel("Current version").fill("1");
+    await page.getByText("As a command").click();
     await sees(page, "strongroom kv patch -cas=1 -remove-data=gone secret/patched -ask=password");
     await confirm(page, "Save");
     expect(await stored("patched")).toEqual({ user: "shop", password: "new" });

@@ -2,7 +2,8 @@
 import type { Locator, Page } from "playwright-core";
 import { describe, expect, it } from "vitest";
 import { runScript } from "../docs/guide.ts";
-import { browsers, button, inspect, link, logInAs, pressByKeyboard, sees } from "./browser.ts";
+import { commandAt, environmentAt } from "../three-nodes.ts";
+import { browsers, button, inspect, link, logInAs, PHONE, pressByKeyboard, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const FIELDS_MAX = 12;
@@ -142,5 +143,65 @@ describe("sharing a folder", () => {
     await button(page, "Mark as due").click();
     await sees(page, "Due for new values: 1 secret.");
     await expect(start()).rejects.toThrow("403");
+  });
+});
+
+describe("a change in a protected folder", () => {
+  const TECHNICAL = /data\/|\bcas\b|[{}]|userpass-|entity_|[0-9a-f]{8}-|\b[A-Za-z0-9]{24}\b|Ceremonies|\broot\b/;
+
+  it.each([
+    ["phone", "eva", "max", PHONE],
+    ["desktop", "ida", "tom", { width: 1360, height: 860 }],
+  ])("is asked for, approved and in use on a %s, in the words of people", async (width, editor, approver, viewport) => {
+    const command = (line: string) => commandAt(nodes.cluster, 2, line);
+    const folder = `secret/${width}/`;
+    const invited = async (name: string, role: string): Promise<Page> => {
+      const invitation = await command(`invite -field=link ${name}`);
+      await nodes.api("POST", `sys/shares/${folder}${role}:person:${name}`, {});
+      const page = await newPage({ viewport });
+      await page.goto(invitation);
+      await field(page, "Password").fill(PASSWORD);
+      await page.keyboard.press("Enter");
+      return page;
+    };
+    let steps = 0;
+    /** Checks the screen that offers `target`, and presses that. */
+    const step = async (target: Locator): Promise<void> => {
+      const page = target.page();
+      await target.waitFor();
+      expect(await page.innerText("body")).not.toMatch(TECHNICAL);
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(viewport.width);
+      const pictures = process.env["CONSOLE_SCREENSHOTS"];
+      if (pictures !== undefined) await page.screenshot({ path: `${pictures}/change-${width}-${++steps}.png` });
+      await target.click();
+    };
+    await command(`kv put ${folder}db DB_USER=shop DB_PASSWORD=old`);
+    const his = await invited(approver, "approver");
+    const hers = await invited(editor, "editor");
+    await step(tile(hers, folder));
+    await step(link(hers.getByRole("main"), "db").first());
+    await step(button(hers, "Change DB_PASSWORD"));
+    await field(hers, "Value of DB_PASSWORD").fill("fresh");
+    for (const name of ["Review changes", "Save", "Ask for approval"]) await step(button(hers, name));
+    await field(hers, "Reason").fill("The old one has leaked");
+    await step(button(hers, "Ask"));
+    await step(hers.getByText(`1 approval from "${approver}"`));
+
+    await sees(his, "Your folders");
+    await his.reload();
+    await step(tile(his, `Change ${folder}db: DB_PASSWORD`));
+    await step(button(his, "Approve"));
+    await step(button(his.getByRole("dialog"), "Approve"));
+
+    await step(button(hers, "Save the change"));
+    await sees(hers, "Saved as version 2.");
+    await step(link(hers, `Open ${folder}db`));
+    await step(button(hers, "Show all values"));
+    await sees(hers, "fresh");
+    const environment = environmentAt(nodes.cluster, 2);
+    expect(await runScript(`strongroom run ${folder} -- printenv DB_PASSWORD`, { environment })).toBe("fresh\n");
+    await link(hers, "Versions").click();
+    const restore = await button(hers, "Restore").boundingBox();
+    expect(restore && restore.x + restore.width).toBeLessThan(viewport.width);
   });
 });

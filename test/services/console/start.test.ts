@@ -81,7 +81,7 @@ describe("the start page", () => {
     await button(page, "Get a code").click();
     await button(page, "Show code").waitFor();
 
-    await link(page, "Your token userpass-dev").click();
+    await link(page, "Your token dev").click();
     await page.getByRole("row", { name: "secret/data/apps/shop/dev/* create, read, update" }).waitFor();
     await button(page, "Renew").click();
     await sees(page, /The token (is renewed|has gained no time)/);
@@ -153,10 +153,10 @@ describe("an approval", () => {
     await sees(ann, "pending");
 
     const bob = await startPageOf("bob", { viewport: PHONE });
-    await row(bob, "Read secret/data/prod/db").waitFor();
+    await row(bob, "Read secret/prod/db").waitFor();
     expect((await bob.getByRole("banner").boundingBox())?.height).toBeLessThan(PHONE.height / 10);
     await inspect(bob, "start-approver");
-    await pressByKeyboard(bob, row(bob, "Read secret/data/prod/db"));
+    await pressByKeyboard(bob, row(bob, "Read secret/prod/db"));
     await sees(bob, "Störung <b>4711</b>");
     await inspect(bob, "approval");
     await pressByKeyboard(bob, button(bob, "Approve"));
@@ -165,7 +165,7 @@ describe("an approval", () => {
     expect(await bob.evaluate("document.documentElement.scrollWidth")).toBe(PHONE.width);
 
     await link(ann, "Start").click();
-    await row(ann, "Read secret/data/prod/db").click();
+    await row(ann, "Read secret/prod/db").click();
     await button(ann, "Get the result").click();
     await button(ann, "Show host").click();
     await sees(ann, "host of prod/db");
@@ -182,7 +182,7 @@ describe("an approval", () => {
     await button(ann.getByRole("dialog"), "Save").click();
     await button(ann, "Ask for approval").click();
     await ann.getByLabel("Reason").pressSequentially("migration\n");
-    await sees(ann, "(hidden)");
+    await sees(ann, "What changes");
     await link(ann.getByRole("main"), "Approvals").click();
     await button(ann, "Ask to join").click();
     await ann.getByLabel("Reason").pressSequentially("my week\n");
@@ -196,7 +196,7 @@ describe("an approval", () => {
     await button(bob, "Menu").click();
     await inspect(bob, "menu");
     await link(bob.getByRole("banner"), "Approvals").click();
-    await row(bob, "Update secret/data/apps/shop/prod/db").click();
+    await row(bob, "Change secret/apps/shop/prod/db").click();
     await bob
       .getByRole("table", { name: "Changes" })
       .getByRole("row", { name: /^host (changed|written)/ })
@@ -207,10 +207,10 @@ describe("an approval", () => {
 
     await sees(ann, "not yours");
     await link(ann.getByRole("main"), "Approvals").click();
-    await row(ann, "Update secret/data/apps/shop/prod/db").waitFor();
+    await row(ann, "Change secret/apps/shop/prod/db").waitFor();
     await inspect(ann, "approvals");
-    await row(ann, "Update secret/data/apps/shop/prod/db").click();
-    await button(ann, "Run the request").click();
+    await row(ann, "Change secret/apps/shop/prod/db").click();
+    await button(ann, "Save the change").click();
     await sees(ann, /^done$/);
     expect((await api("GET", "secret/data/apps/shop/prod/db")).data.data).toEqual({ host: "moved" });
     await link(ann, "Start").click();

@@ -26,13 +26,15 @@ const RECENT = 6;
 /** The plan of an import takes hundreds of requests, so only the first cases of each difference are checked against one. */
 const PLANS = 4;
 
+type Place = Pick<Finding, "index" | "kind" | "seed">;
+
 export class Comparison {
   /** For each kind of step: how often both servers admitted it, and how often it was taken. */
   readonly taken = new Map(KINDS.map(([name]) => [name, { admitted: 0, all: 0 }]));
   readonly declared = new Map<Declared, number>();
   readonly undeclared: Finding[] = [];
   readonly #servers: Servers;
-  readonly #vault: Side;
+  readonly vault: Side;
   readonly #ours: Side;
   /** The names that steps may use, from the oldest to the newest. */
   #bound: string[] = [];
@@ -41,7 +43,7 @@ export class Comparison {
   private constructor(servers: Servers) {
     const { vault, ours } = servers;
     this.#servers = servers;
-    this.#vault = new Side(vault);
+    this.vault = new Side(vault);
     this.#ours = new Side(ours);
   }
 
@@ -52,11 +54,24 @@ export class Comparison {
     return comparison;
   }
 
+  /** Prepares only Vault, which then gets a past before it moves. */
+  static async beforeMove(servers: Servers): Promise<Comparison> {
+    const comparison = new Comparison(servers);
+    for (const prepare of [mount, reset]) await prepare(comparison.vault);
+    return comparison;
+  }
+
   /** Takes the steps of a seed. They do not depend on the seeds before it. */
   async run(seed: number, steps = STEPS_OF_A_SEED): Promise<void> {
-    const tomorrow = new Date(Date.now() + 86_400_000).toISOString().replace(/\.\d+/, "");
-    for (const side of [this.#vault, this.#ours]) side.values.set("tomorrow", tomorrow);
     await this.#both(reset);
+    const drawn = this.steps(seed);
+    for (let left = steps; left > 0; left--) await this.take(...drawn.next().value);
+  }
+
+  /** Draws steps without an end. Take each before the next one is drawn. */
+  *steps(seed: number): Generator<readonly [Step, Place], never> {
+    const tomorrow = new Date(Date.now() + 86_400_000).toISOString().replace(/\.\d+/, "");
+    for (const side of [this.vault, this.#ours]) side.values.set("tomorrow", tomorrow);
     const choices = Choices.seeded(seed);
     this.#bound = [];
     this.#history = [];
@@ -68,18 +83,36 @@ export class Comparison {
         choices.pick<string | undefined>(this.#bound.filter((name) => name.startsWith(prefix)).slice(-RECENT)),
       fresh: (prefix) => prefix + made++,
     };
-    for (let index = 0; index < steps; ) {
+    for (let index = 0; ; ) {
       const [kind, , make] = choices.pick(index < OPENING.steps ? OPENING.deck : DECK);
       const step = make(scene);
-      if (step !== undefined) await this.#take(step, { seed, index: index++, kind });
+      if (step !== undefined) yield [step, { seed, index: index++, kind }];
     }
   }
 
-  close(): void {
-    for (const side of [this.#vault, this.#ours]) side.close();
+  /** Takes a step of the past. Batch tokens do not move, so no later step names one. */
+  async takeAtVault(step: Step): Promise<void> {
+    const outcome = await this.vault.take(step);
+    this.#history.push({ step, outcome });
+    if (outcome.facts["token_type"] === "batch") return;
+    for (const [name, value] of Object.entries(outcome.bound).filter(([, each]) => each)) {
+      this.vault.values.set(name, String(value));
+      this.#bound.push(name);
+    }
   }
 
-  async #take(step: Step, place: Pick<Finding, "index" | "kind" | "seed">): Promise<void> {
+  /** After a complete move, all that Vault has chosen holds here too, but for the accessor of `auth/token/`. */
+  async afterMove(): Promise<void> {
+    for (const [name, value] of this.vault.values) this.#ours.values.set(name, value);
+    const { accessor } = await this.#ours.require({ method: "GET", path: "sys/auth/token" });
+    this.#ours.values.set("tokens", String(accessor));
+  }
+
+  close(): void {
+    for (const side of [this.vault, this.#ours]) side.close();
+  }
+
+  async take(step: Step, place: Place): Promise<void> {
     const [vault, ours] = await this.#both((side) => side.take(step));
     const gaps = gapsBetween({ vault, ours });
     const count = this.taken.get(place.kind) ?? { admitted: 0, all: 0 };
@@ -89,13 +122,13 @@ export class Comparison {
       this.#history.push({ step, outcome: vault });
       const names = Object.keys(vault.bound).filter((name) => vault.bound[name] && ours.bound[name]);
       for (const name of names) {
-        this.#vault.values.set(name, String(vault.bound[name]));
+        this.vault.values.set(name, String(vault.bound[name]));
         this.#ours.values.set(name, String(ours.bound[name]));
       }
       this.#bound.push(...names);
       return;
     }
-    const objects = await objectsOf(step, this.#vault);
+    const objects = await objectsOf(step, this.vault);
     for (const gap of gaps) {
       const finding = { ...place, ...objects, step, gap, vault, ours, history: this.#history };
       const declared = declaredFor(finding);
@@ -126,7 +159,7 @@ export class Comparison {
   }
 
   #both<T>(work: (side: Side) => Promise<T>): Promise<[vault: T, ours: T]> {
-    return Promise.all([work(this.#vault), work(this.#ours)]);
+    return Promise.all([work(this.vault), work(this.#ours)]);
   }
 }
 

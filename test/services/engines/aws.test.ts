@@ -1,7 +1,17 @@
 /** The aws auth method and the use of the node's credentials, against moto. */
 
+import { awsAuthFactory } from "@strongroom/auth";
 import { keysOf, signIdentityRequest } from "@strongroom/cloud/aws";
-import { ACCOUNT, type Keys, Moto, policyAllowing } from "@strongroom/secrets/testing";
+import {
+  ACCOUNT,
+  EffectMount,
+  EngineTrials,
+  faultContract,
+  HttpProxy,
+  type Keys,
+  Moto,
+  policyAllowing,
+} from "@strongroom/secrets/testing";
 import { beforeAll, describe, expect, it } from "vitest";
 import { DevApi, refusal } from "../dev-api.ts";
 import { commandsOf, exampleOf, fieldsOf, runScript } from "../docs/guide.ts";
@@ -140,7 +150,7 @@ describe("a login with IAM", () => {
     await api.write("aws/config/root", moto.fields(await moto.createUser("engine")));
     await api.write("aws/roles/app", { credential_type: "iam_user" });
     await moto.strictly(async () => {
-      for (const mount of ["aws", "auth/aws"]) await api.write(`${mount}/config/rotate-root`);
+      await Promise.all(["aws", "auth/aws"].map((mount) => api.write(`${mount}/config/rotate-root`)));
       await bind("leased", `${ACCOUNT}:user/Ada,${ACCOUNT}:user/vault-*`);
       const { data, lease_id } = await api.send("GET aws/creds/app");
       const keys = { accessKey: `${data["access_key"]}`, secretKey: `${data["secret_key"]}` };
@@ -242,4 +252,21 @@ describe("the guide", () => {
       /^secret_key /m,
     );
   });
+});
+
+describe("the auth method behind a proxy", () => {
+  const proxy = new HttpProxy({ url: () => `http://127.0.0.1:${moto.port}`, hasStaleReads: true });
+  const listKeys = () => moto.iam((iam) => iam.listAccessKeys({ UserName: "faults" }));
+  const trials = new EngineTrials({
+    mount: Object.assign(new EffectMount(awsAuthFactory), { nowMs: Date.now() }),
+    objects: async () => (await listKeys()).AccessKeyMetadata?.map(({ AccessKeyId = "" }) => AccessKeyId) ?? [],
+  });
+  const role = { bound_iam_principal_arn: `${ACCOUNT}:user/faults` };
+  const use = () =>
+    moto.strictly(async () => {
+      await trials.must("POST role/app", role);
+      await trials.must("DELETE role/app");
+    });
+  beforeAll(async () => trials.must("POST config/client", moto.fields(await moto.createUser("faults"), proxy.port)));
+  faultContract({ covers: "aws", proxy, sample: 1, operations: trials.root("POST config/rotate-root", use) });
 });

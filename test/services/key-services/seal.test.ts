@@ -69,7 +69,7 @@ function sealBlob(service: RunningKeyService, plaintext: Buffer): Promise<Buffer
 /** After a fault, the same client must work again: a sealed node has no other. */
 function sealFaults(covers: string, service: () => RunningKeyService): void {
   const url = () => service().settings[service().urlSetting ?? ""] ?? "";
-  const proxy = new HttpProxy({ url });
+  const proxy = new HttpProxy({ url, hasLateCredentials: true });
   const operation = (encrypts: boolean) => async () => {
     const encrypted = await withKeyService(service(), {}, (other, signal) => other.encrypt(UNSEAL_KEY, signal));
     const proxied: RunningKeyService = JSON.parse(JSON.stringify(service()).replaceAll(url(), proxy.url));
@@ -83,7 +83,12 @@ function sealFaults(covers: string, service: () => RunningKeyService): void {
             const stored = encrypts ? await client.encrypt(UNSEAL_KEY, signal) : encrypted;
             expect(await client.decrypt(stored, signal)).toEqual(UNSEAL_KEY);
           };
-          await use().then(failed.resolve, failed.reject);
+          await use().then(failed.resolve, async (error: unknown) => {
+            // A key that refuses to encrypt must still unseal.
+            if (/AccessDenied|answered 403/.test(String(error)))
+              expect(await client.decrypt(encrypted, AbortSignal.timeout(20_000))).toEqual(UNSEAL_KEY);
+            failed.reject(error);
+          });
           await repaired.promise;
           await use();
         });

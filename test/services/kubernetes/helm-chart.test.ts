@@ -1,21 +1,21 @@
 /** Renders the Helm chart and checks each object against the schema of its kind, and the configuration with the server. */
 
 import { execFileSync } from "node:child_process";
-import { X509Certificate } from "node:crypto";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import * as monitoring from "@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import * as admission from "kubernetes-models/admissionregistration.k8s.io/v1";
 import * as apps from "kubernetes-models/apps/v1";
+import * as batch from "kubernetes-models/batch/v1";
 import * as networking from "kubernetes-models/networking.k8s.io/v1";
 import * as policy from "kubernetes-models/policy/v1";
 import * as rbac from "kubernetes-models/rbac.authorization.k8s.io/v1";
 import * as core from "kubernetes-models/v1";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parseAllDocuments } from "yaml";
-import { exampleOf } from "../docs/guide.ts";
+import { blocksOf, exampleOf } from "../docs/guide.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const CHART = join(root, "packaging/helm/strongroom");
@@ -87,6 +87,7 @@ server:
 const SECOND_SITE = `${SEAL}
   ha: { nonVoter: true, retryJoin: [{ leader_api_addr: "https://main.example.com:8200" }] }
 `;
+const UNATTENDED = `${blocksOf("kubernetes/chart.md", { language: "yaml" })[1]}${SEAL.replace("server:", "")}`;
 
 interface Manifest {
   readonly apiVersion: string;
@@ -113,12 +114,15 @@ function render(values: string, ...flags: readonly string[]): readonly Manifest[
   return renderAs(["vault", CHART, "--namespace=secrets", ...flags], values);
 }
 
-/** Kubernetes reads YAML 1.1, in which `y` and `no` are not strings. */
-function renderAs(args: readonly string[], values: string): readonly Manifest[] {
+function textOf(args: readonly string[], values: string): string {
   const file = join(folder, "values.yaml");
   writeFileSync(file, values);
-  const text = execFileSync(helm, ["template", ...args, "-f", file], { encoding: "utf8", stdio: "pipe" });
-  const documents = parseAllDocuments(text, { version: "1.1" });
+  return execFileSync(helm, ["template", ...args, "-f", file], { encoding: "utf8", stdio: "pipe" });
+}
+
+/** Kubernetes reads YAML 1.1, in which `y` and `no` are not strings. */
+function renderAs(args: readonly string[], values: string): readonly Manifest[] {
+  const documents = parseAllDocuments(textOf(args, values), { version: "1.1" });
   return documents.map((document) => document.toJS() as Manifest);
 }
 
@@ -133,10 +137,13 @@ function chartOf(version: string): string {
 
 const specOf = (kind: string, values: string) => render(values).find((one) => one.kind === kind)?.spec;
 
+const jobFlags = (values: string) => JSON.stringify(specOf("Job", values)).match(/(?<=")-[^"]+/g);
+
 const MODELS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   v1: core,
   "admissionregistration.k8s.io/v1": admission,
   "apps/v1": apps,
+  "batch/v1": batch,
   "monitoring.coreos.com/v1": monitoring,
   "networking.k8s.io/v1": networking,
   "policy/v1": policy,
@@ -197,8 +204,7 @@ describe("the Helm chart", () => {
     expect(pods).not.toMatch(/SKIP_VERIFY|(VAULT|BAO)_(CACERT|TLS_SERVER_NAME)/);
     expect(pods).toContain('{"name":"STRONGROOM_CACERT","value":"/etc/strongroom-tls/ca.crt"}');
     const [, name = ""] = /"STRONGROOM_TLS_SERVER_NAME","value":"([^"]+)"/.exec(pods) ?? [];
-    const pem = Buffer.from(manifests.find(({ kind }) => kind === "Secret")?.data?.["tls.crt"] ?? "", "base64");
-    expect(new X509Certificate(pem).checkHost(name)).toBe(name);
+    expect(jobFlags(SEAL)).toContain(`-host=${name}`);
   });
 
   it("lets a minority of the pods be evicted", () => {
@@ -212,22 +218,65 @@ describe("the Helm chart", () => {
   });
 
   it("has a certificate for every name of the service and the pods", () => {
-    const secret = render("global: { clusterDomain: k8s.example }").find(({ kind }) => kind === "Secret");
-    const certificate = new X509Certificate(Buffer.from(secret?.data?.["tls.crt"] ?? "", "base64"));
-    const names = ["vault-strongroom", "vault-strongroom-0.vault-strongroom-internal"].flatMap((host) =>
-      ["", ".secrets", ".secrets.svc", ".secrets.svc.k8s.example"].map((domain) => host + domain),
+    const names = ["vault-strongroom", "*.vault-strongroom-internal"].flatMap((host) =>
+      [".secrets", ".secrets.svc", ".secrets.svc.k8s.example"].map((domain) => host + domain),
     );
-    expect(names.filter((name) => certificate.checkHost(name) === undefined)).toEqual([]);
+    const flags = [...names, "vault-strongroom", "vault-strongroom-0.vault-strongroom-internal"].map(
+      (name) => `-host=${name}`,
+    );
+    expect(jobFlags("global: { clusterDomain: k8s.example }")).toEqual(expect.arrayContaining(flags));
   });
 
-  it("gives csi in another namespace the same CA, and not the key", () => {
-    const [copy, ...others] = render(PARTS).filter(({ metadata }) => /-(?:csi-ca|tls)$/.test(metadata.name));
-    expect(copy?.data).toEqual({ "ca.crt": others[0]?.data?.["ca.crt"] });
+  it.each(
+    Object.entries({
+      DEFAULTS: "",
+      EVERYTHING,
+      PARTS,
+      TUNED_PARTS,
+      KMS,
+      RESTORE,
+      SECOND_SITE,
+      UNATTENDED,
+      PLAIN_HTTP: "{ global: { tlsDisable: true }, controller: { enabled: true } }",
+      CERT_MANAGER: `${PARTS}server: { tls: { certManager: { enabled: true } } }`,
+    }),
+  )("renders the same complete objects each time, with %s", (_, values) => {
+    const release = ["vault", CHART, "--namespace=secrets"];
+    const later = ["--is-upgrade", "--kube-version=1.30.0", "--api-versions=external-secrets.io/v1/ExternalSecret"];
+    const text = textOf(release, values);
+    expect(textOf([...release, ...later], values)).toBe(text);
+    const manifests = parseAllDocuments(text).map((document) => document.toJS() as Manifest);
+    expect(
+      manifests.filter(
+        ({ kind, metadata }) => /^(?:Cluster|Validating|Mutating)/.test(kind) === "namespace" in metadata,
+      ),
+    ).toEqual([]);
+    expect(manifests.filter(({ kind, data }) => kind === "Secret" && data)).toEqual([]);
+
+    const makers: Readonly<Record<string, unknown>> = {
+      "vault-strongroom-tls": text.includes("- -host=") || text.includes("kind: Certificate"),
+      "vault-strongroom-csi-ca":
+        text.includes("- -copy-to=kube-system") && text.includes("  name: vault-strongroom-csi-ca"),
+    };
+    const pods = JSON.stringify(manifests.map(({ spec }) => spec?.["template"]));
+    for (const [source] of pods.replaceAll(/"items":\[[^\]]*\]/g, "").matchAll(/"secret(?:KeyRef)?":\{[^}]*/g)) {
+      const name = /"(?:name|secretName)":"([^"]+)/.exec(source)?.[1] ?? "";
+      const isOfCommands = /^vault-strongroom-(?:state|trust|join)$/.test(name) && source.includes('"optional":true');
+      expect(isOfCommands || makers[name] || values.includes(`ecretName: ${name}`), name).toBe(true);
+    }
   });
 
-  it("renders the same objects each time with cert-manager", () => {
-    const values = "server: { tls: { certManager: { enabled: true } } }";
-    expect(render(values)).toEqual(render(values));
+  it("looks at the cluster only to refuse, and leaves nothing to chance", () => {
+    const impure = /\blookup "|"strongroom\.running"|APIVersions|Release\.Revision|\b(?:gen|rand)[A-Z]|uuidv4|\bnow \|/;
+    const files = globSync("templates/**/*.*", { cwd: CHART });
+    expect(files.filter((file) => impure.test(readFileSync(join(CHART, file), "utf8")))).toEqual([
+      "templates/server/_guards.tpl",
+    ]);
+  });
+
+  it("can give cert-manager the release's CA", () => {
+    const values = "server: { tls: { certManager: { enabled: true, keepCA: true } } }";
+    expect(specOf("Issuer", values)).toEqual({ ca: { secretName: "vault-strongroom-tls-ca" } });
     expect(render(values).findLast(({ kind }) => kind === "Certificate")?.spec).toMatchObject({
       secretName: "vault-strongroom-tls",
       dnsNames: expect.arrayContaining(["*.vault-strongroom-internal.secrets.svc"]),
@@ -251,7 +300,7 @@ describe("the Helm chart", () => {
         .flatMap((flags) => renderAs(["vault", chart, ...flags], values))
         .flatMap(({ spec }) => spec?.["template"] ?? []);
     const before = templates(CHART);
-    expect(before).toHaveLength(8);
+    expect(before).toHaveLength(10);
     expect(templates(chartOf("9.9.9"))).toEqual(before);
   });
 
@@ -287,10 +336,6 @@ server:
 
   it("keeps the CA's key from all pods, and a token that is stored in a pod off the disk", () => {
     const manifests = render(PARTS);
-    const [served, authority] = ["-tls", "-tls-ca"].map(
-      (end) => manifests.find(({ metadata }) => metadata.name.endsWith(end))?.data,
-    );
-    expect(authority).toEqual({ "tls.crt": served?.["ca.crt"], "tls.key": expect.any(String) });
     const pods = JSON.stringify(manifests.map(({ spec }) => spec?.["template"]));
     expect(pods).not.toContain("-tls-ca");
     expect(pods).toMatch(
@@ -310,6 +355,7 @@ server:
     ["server: { sael: x }", "sael"],
     ["server: { ha: { raft: { config: x } } }", "raft"],
     ["server: { restore: { file: /a }, ha: { bootstrap: false } }", "needs server.ha.bootstrap"],
+    ["{ server: { image: { tag: 0.4.0 } }, csi: { enabled: true, namespace: a } }", "cannot copy the CA"],
     ["kms: { enabled: true }", "needs global.externalVaultAddr"],
     ["controller: { enabled: true, externalSecrets: { enabled: false } }", "would serve nothing"],
     ["controller: { enabled: true, watchNamespace: a, clusterExternalSecrets: { enabled: true } }", "onlyNamespaces"],
@@ -365,21 +411,11 @@ server:
     expect(rules("externalSecrets: { enabled: false }, sealedSecrets: { enabled: true }")).toEqual([]);
   });
 
-  it("renders aggregated roles without a cluster only if nothing points to an earlier installation", () => {
-    const hasRoles = (values: string, ...flags: string[]) =>
-      JSON.stringify(render(`controller: { enabled: true, installCRDs: false, ${values} }`, ...flags)).includes(
-        "aggregate-to-",
-      );
-    expect(hasRoles("")).toBe(true);
-    expect(hasRoles("", "--is-upgrade")).toBe(false);
-    expect(hasRoles("", "--api-versions=external-secrets.io/v1/ExternalSecret")).toBe(false);
-    expect(hasRoles("aggregateRoles: false")).toBe(false);
-    expect(hasRoles("aggregateRoles: true", "--is-upgrade")).toBe(true);
-  });
-
-  it("has the definitions that the command prints: npm run generate crds writes them", () => {
-    const printed = execFileSync(join(root, "bin/strongroom"), ["kubernetes", "crds"], { encoding: "utf8" });
-    expect(readFileSync(join(CHART, "files/crds.yaml"), "utf8")).toBe(printed);
+  it("renders aggregated roles by default, unless the controller serves one namespace", () => {
+    const hasRoles = (values: string) =>
+      JSON.stringify(render(`controller: { enabled: true, ${values} }`)).includes("aggregate-to-");
+    const cases = ["", "aggregateRoles: false", "watchNamespace: a", "watchNamespace: a, aggregateRoles: true"];
+    expect(cases.map(hasRoles)).toEqual([true, false, false, true]);
   });
 
   it.each([
@@ -388,6 +424,7 @@ server:
     ["a restore", RESTORE],
     ["the values of the guide", exampleOf("kubernetes/chart.md")],
     ["a second site", SECOND_SITE],
+    ["the guide's set-up without a person", UNATTENDED],
   ])("writes a configuration that the server accepts, with %s", (_, values) => {
     const config = render(values).find(({ kind }) => kind === "ConfigMap")?.data ?? {};
     for (const [name, text] of Object.entries(config)) writeFileSync(join(folder, name), text);

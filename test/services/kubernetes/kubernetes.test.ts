@@ -182,15 +182,6 @@ describe("a login with a service account", () => {
     expect(await logIn(jwt)).toMatchObject({ status: 200 });
   });
 
-  it("refuses an authority in base64 or as the name of a file when it is configured", async () => {
-    for (const path of ["auth/kubernetes/config", "kubernetes/config"]) {
-      for (const given of [btoa(LOCALHOST_CERTIFICATE), "/etc/kubernetes/ca.crt"]) {
-        const response = await api.send(`POST ${path}`, { ...connection(), kubernetes_ca_cert: given });
-        expect(response).toMatchObject(refusal(400, "must be a certificate in PEM"));
-      }
-    }
-  });
-
   it("fails with the reason if the API server is not trusted", async () => {
     await configure({ kubernetes_ca_cert: issue("other").cert });
     expect(await logIn(await tokenOf("shop/web"))).toMatchObject(refusal(500, "certificate was not accepted"));

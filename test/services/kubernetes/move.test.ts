@@ -260,6 +260,26 @@ describe("the chart", () => {
     await expect(may("create", "view")).rejects.toThrow("Command failed");
   });
 
+  it("has installed the bytes that it renders without a cluster", async () => {
+    const installed = await world.shell("helm get manifest strongroom -n secrets");
+    const rendered = await world.shell(
+      "helm get values strongroom -n secrets -o yaml | helm template strongroom $CHART -n secrets -f -",
+    );
+    expect(rendered.trim()).toBe(installed.trim());
+  });
+
+  it("refuses other volumes, another CA and shared join tokens, and names the way", async () => {
+    const tryOut = (values: string, release = "strongroom") =>
+      world.shell(`helm upgrade --install ${release} $CHART -n secrets --dry-run=server --set ${values}`);
+    for (const values of ["server.dataStorage.size=1Ti", "server.auditStorage.enabled=true"])
+      await expect(tryOut(values)).rejects.toThrow(/Enlarge the volumes.*--cascade=orphan/);
+    await tryOut("server.dataStorage.size=10240Mi");
+    await expect(tryOut("server.tls.certManager.enabled=true")).rejects.toThrow("keepCA=true");
+    await expect(tryOut("server.ha.joinSecretName=strongroom-join", "b")).rejects.toThrow(
+      "joinSecretName=b-strongroom-join",
+    );
+  });
+
   it("turns on no kind, provider or aggregated role in an upgrade, with and without --reuse-values", async () => {
     const older = join(world.plane.folder, "older");
     cpSync(CHART, older, { recursive: true });
@@ -272,9 +292,14 @@ describe("the chart", () => {
     }
     writeFileSync(join(older, "values.yaml"), stringify(values));
     const on = `-n bank --set controller.enabled=true,csi.enabled=true,kms.enabled=true,global.externalVaultAddr=${world.address}`;
-    const upgraded = await world.shell(`helm install older ${older} ${on}
-      helm upgrade older $CHART -n bank --reuse-values; helm get manifest older -n bank
-      helm upgrade older $CHART ${on}; helm get manifest older -n bank`);
+    await world.shell(`helm install older ${older} ${on}`);
+    const upgrades = ["-n bank --reuse-values", on].map((flags) => `helm upgrade older $CHART ${flags}`);
+    for (const upgrade of upgrades) await expect(world.shell(upgrade)).rejects.toThrow("Set controller.aggregateRoles");
+    const upgraded = await world.shell(
+      upgrades
+        .map((upgrade) => `${upgrade} --set controller.aggregateRoles=false; helm get manifest older -n bank`)
+        .join("\n"),
+    );
     expect(upgraded.match(/serviceaccounts\/token/g)).toHaveLength(2);
     expect(upgraded).not.toMatch(
       /aggregate-to|passwords|-(?:push-secrets|cluster-external-secrets|password-generator|openbao-provider)/,

@@ -53,3 +53,20 @@ tests:
         exp_samples:
           - { labels: '{kind="sealed",instance="a",severity="critical"}', value: 1 }
           - { labels: '{kind="ca_expiring",severity="warning"}', value: 1 }
+
+  - name: a node that is down, sealed and then unchecked keeps its alert, but not one that another node has cleared
+    interval: 1m
+    input_series:
+      - { series: 'up{job="strongroom",instance="a"}', values: 1 1 0 0 1 1 1 1 1 }
+      - { series: 'vault_core_unsealed{job="strongroom",instance="a"}', values: 1 1 stale _ 0 0 1 1 1 }
+      - { series: 'strongroom_condition_unknown{job="strongroom",instance="a",kind="audit_device_failing"}', values: _x6 1 1 stale }
+      - series: 'strongroom_condition{job="strongroom",instance="a",kind="audit_device_failing",severity="critical",scope="node"}'
+        values: 1 1 stale _x5 0
+      - { series: 'strongroom_condition{job="strongroom",instance="a",kind="backup_old",severity="critical",scope="cluster"}', values: 1 1 stale }
+      - { series: 'strongroom_condition{job="strongroom",instance="b",kind="backup_old",severity="critical",scope="cluster"}', values: 1 1 0x6 }
+    promql_expr_test:
+      - expr: sum by (kind) (count_over_time(ALERTS{alertstate="firing",alertname="StrongroomCondition"}[10m]))
+        eval_time: 8m
+        exp_samples:
+          - { labels: '{kind="audit_device_failing"}', value: 7 }
+          - { labels: '{kind="backup_old"}', value: 1 }

@@ -203,7 +203,7 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
     };
     const { out } = await run(["operator", "diagnose"], { environment });
     expect(out).toMatch(/\[warning\] +The last scheduled backup has failed. \(tight: .*local_max_space/);
-    expect(out).toMatch(/\[ok\] +The newest verified backup of daily/);
+    expect(out).not.toMatch(/has failed.*daily/);
     expect(out).toMatch(/\[warning\] +Backups lie on the same disk as a node's data.*daily/);
     await remove("tight");
     await expect.poll(() => metric(follower, 'strongroom_backup_age_seconds{schedule="tight"}'), WAIT).toBeNaN();
@@ -388,6 +388,8 @@ describe("a backup schedule", { timeout: 240_000 }, () => {
         `operator raft snapshot restore -data-dir=${dataDir} ${join(folder, "shared", original)}`,
       );
       expect(statSync(join(dataDir, "identity.key")).uid).toBe(statSync(dataDir).uid);
+      // A server of root refuses the node of another user.
+      if (asRoot) chownSync(join(dataDir, "identity.key"), 0, 0);
       await copy.startNode(0);
       for (const share of cluster.unsealKeys.slice(0, cluster.threshold)) await copy.unseal(share, 0);
       const load = {

@@ -13,7 +13,7 @@ import {
   writeSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import type { LocalCluster } from "@strongroom/cli";
+import { type LocalCluster, ServerApi } from "@strongroom/cli";
 import { LevelManifest } from "@strongroom/storage/testing";
 import { expect, it } from "vitest";
 import { threeNodes } from "../three-nodes.ts";
@@ -39,8 +39,8 @@ async function put(index: number, name: string, value: string): Promise<void> {
 }
 
 /** Undefined while the node does not listen. */
-const get = (index: number, path: string) =>
-  cluster.request(index, { method: path.endsWith("/") ? "LIST" : "GET", path }).catch(() => undefined);
+const get = (index: number, path: string, api = new ServerApi(cluster.connection(index))) =>
+  api.send({ method: path.endsWith("/") ? "LIST" : "GET", path }).catch(() => undefined);
 const directoryOf = (index: number): string => cluster.nodes[index]?.dataDir ?? "";
 const logOf = (index: number): string => readFileSync(cluster.nodes[index]?.logFile ?? "", "utf8");
 
@@ -91,8 +91,11 @@ async function startUntilFetchesFail(index: number, count: number): Promise<void
 
 /** Reads all small secrets and their list. Returns the number of refusals, and fails at a wrong answer. */
 async function refusals(index: number): Promise<number> {
+  // Several connections reach both workers. One for each read would spend most of the time on handshakes.
+  const apis = Array.from({ length: 8 }, () => new ServerApi({ ...cluster.connection(index), keepAlive: true }));
+  let reads = 0;
   const isRefused = async (path: string, check: (data: Record<string, unknown>) => void): Promise<boolean> => {
-    const answer = await get(index, path);
+    const answer = await get(index, path, apis[reads++ % apis.length]);
     if (answer === undefined || answer.status === 503) return true;
     expect(answer.status, `${path}: ${answer.text}`).toBe(200);
     check(answer.json?.data ?? {});

@@ -80,7 +80,7 @@ it("finds after a restore that what was revoked works again", async () => {
   await cluster.startNode(0);
   await cluster.initialize();
   await cluster.waitUntilServing(0);
-  expect(await reconcile()).toMatchObject({ code: 1, err: expect.stringContaining("not on hold") });
+  expect(await reconcile()).toMatchObject({ code: 1, err: expect.stringContaining("no record of a restore") });
   await mountDatabase({ cluster, postgres });
   for (const name of ["due", "by_hand"]) await postgres.query(`CREATE ROLE ${name} LOGIN`);
   await write("database/roles/reader", { default_ttl: "1h", max_ttl: "1h" });

@@ -185,14 +185,15 @@ describe.each(moveSources())("a complete import from %s", { timeout: SERVICE_STA
     await ours.ask("DELETE", `${kv}/data/gone`);
   });
 
-  it("has a gap for what the source has deleted and is still here, and for settings that differ", async () => {
+  it("has a gap for what the source has deleted and is still here, and for a namesake that was made here", async () => {
     const [stale, edited] = [`sys/policies/acl/stale-${suffix}`, `sys/policies/acl/edited-${suffix}`];
     const policy = (path: string) => ({ policy: `path "${path}" { capabilities = ["read"] }` });
-    for (const path of [stale, edited]) await source.ask("PUT", path, policy("a"));
+    await source.ask("PUT", stale, policy("a"));
     await source.ask("PUT", `${plain}/stale`, { value: "x" });
     await imported(source);
     for (const path of [stale, `${plain}/stale`]) await source.ask("DELETE", path);
     await ours.ask("POST", edited, policy("b"));
+    await source.ask("PUT", edited, policy("a"));
     expect(Object.keys((await imported(source)).gaps).sort()).toEqual([
       `${plain}/deleted-secrets`,
       `${edited}/settings`,

@@ -66,7 +66,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
   }
   const held = (name: string) => tokens[name]?.client_token ?? "";
   const create = async (name: string, body: object, by = "root") => {
-    tokens[name] = (await there("auth/token/create", { policies: ["app"], ttl: "1h", ...body }, by)).auth;
+    tokens[name] = (await there("auth/token/create", { policies: ["app", "spare"], ttl: "1h", ...body }, by)).auth;
   };
   const logIn = (server: Server, name: string) =>
     call(server, "auth/approle/login", { role_id: "web", secret_id: secretIds[name] }, "");
@@ -113,7 +113,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
       "kv/b": { n: 2 },
       "sys/policies/acl/app": { policy: APP },
       "sys/policies/acl/own": { policy: rule(`kv/{{identity.entity.aliases.${accessor}.metadata.team}}`, "read") },
-      "auth/approle/role/web": { role_id: "web", token_policies: "app", token_ttl: "20m" },
+      "auth/approle/role/web": { role_id: "web", token_policies: "app,spare", token_ttl: "20m" },
       "auth/approle/role/fleet": { token_type: "batch", token_ttl: "5m" },
       "auth/userpass/users/Ann": { password: PASSWORD, token_policies: "app", token_ttl: "21m" },
       "auth/jwt/config": {
@@ -237,8 +237,9 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
   });
 
   it("keeps out the tokens and secret IDs of what it withholds, until that is mended", async () => {
-    const policy = (text: string) => call(ours, "sys/policies/acl/app", { policy: text });
-    await policy(APP + rule("kv/b", "read"));
+    // The source has no policy of this name, so the import does not replace it.
+    const spare = `${namespace}sys/policies/acl/spare`;
+    await ours.ask("POST", spare, { policy: rule("kv/b", "read") });
     const { code, gaps } = await move();
     expect(code).toBe(3);
     expect(gaps.map(({ mount, what }) => [mount, what].join(" "))).toEqual(
@@ -249,7 +250,7 @@ describe.each(moveSources())("a complete move from %s", { timeout: SERVICE_START
     expect([await statusOf("approle"), await statusOf("child"), (await logIn(ours, "web")).status]).toEqual([
       403, 403, 400,
     ]);
-    await policy(APP);
+    await ours.ask("DELETE", spare);
     expect(await move()).toMatchObject({ code: 0, gaps: [] });
     expect([await statusOf("approle"), await statusOf("child"), (await logIn(ours, "web")).status]).toEqual([
       200, 200, 200,

@@ -236,6 +236,8 @@ export const AGENT_BLOCKS: readonly BlockDescription[] = [
     about: "This block names a program that the agent starts once all variables and files are rendered.",
     keys: {
       command: "The program and its arguments. Required.",
+      env_folders:
+        "† KV folders whose secrets become variables, as with `strongroom run FOLDER/`. An `env_template` overrides them.",
       restart_on_secret_changes: [
         "`always` restarts the program when a variable changes, and `never` does not.",
         "`always`",

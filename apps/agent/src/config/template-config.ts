@@ -63,6 +63,8 @@ export interface TemplateSettings {
 
 export interface ExecConfig {
   readonly command: readonly string[];
+  /** Folders whose secrets become variables. Each ends in a slash. */
+  readonly envFolders: readonly string[];
   readonly restarts: boolean;
   readonly stopSignal: NodeJS.Signals;
   /** The time between `stopSignal` and SIGKILL. */
@@ -109,6 +111,7 @@ export function readTemplateSettings(section: Section): TemplateSettings {
 export function readExec(section: Section): ExecConfig {
   return {
     command: section.command("command") ?? section.fail("needs command") ?? [],
+    envFolders: (section.texts("env_folders") ?? []).map((folder) => folder.replace(/\/?$/, "/")),
     restarts: section.choice("restart_on_secret_changes", ["always", "never"]) !== "never",
     stopSignal: section.signal("restart_stop_signal") ?? "SIGTERM",
     stopTimeoutMs: section.delayMs("stop_timeout") ?? TIMEOUT_MS,

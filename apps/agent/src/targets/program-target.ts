@@ -1,9 +1,10 @@
-/** Runs the program of `exec` with the variables of `env_template`, and restarts it when they change. */
+/** Runs the program of `exec` with the variables of `env_template` and `env_folders`, and restarts it when they change. */
 import { closeSync, openSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { type Origin, parseObject, type Reader } from "@strongroom/delivery";
+import { type Origin, parseObject, type Reader, readFolder } from "@strongroom/delivery";
 import { fitsVariable, Program } from "@strongroom/delivery/host";
 import { asError } from "@strongroom/runtime";
+import { folderVariables, loadsCode } from "@strongroom/runtime/env-file";
 import type { ExecConfig, TemplateSource } from "../config/template-config.ts";
 import { AgentError } from "../errors.ts";
 import type { SavedText } from "../host/persistent-cache.ts";
@@ -35,7 +36,7 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
   #closed = false;
 
   constructor(config: ExecConfig, sources: readonly TemplateSource[], parts: ProgramParts) {
-    super("exec", sources, parts);
+    super("exec", sources, parts, config.envFolders);
     this.#config = config;
     this.#sources = sources;
     this.#parts = parts;
@@ -78,7 +79,24 @@ export class ProgramTarget extends Target<ReadonlyMap<string, Rendered>> {
     await this.#parts.filesWritten;
     const rendered = new Map<string, Rendered>();
     for (const source of this.#sources) rendered.set(source.name, await this.#parts.templates.render(source, reader));
+    for (const [name, value] of await this.#folderVariables(reader)) {
+      if (rendered.has(name)) continue;
+      if (loadsCode(name, value)) {
+        throw new AgentError(
+          `a secret in env_folders sets ${name}, which can change the program that runs. Remove it, or set it with env_template`,
+        );
+      }
+      rendered.set(name, { bytes: Buffer.from(value), files: [], inputs: new Map() });
+    }
     return rendered;
+  }
+
+  async #folderVariables(reader: Reader): Promise<ReadonlyMap<string, string>> {
+    const { envFolders } = this.#config;
+    const secrets = await Promise.all(envFolders.map((folder) => readFolder(reader, folder)));
+    const empty = envFolders.find((_, i) => secrets[i]?.length === 0);
+    if (empty !== undefined) throw new AgentError(`the folder ${empty} has no secrets`);
+    return folderVariables(secrets.flat());
   }
 
   protected override plan(rendered: ReadonlyMap<string, Rendered>): Plan {

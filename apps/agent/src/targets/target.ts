@@ -48,10 +48,10 @@ export abstract class Target<Value> implements Member {
   #hasRendered = false;
   #isWritten = false;
 
-  constructor(name: string, sources: readonly TemplateSource[], parts: TargetParts) {
+  constructor(name: string, sources: readonly TemplateSource[], parts: TargetParts, folders: readonly string[] = []) {
     const texts = sources.map((source) => [source.name, parts.templates.textOf(source)]);
     this.name = name;
-    this.key = `${name} ${digestOf(JSON.stringify(texts))}`;
+    this.key = `${name} ${digestOf(JSON.stringify([...texts, ...folders]))}`;
     this.inputs = new InputWatch(parts.timers, () => this.refresh());
     this.#sources = sources;
     this.#parts = parts;

@@ -115,7 +115,7 @@ export class VirtualHost {
   async allow(except: readonly string[]): Promise<void> {
     const denials = except.map((name) => `path "secret/data/${name}" { capabilities = ["deny"] }`);
     const all = ["secret", "pki", "pki-new", "ssh", "totp", "auth", "identity"].map(
-      (mount) => `path "${mount}/*" { capabilities = ["read", "update"] }`,
+      (mount) => `path "${mount}/*" { capabilities = ["read", "list", "update"] }`,
     );
     await this.ask("sys/policies/acl/app", { policy: [...all, ...denials].join("\n") });
   }

@@ -176,6 +176,7 @@ describe("a command", () => {
           200,
           { data: { path: "team/", type: "kv", options: { version: "2" } } },
         ],
+        "GET /v1/team/metadata/a": [403, { errors: ["permission denied"] }],
         [request]: [204],
       };
       expect((await harness.run(line.split(" "))).out).toMatch(/^Success! /);

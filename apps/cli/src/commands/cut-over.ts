@@ -22,11 +22,8 @@ import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
 import { transferApi } from "./common/transfer-api.ts";
 
-const isPausable = (kind: {
-  readonly pauses?: true;
-  readonly schedulesRoot?: true;
-  readonly resumePath?: unknown;
-}): boolean => kind.pauses === true || kind.schedulesRoot === true || kind.resumePath !== undefined;
+const isPausable = (kind: Partial<Record<"pauses" | "resumePath" | "schedulesRoot", unknown>>): boolean =>
+  kind.pauses === true || kind.schedulesRoot === true || kind.resumePath !== undefined;
 
 export const cutOver: Command = defineCommand({
   usage: "[options]",

@@ -10,7 +10,7 @@ import { queryArguments } from "./common/query-arguments.ts";
 export const deletePath: Command = defineCommand({
   usage: "[options] PATH [K=V…]",
   description:
-    "Deletes the data at a path of the server's API; this succeeds even if there is none. Further arguments become query parameters.",
+    "Deletes the data at a path of the server's API; this succeeds even if there is none. Further arguments become query parameters.\n\n  strongroom delete auth/userpass/users/ann",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 1, max: 64 },
   async run(context, { flags, positional }) {

@@ -91,7 +91,7 @@ interface Outcome {
 
 /** Accepts the paths of the API and those of the kv commands. A folder's name is empty or ends in a slash. */
 async function locate(api: ServerApi, typed: string, mountFlag: string | undefined): Promise<KvPath> {
-  const found = await kvPath(api, typed, mountFlag);
+  const found = await kvPath(api, typed, mountFlag, "either-form");
   const isFolder = typed.endsWith("/");
   const section = isFolder ? /^(?:data|metadata)\// : /^data\//;
   const name = found.versioned && mountFlag === undefined ? found.name.replace(section, "") : found.name;

@@ -136,7 +136,7 @@ describe("run", () => {
 
   it("runs nothing without all of the secrets", async () => {
     const missing = await run(["secret/app", "secret/none", "--", "echo", "ran"]);
-    expect(missing).toMatchObject({ code: 2, out: "", err: "No data found at secret/data/none\n" });
+    expect(missing).toMatchObject({ code: 2, out: "", err: "No data found at secret/none\n" });
     expect(await run(["X=secret/app#nothing", "--", "echo", "ran"])).toMatchObject({ code: 1, out: "" });
     for (const args of [["secret/app"], ["secret/app", "--"], ["--", "env"]]) expect((await run(args)).code).toBe(1);
   });

@@ -25,7 +25,11 @@ const OVERLAP_MS = 30_000;
 
 export const run: Command = defineCommand({
   usage: "[options] [PATH…] -- COMMAND [ARGUMENT…]",
-  description: `Runs a command with secrets in its environment. Each key of the secrets becomes a variable; characters that a name cannot contain become "_". If several secrets have the same key, the last one applies. NAME=PATH#KEY passes a single key under another name. Only in this way can a secret set variables such as PATH or LD_PRELOAD, which make programs run other code.
+  description: `Runs a command with secrets in its environment. Each key becomes a variable; characters that a name cannot contain become "_". If you name several secrets with the same key, the last one applies.
+
+A PATH that ends in / passes all secrets of that folder, without its subfolders. There, a secret whose only key is "value" gives the variable its own name, and two secrets may not set the same variable.
+
+NAME=PATH#KEY passes a single key under another name. Use it for variables such as PATH or LD_PRELOAD, which are otherwise refused because they make programs run other code.
 
 With -env-file the variables come from a .env file that can be committed. A value strongroom://PATH#KEY refers to a key of a secret, and strongroom://PATH?version=N#KEY to one version of it. Other values are passed as they are.
 
@@ -40,6 +44,7 @@ A leased secret, such as a database user, is requested once, renewed while the c
 With -on-change the command is restarted or signalled when a value changes. Instances with the same -group and identity do so in turn, and stop if one is not healthy afterwards. With -cache it also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
+  strongroom run secret/shop/ -- node server.js
   strongroom run -env-file=.env -mask -- npm test
   strongroom run -on-change=restart -cache=app.cache secret/app -- ./server
   strongroom run -on-change=restart -group=web \\

@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { EXIT } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
+import { warnOfFile } from "../setup/hand-over.ts";
 import { createJoinLine, JOIN_TTL_FLAG } from "../setup/join-line.ts";
 
 export const setupJoinLine: Command = defineCommand({
@@ -16,6 +17,7 @@ export const setupJoinLine: Command = defineCommand({
     const { json = {} } = await api.call({ method: "GET", path: "sys/seal-status", preflight: true });
     const seal = json["recovery_seal"] === true ? { type: String(json["type"]), settings: {} } : undefined;
     const { line, expiration } = await createJoinLine(api, { ttl: flags["join-ttl"], seal });
+    warnOfFile(context.terminal, "a join line");
     context.terminal.out(`${line}\n`);
     context.terminal.error(`The line is valid until ${expiration}.\n`);
     return EXIT.ok;

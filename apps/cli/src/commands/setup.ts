@@ -12,13 +12,17 @@ import { joinMachine } from "../setup/joining-machine.ts";
 import { alone, layoutOf } from "../setup/layout.ts";
 import { Machine } from "../setup/machine.ts";
 import { NODE_FLAGS } from "../setup/node-questions.ts";
+import { DEFAULT_NODES } from "../setup/plan.ts";
+import { restoreMachine } from "../setup/restored-machine.ts";
 import { amendSetup } from "./common/setup-again.ts";
+import { readBackup } from "./common/setup-backup.ts";
 import { askSetupPlan, SETUP_FLAGS, setupPlanRows } from "./common/setup-flags.ts";
+import { BUCKET_FLAGS } from "./operator/raft/snapshot-source.ts";
 
 const NODES_MAX = 9;
 
 const FOUNDING_FLAGS = {
-  nodes: { kind: "integer", help: "Number of nodes. Each but this one gets a join line.", default: 3 },
+  nodes: { kind: "integer", help: "Number of nodes. Each but this one gets a join line.", default: DEFAULT_NODES },
   ...JOIN_TTL_FLAG,
   "join-files": {
     kind: "string",
@@ -28,18 +32,36 @@ const FOUNDING_FLAGS = {
   },
 } as const;
 
+const RESTORE_FLAGS = {
+  restore: {
+    kind: "string",
+    value: "BACKUP",
+    help: "Make the cluster from a backup: a file, a folder for its newest, or either as s3://BUCKET/…. The default of -nodes is then that of its plan.",
+  },
+  "accept-unsigned": {
+    kind: "switch",
+    help: "With -restore: accept a snapshot without a signature, such as a stopped node's.",
+  },
+} as const;
+
+const FOR_NEW_CLUSTER = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), "cluster-name"].filter(
+  (name) => name !== "yes",
+);
+
 export const setup: Command = defineCommand({
-  usage: "[options] | -join [options]",
-  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line.
+  usage: "[-join | -restore=BACKUP] [options]",
+  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line. With -restore the first machine gets its cluster from a backup, on hold, and prompts for the shares of that time.
 
 At a terminal it asks what the options leave open. Otherwise it reads the secrets that it needs from standard input, one on each line. It never overwrites data, or a configuration that someone wrote; it uses that as it is. After an interruption, run it again. The exit code is 3 if a critical condition is open, the first backup has failed, or the key service would not unseal a node that has joined.
 
   sudo strongroom setup
   sudo strongroom setup -join
+  sudo strongroom setup -restore=/mnt/backups
   sudo strongroom setup -address=node-0.example.org -unseal=awskms \\
     -seal-option kms_key_id=alias/strongroom -backups=s3://backups/prod`,
   flags: {
     join: { kind: "switch", help: "Join the cluster of a join line, which is read from a prompt or standard input." },
+    ...RESTORE_FLAGS,
     ...NODE_FLAGS,
     dir: {
       kind: "string",
@@ -70,19 +92,31 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
       terminal,
       layout,
       flags,
+      calledAs: environment["STRONGROOM_COMMAND"],
       readCa: () => caFile && readPem(caFile, "the CA certificate"),
     });
     const token = fromEnvironment(environment, "TOKEN") ?? storedToken(environment);
+    const { restore } = flags;
     if (flags.join) {
-      const names = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), "cluster-name"] as (keyof typeof flags)[];
-      const wrong = names.find((name) => name !== "yes" && flags[name] !== undefined && flags[name] !== false);
-      if (wrong !== undefined)
-        throw new LocalError(`-${wrong} is for the first machine, and cannot be given with -join.`);
+      refuseFlags(
+        flags,
+        [...FOR_NEW_CLUSTER, ...Object.keys(RESTORE_FLAGS)],
+        "is for the first machine, and cannot be given with -join",
+      );
       return alone(layout, () => joinMachine(machine, { patienceMs, token }));
     }
+    if (restore !== undefined) {
+      const names = FOR_NEW_CLUSTER.filter(
+        (name) => name !== "nodes" && !(name in { ...JOIN_TTL_FLAG, ...BUCKET_FLAGS }),
+      );
+      refuseFlags(flags, names, "is for a new cluster, and cannot be given with -restore");
+      const restoring = { readBackup: () => readBackup(context, restore, flags), nodes: flags.nodes, joinTtl, token };
+      return alone(layout, () => restoreMachine(machine, restoring));
+    }
+    refuseFlags(flags, ["accept-unsigned"], "needs -restore");
     const joinFiles = (flags["join-files"] ?? fromEnvironment(environment, "JOIN_FILES"))?.split(",") ?? [];
     const founding: Founding = {
-      nodes,
+      nodes: joinFiles.length > 0 ? joinFiles.length + 1 : nodes,
       joinTtl,
       joinFiles,
       token,
@@ -96,6 +130,11 @@ At a terminal it asks what the options leave open. Otherwise it reads the secret
     return alone(layout, () => foundCluster(machine, founding));
   },
 });
+
+function refuseFlags(flags: Readonly<Record<string, unknown>>, names: readonly string[], reason: string): void {
+  const wrong = names.find((name) => flags[name] !== undefined && flags[name] !== false);
+  if (wrong !== undefined) throw new LocalError(`-${wrong} ${reason}.`);
+}
 
 function secondsOf(flag: string, text: string, most: string): number {
   const seconds = parseDuration(text) ?? 0;

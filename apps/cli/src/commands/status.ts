@@ -12,7 +12,7 @@ import { display, print, table } from "../output/output.ts";
 export const status: Command = defineCommand({
   usage: "[options]",
   description:
-    "Shows whether the node at -address is initialized and unsealed, which node is the leader, and the open conditions with their remedies. Those of the cluster need a token.\n\nExit codes: 0 if the node serves requests, 2 if it is sealed, 1 if it cannot be reached, has no contact to a leader, or was removed from the cluster.",
+    "Shows whether the node at -address is initialized and unsealed, which node is the leader, and the open conditions with their remedies. Those of the cluster and of the other members need a token.\n\nExit codes: 0 if the node serves requests, 2 if it is sealed, 1 if it cannot be reached, has no contact to a leader, or was removed from the cluster.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
@@ -66,11 +66,17 @@ export const status: Command = defineCommand({
     if (members.length > 1) rows.push(["Members", unsealSummary(members)]);
     const isWanted = flags.field === undefined || flags.field.startsWith("conditions");
     const report = isWanted ? await conditionsOf(connection) : undefined;
-    const listed = report && { conditions: report.conditions, conditions_unseen: report.unseen };
+    const { conditions = [], accepted } = report ?? {};
+    const listed = report && {
+      conditions,
+      conditions_unseen: report.unseen,
+      ...(accepted && { conditions_accepted: accepted }),
+    };
     const body = { ...seal, ...leader, ...(members.length > 1 ? { members } : {}), ...listed };
     // An operator who has given a token would take silence for health.
     const unseen = connection.token === undefined ? [] : (report?.unseen ?? []);
-    const below = conditionsText(report?.conditions ?? []) + unseen.map((text) => `\n[unknown] ${text}\n`).join("");
+    const below =
+      conditionsText(conditions.concat(accepted ?? [])) + unseen.map((text) => `\n[unknown] ${text}\n`).join("");
     const shown = { body, fields: body, table: () => table(["Key", "Value"], rows) + below };
     const code = await print(context, formatFrom(context, flags.format), shown, flags.field);
     if (seal["sealed"] === true) return EXIT.remote;

@@ -1,28 +1,21 @@
 /** The commands `import` and `export`, which differ in the direction. */
 
 import {
-  type CompleteOptions,
   deletionsText,
   ExportFileSource,
   ExportFileTarget,
   type FileKeys,
-  isComplete,
+  foresee,
+  type MoveOptions,
   move,
   movePlanReport,
   moveReport,
-  outcomeReport,
   type PacedApi,
   type Progress,
-  planCarriage,
+  planFile,
   planMove,
-  planReport,
-  planTransfer,
+  readForExport,
   Selection,
-  ServerSource,
-  ServerTarget,
-  type Source,
-  type Target,
-  transfer,
   withMounts,
 } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
@@ -34,6 +27,7 @@ import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import type { FlagValues } from "../input/flags.ts";
 import { readPem, readText } from "../input/text-input.ts";
+import { refuseValuesFile } from "../input/values-file.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print, table } from "../output/output.ts";
 import { ProgressBar } from "../output/progress-bar.ts";
@@ -96,9 +90,9 @@ ${REMOTE}
   strongroom import -complete https://old-vault:8200
   strongroom import -keep-ids https://old-vault:8200
   strongroom import -replace -delete https://old-vault:8200`,
-  export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. To continue after an interruption, repeat the command.
+  export: `Copies to another Vault, OpenBao or Strongroom, or to an encrypted file, the KV engines with all versions and metadata, policies, AppRole roles, the users of userpass, and the mounts of these with their settings. It first shows a plan, and compares both ends after the work. Nothing is replaced, and nothing is changed here. A role or a user that would have more access there is withheld. To continue after an interruption, repeat the command.
 
-Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for fails or differs; -only asks for less.
+Everything else is listed as left out: other engines and auth methods, namespaces, identities, MFA, token roles, password policies, quotas, audit devices and an edited default policy. The exit code is 2 if anything that was asked for fails, differs or is withheld; -only asks for less.
 
 Servers do not hand out passwords and secret IDs: set new passwords for the users, and issue new secret IDs for the roles.
 
@@ -123,7 +117,7 @@ const IMPORT_FLAGS = {
   accept: {
     kind: "list",
     value: "PATH",
-    help: "Accept that this policy, role or identity has another effect here, as the report says. May be given more than once.",
+    help: "Accept that this policy, role or identity has another effect here, as the report says. From a file: import this role, user or auth method although it would be withheld. May be given more than once.",
   },
 } as const;
 
@@ -136,7 +130,6 @@ export function transferCommand(kind: Kind): Command {
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
       const [place = ""] = positional;
-      const format = formatFrom(context, flags.format);
       const { rate = DEFAULT_RATE } = flags;
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
       const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
@@ -154,69 +147,73 @@ export function transferCommand(kind: Kind): Command {
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
         const opened = wantsComplete ? await openSource(context, flags, { ...source, root }) : undefined;
         try {
-          return await importServer(context, flags, {
-            source: remote,
-            target: own,
-            complete: opened,
-            progress,
-          });
+          return await runImport(context, { kind, flags, progress }, { source: remote, target: own, complete: opened });
         } finally {
           opened?.snapshot.close();
         }
       }
-      const misplaced =
-        imports && flags.accept.length > 0
-          ? "accept"
-          : (["replace", "delete", "keep-ids", "complete", "snapshot"] as const).find((name) => flags[name]);
+      const misplaced = (["replace", "delete", "keep-ids", "complete", "snapshot"] as const).find(
+        (name) => flags[name],
+      );
       if (misplaced !== undefined) throw new LocalError(`-${misplaced} needs a server as the source, not a file.`);
-      // The plan of an export writes no file.
-      const keys = remote === undefined && (imports || !flags.plan) ? await fileKeys(context, kind, flags) : {};
-      const source: Source = imports ? new ExportFileSource(place, keys) : new ServerSource(own);
-      const target: Target = imports
-        ? new ServerTarget(own)
-        : remote === undefined
-          ? new ExportFileTarget(place, keys)
-          : new ServerTarget(remote);
-      const plan = await planTransfer(source, target, new Selection(flags.only));
-      const planned = planReport(plan, table);
-      if (flags.plan) return print(context, format, planned);
-      if (format === "table") context.terminal.out(`${planned.preview()}\n`);
-      const outcome = await transfer(source, target, plan, progress);
-      await print(context, format, outcomeReport(plan, outcome));
-      // Scheduled exports rely on the exit code, so what an export never contains does not change it.
-      const complete = imports
-        ? isComplete(plan, outcome)
-        : isComplete({ ...plan, leftOut: [] }, { ...outcome, lost: [] });
-      return complete ? EXIT.ok : EXIT.remote;
+      if (imports) refuseValuesFile(place);
+      if (!imports && remote === undefined) return exportFile(context, { kind, flags, progress }, own, place);
+      const exported = imports
+        ? await new ExportFileSource(place, await fileKeys(context, kind, flags)).read(new Selection(flags.only))
+        : await readForExport(own, new Selection(flags.only));
+      return runImport(
+        context,
+        { kind, flags, progress },
+        { exported, source: exported.source, target: remote ?? own },
+      );
     },
   });
 }
 
-async function importServer(
+interface Invocation {
+  readonly kind: Kind;
+  readonly flags: Given & FlagValues<typeof IMPORT_FLAGS>;
+  readonly progress: Progress;
+}
+
+async function exportFile(
   context: Context,
-  flags: Given & FlagValues<typeof IMPORT_FLAGS>,
-  {
-    progress,
-    ...ends
-  }: { source: PacedApi; target: PacedApi; complete: CompleteOptions | undefined; progress: Progress },
+  { flags, progress }: Invocation,
+  api: PacedApi,
+  path: string,
 ): Promise<number> {
   const format = formatFrom(context, flags.format);
-  const isWhole = ends.complete !== undefined;
+  const file = new ExportFileTarget(path, flags.plan ? {} : await fileKeys(context, "export", flags));
+  const plan = await planFile(await readForExport(api, new Selection(flags.only)), table);
+  if (flags.plan) return print(context, format, plan);
+  if (format === "table") context.terminal.out(`${plan.preview()}\n`);
+  const { report, failed } = await plan.write(file, progress);
+  await print(context, format, report);
+  return failed ? EXIT.remote : EXIT.ok;
+}
+
+async function runImport(
+  context: Context,
+  { kind, flags, progress }: Invocation,
+  given: Pick<MoveOptions, "complete" | "exported" | "source" | "target">,
+): Promise<number> {
+  const format = formatFrom(context, flags.format);
+  const isWhole = given.complete !== undefined;
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
-  const plan = await planMove(
-    { ...ends, ...options, deletes: flags.delete, accepted: flags.accept },
-    new Selection(flags.only),
-  );
-  if (flags.plan) {
-    const carriage = await planCarriage(plan, progress);
-    return print(context, format, withMounts(movePlanReport(plan, table), carriage, { table, plans: true }));
-  }
-  if (format === "table") context.terminal.out(`${movePlanReport(plan, table).preview()}\n`);
-  else context.terminal.error(deletionsText(plan));
+  const selection = given.exported?.selection ?? new Selection(flags.only);
+  const plan = await planMove({ ...given, ...options, deletes: flags.delete, accepted: flags.accept }, selection);
+  if (flags.plan || format === "table") {
+    const foreseen = await foresee(plan, { findsGaps: flags.plan });
+    const planned = movePlanReport(plan, foreseen, table);
+    if (flags.plan) return print(context, format, withMounts(planned, foreseen.completeMove, { table, plans: true }));
+    context.terminal.out(`${planned.preview()}\n`);
+  } else context.terminal.error(deletionsText(plan));
   if (deletionsText(plan) !== "" && !flags.yes) await confirmDeletions(context);
   const outcome = await move(plan, progress);
-  const { report, complete, gained } = moveReport(plan, outcome);
-  await print(context, format, withMounts(report, outcome.carriage, { table, plans: false }));
+  const { report, complete, gained, failed } = moveReport(plan, outcome);
+  await print(context, format, withMounts(report, outcome.completeMove, { table, plans: false }));
+  // Scheduled exports rely on the exit code, so what an export never contains does not change it.
+  if (kind === "export") return failed ? EXIT.remote : EXIT.ok;
   return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
 }
 
@@ -257,7 +254,8 @@ async function fileKeys({ environment, terminal }: Context, kind: Kind, flags: G
   const given = fromEnvironment(environment, "PASSPHRASE");
   if (given !== undefined) return { passphrase: given };
   const passphrase = await terminal.promptHidden("Passphrase of the file (will be hidden): ");
-  if (passphrase === "") throw new LocalError("The passphrase is empty.");
+  if (passphrase === "")
+    throw new LocalError("The passphrase is empty. Type it at a terminal, or set STRONGROOM_PASSPHRASE.");
   if (kind === "export" && (await terminal.promptHidden("The same again: ")) !== passphrase) {
     throw new LocalError("The passphrases differ.");
   }

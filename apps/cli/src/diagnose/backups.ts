@@ -22,10 +22,7 @@ async function scheduleFindings(api: ServerApi, name: string, listsConditions: b
   const status = await read("status");
   if (!status) return [];
   const faults = listsConditions ? [] : backupFaults(name, status, await read("config"));
-  if (faults.length > 0) return [...faults, ...storeFindings(name, status, listsConditions)];
-  const isCurrent = Number(status["consecutive_errors"]) === 0 && Boolean(status["last_success_start"]);
-  const message = `The newest verified backup of ${name} is ${Number(status["age_seconds"])} seconds old`;
-  return [...(isCurrent ? [finding("backups", "ok", message)] : []), ...storeFindings(name, status, listsConditions)];
+  return [...faults, ...storeFindings(name, status, listsConditions)];
 }
 
 function storeFindings(

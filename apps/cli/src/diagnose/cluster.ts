@@ -41,18 +41,18 @@ export async function clusterFindings(
       finding("members", "skipped", "The token may not read the list of members", 'grant it "read" on sys/ha-status'),
     ];
   const members = (json?.data?.["nodes"] ?? []) as readonly Member[];
-  const own = await healthOf(api);
   const voters = await votersOf(api);
   return [
     ...(listsConditions ? [] : members.flatMap(memberFaults)),
-    ...(await Promise.all(members.map((member) => memberFindings(member, connection, own)))).flat(),
-    voters === undefined ? [] : [...toleranceFinding(voters), ...(await readLeaseFinding(api, { members, voters }))],
+    ...(await Promise.all(members.map((member) => memberFindings(member, connection)))).flat(),
+    voters === undefined ? [] : await readLeaseFinding(api, { members, voters }),
+    await planFinding(api),
     await auditFinding(api),
     await backupFindings(api, listsConditions),
   ].flat();
 }
 
-async function memberFindings(member: Member, connection: Connection, own: Member): Promise<readonly Finding[]> {
+async function memberFindings(member: Member, connection: Connection): Promise<readonly Finding[]> {
   const name = display(member["hostname"]);
   if (member["online"] === false)
     return [finding("member", "skipped", `${name} was not examined, because it is offline`)];
@@ -70,7 +70,7 @@ async function memberFindings(member: Member, connection: Connection, own: Membe
         ]
       : []),
     ...(await portFinding(name, display(member["cluster_address"]))),
-    ...(await comparisonFindings(name, member, { connection, own })),
+    ...(await comparisonFindings(name, member, connection)),
   ];
 }
 
@@ -100,12 +100,8 @@ async function portFinding(name: string, address: string): Promise<readonly Find
   ];
 }
 
-/** Compares clocks and versions; the API of a member may be out of reach for this machine. */
-async function comparisonFindings(
-  name: string,
-  member: Member,
-  { connection, own }: { readonly connection: Connection; readonly own: Member },
-): Promise<readonly Finding[]> {
+/** Compares the clocks; the API of a member may be out of reach for this machine. */
+async function comparisonFindings(name: string, member: Member, connection: Connection): Promise<readonly Finding[]> {
   const address = display(member["api_address"]);
   if (!URL.canParse(address)) return [];
   const { token: _, ...open } = connection;
@@ -119,29 +115,10 @@ async function comparisonFindings(
   try {
     const health = await healthOf(api);
     const seconds = Math.abs(Number(health["server_time_utc"]) - nodeClock.wallMs() / 1000);
-    const versions = [health, own].map((each) => display(each["strongroom_version"]));
-    return [
-      ...(seconds > CLOCK_SECONDS_MAX
-        ? [
-            finding(
-              "member-clock",
-              "failure",
-              `The clock of ${name} differs from this machine's by ${Math.round(seconds)} seconds`,
-              `on ${name}: timedatectl set-ntp true`,
-            ),
-          ]
-        : []),
-      ...(versions[0] === versions[1]
-        ? []
-        : [
-            finding(
-              "member-version",
-              "warning",
-              `${name} runs version ${versions[0]}, this node ${versions[1]}`,
-              `complete the upgrade of all nodes`,
-            ),
-          ]),
-    ];
+    const message = `The clock of ${name} differs from this machine's by ${Math.round(seconds)} seconds`;
+    return seconds > CLOCK_SECONDS_MAX
+      ? [finding("member-clock", "failure", message, `on ${name}: timedatectl set-ntp true`)]
+      : [];
   } catch (error) {
     return [
       finding(
@@ -162,13 +139,10 @@ async function votersOf(api: ServerApi): Promise<readonly Member[] | undefined> 
   return servers.filter(({ voter }) => voter === true);
 }
 
-/** Warns of a cluster that is too small. One that has lost its tolerance reports that itself. */
-function toleranceFinding(voters: readonly Member[]): readonly Finding[] {
-  const online = voters.filter((voter) => voter["online"] !== false).length;
-  const tolerance = online - (Math.floor(voters.length / 2) + 1);
-  if (tolerance > 0) return [finding("quorum", "ok", `${tolerance} of the voters may fail`)];
-  const advice = "add nodes, up to three: strongroom operator raft join-token";
-  return voters.length < 3 ? [finding("quorum", "warning", "If one voter fails, the cluster stops", advice)] : [];
+async function planFinding(api: ServerApi): Promise<readonly Finding[]> {
+  if ((await api.send({ method: "GET", path: "sys/plan" })).status !== 404) return [];
+  const message = "The cluster has no plan, so its size, its releases and the files of its backups were not examined";
+  return [finding("plan", "skipped", message, "strongroom write sys/plan voters=3 shared_backups=true")];
 }
 
 /** Names read leases if distant voters would gain by them. It is no warning, since they have a price too. */

@@ -22,12 +22,13 @@ const RELEASED_NAMES: Readonly<Record<string, string>> = {
 };
 
 export function conditionFindings(
-  { conditions, unseen }: ConditionReport,
+  { conditions, accepted = [], unseen }: ConditionReport,
   of: "node" | "namespace",
 ): readonly Finding[] {
   return [
     ...(conditions.length === 0 ? [finding("conditions", "ok", `The ${of} reports no open condition`)] : []),
     ...conditions.map(findingOf),
+    ...accepted.map((each) => ({ ...finding("accepted", "skipped", conditionLine(each)), condition: each.kind })),
     ...unseen.map((text) => finding("conditions", "skipped", text)),
   ];
 }

@@ -3,6 +3,7 @@ import { asError, type ConditionReport } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { conditionsOf } from "../http/conditions.ts";
 import type { Connection } from "../http/connection.ts";
+import { otherRelease } from "../http/other-release.ts";
 import { type ApiBody, ServerApi } from "../http/server-api.ts";
 import { conditionFindings } from "./conditions.ts";
 import { type Finding, finding } from "./finding.ts";
@@ -40,8 +41,9 @@ export async function serverFindings(
     return { findings: [silent(connection.address.origin, asError(error).message, machine)] };
   }
   const clock = clockFinding(health);
+  const release = machine.pid === undefined ? [] : await releaseFindings(connection);
   const report = await conditionsOf(connection);
-  const findings = [...(await faultFindings(connection, health, report)), clock];
+  const findings = [...(await faultFindings(connection, health, report)), clock, ...release];
   if (health["sealed"] !== false || health["ha_connection_healthy"] === false) return { findings };
   return {
     findings: [finding("server", "ok", "The server is unsealed and has a leader"), ...findings],
@@ -92,7 +94,7 @@ function silent(
         "server",
         "failure",
         "No server runs on this node",
-        "systemctl start strongroom, or: strongroom server -config=…",
+        "sudo systemctl start strongroom. Without systemd, repeat the machine's setup command, or start the server as the user who owns its data",
       )
     : finding(
         "server",
@@ -100,6 +102,12 @@ function silent(
         `${address} does not respond: ${reason}`,
         "start the server, or examine its machine with -config",
       );
+}
+
+async function releaseFindings(connection: Connection): Promise<readonly Finding[]> {
+  const text = await otherRelease(connection);
+  const advice = "restart and unseal the server. If it keeps its release, correct its unit with: sudo strongroom setup";
+  return text === undefined ? [] : [finding("release", "warning", text, advice)];
 }
 
 /** The server's clock, and that of this machine. */

@@ -24,11 +24,14 @@ interface Refused {
   readonly method: string;
   readonly path: string;
   readonly namespace: string | undefined;
+  readonly isAnonymous?: boolean;
   readonly status: number;
   readonly code: string;
   readonly subcode?: string | undefined;
 }
 
+const LOG_IN =
+  "Log in with a token: strongroom login\nOr with a password: strongroom login -method=userpass username=NAME";
 const EXPLAIN = "sys/policies/explain";
 const LOGIN = /(?:^|\/)auth\/.{1,500}\/(?:login|oidc\/(?:auth_url|callback|poll))(?:\/|$)/;
 const OPERATIONS: Readonly<Record<string, string>> = { GET: "read", LIST: "list", PATCH: "patch", DELETE: "delete" };
@@ -48,15 +51,16 @@ export function hintFor(refused: Refused, advice: Advice): string | undefined {
     : undefined;
 }
 
-function denialHint({ method, path, namespace, subcode }: Refused, advice: Advice): string {
+function denialHint({ method, path, namespace, subcode, isAnonymous }: Refused, advice: Advice): string {
   if (LOGIN.test(path)) return "Check the login's credential and role. Its account may also be disabled or locked out.";
   // No policy decides about the second step of a login.
   if (path.endsWith("sys/mfa/validate"))
     return "Log in again. After several wrong codes, wait before the next attempt.";
   // The other advice is about the token of another server, which `policy explain` would not use.
   if (advice.token !== DEFAULT_ADVICE.token) return advice.token;
+  if (subcode === "invalid_token" && isAnonymous) return `You are not logged in. ${LOG_IN}`;
   if (subcode === "invalid_token")
-    return `${advice.token}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
+    return `The token in VAULT_TOKEN or ~/.vault-token is unknown or has expired. ${LOG_IN}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
   if (subcode !== "denied") return advice.token;
   if (path === EXPLAIN)
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;

@@ -138,6 +138,8 @@ export interface Connection {
   readonly headers?: readonly (readonly [name: string, value: string])[];
   /** Without it, a gate refuses the request. */
   readonly approval?: ApprovalSettings | undefined;
+  /** Prints a warning. */
+  readonly warn?: (text: string) => void;
   /** If set, the command prints its request instead of sending it. */
   readonly preview?: Preview;
   /** Names the connection's settings in errors, if they are not the usual flags. */
@@ -197,6 +199,7 @@ export function connectionFrom(context: Context, flags: ConnectionFlagValues): C
     token,
     wrapTtl: flags["wrap-ttl"] ?? fromEnvironment(environment, "WRAP_TTL"),
     headers: headersFrom(environment, flags),
+    warn: (text) => context.terminal.error(`WARNING! ${text}\n`),
     ...approvalFrom(context, flags),
     ...(timeout !== undefined && { timeoutMs: parseTimeout(timeout) }),
     ...(retries !== undefined && { retries: parseRetries(retries) }),

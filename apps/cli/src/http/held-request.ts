@@ -23,6 +23,9 @@ export interface HeldRequest {
   readonly request_path?: string;
   readonly request_operation?: string;
   readonly request_data: Readonly<Record<string, unknown>> | null;
+  readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
+  readonly outdated?: boolean;
+  readonly change?: { readonly outdated: boolean } | null;
   readonly group?: { readonly name: string };
   readonly request_entity: {
     readonly id: string;
@@ -33,6 +36,7 @@ export interface HeldRequest {
   readonly reason: string;
   readonly expire_time: string;
   readonly needs: string;
+  readonly waits_for?: string;
   readonly authorizations: readonly Person[];
   readonly ended: (Person & { readonly reason: string }) | null;
 }
@@ -45,9 +49,10 @@ export function about(path: string, id: string, more: object = {}): Parameters<A
   return { method: "POST", path, body: JSON.stringify({ accessor: id, ...more }) };
 }
 
-/** Adds the names of a person's logins to a name that a login has generated, which alone tells nothing. */
+/** The names of a person's logins stand for a name that a login has generated. */
 export function nameOf({ entity_id: id, entity_name: name, alias_names: aliases = [] }: Person): string {
-  return name.startsWith("entity_") && aliases.length > 0 ? `${name} (${aliases.join(", ")})` : name || id;
+  if (name === "" && id !== "") return "a deleted or disabled person";
+  return name.startsWith("entity_") && aliases.length > 0 ? aliases.join(", ") : name;
 }
 
 export function heldRequestOf({ json }: ApiResponse): HeldRequest {
@@ -71,8 +76,9 @@ export async function followGate(api: Api, response: ApiResponse, settings: Appr
   return api.send({ ...about("sys/approvals/run", id), anyContent: true });
 }
 
-export function pendingText({ id, needs }: HeldRequest): string {
-  return `It needs ${needs}.\nApprovers use: strongroom approvals approve ${id}`;
+export function pendingText({ id, needs, waits_for: people }: HeldRequest): string {
+  const awaited = people ? ` It waits for ${people}.` : "";
+  return `It needs ${needs}.${awaited}\nApprovers use: strongroom approvals approve ${id}`;
 }
 
 /** Resolves once the request is approved. It outlasts a failover. Throws `RemoteError` if it ends in another way. */
@@ -88,6 +94,7 @@ export async function waitForDecision(api: Api, first: HeldRequest, say: (line: 
     }
   }
   if (held.state !== "refused" && held.state !== "withdrawn") return;
+  if (held.ended?.entity_id === "") throw new RemoteError(`The request has ended, because ${held.ended.reason}.`, 400);
   const reason = held.ended?.reason ? `: ${JSON.stringify(held.ended.reason)}` : ".";
   throw new RemoteError(
     `The request was ${held.state} by ${JSON.stringify(held.ended && nameOf(held.ended))}${reason}`,

@@ -22,6 +22,8 @@ export interface KvPath {
   readonly name: string;
   /** True for version 2 of the engine. */
   readonly versioned: boolean;
+  /** The token has limited uses, so a request that only improves a message could take its last one. */
+  readonly isCounted?: boolean;
 }
 
 /** The path with its mount. Throws `LocalError`. */
@@ -32,13 +34,14 @@ export function fullPath(path: string, mountFlag: string | undefined): string {
 }
 
 /**
- * Resolves a path. With `needs` it refuses mounts whose secrets have no versions. Throws `RemoteError` or `LocalError`.
+ * Resolves a path. With `versions` it refuses mounts whose secrets have none. It warns of a path of the API, unless the
+ * command takes `either-form`. Throws `RemoteError` or `LocalError`.
  */
 export async function kvPath(
   api: ServerApi,
   path: string,
   mountFlag: string | undefined,
-  needs?: "versions",
+  needs?: "versions" | "either-form",
 ): Promise<KvPath> {
   const full = fullPath(path, mountFlag);
   const request = { method: "GET", path: `sys/internal/ui/mounts/${full}`, preflight: true } as const;
@@ -68,7 +71,26 @@ export async function kvPath(
       `The secrets of ${mount} are not versioned. Enable versions with: strongroom kv enable-versioning ${mount}`,
     );
   }
-  return { mount, name: `${full}/`.startsWith(mount) ? full.slice(mount.length) : "", versioned };
+  const name = `${full}/`.startsWith(mount) ? full.slice(mount.length) : "";
+  const section =
+    versioned && mountFlag === undefined && needs !== "either-form" ? /^(?:meta)?data\//.exec(name)?.[0] : undefined;
+  if (section !== undefined) {
+    api.warn(
+      `Did you mean ${mount}${name.slice(section.length)}? This command takes ${section} for a folder. If it is one, write -mount=${trim(mount)} ${name}`,
+    );
+  }
+  return { mount, name, versioned, isCounted: response.json?.data?.["token_has_limited_uses"] === true };
+}
+
+/** The name that commands take and print, such as `secret/app`. */
+export function nameOf({ mount, name }: KvPath): string {
+  return mount + name;
+}
+
+/** True if the token finds a folder at the path. */
+export async function holdsSecrets(api: ServerApi, path: KvPath): Promise<boolean> {
+  const request = { method: "LIST", path: endpoint(path, "metadata"), preflight: true } as const;
+  return (await api.send(request)).json?.data?.["keys"] !== undefined;
 }
 
 /**

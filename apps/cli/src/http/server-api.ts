@@ -111,6 +111,10 @@ export class ServerApi implements Api {
     throw this.#notJson(request, { status, address, contentType: headers["content-type"] });
   }
 
+  warn(text: string): void {
+    this.#connection.warn?.(text);
+  }
+
   /** The address of a path for a browser, which sends no namespace header. */
   browserUrl(path: string): string {
     const { address, namespace = "" } = this.#connection;
@@ -128,8 +132,9 @@ export class ServerApi implements Api {
     const id = response.json?.["request_id"];
     const named = typeof id === "string" && id !== "" ? `\n\nRequest: ${id}` : "";
     const { namespace, advice = DEFAULT_ADVICE } = this.#connection;
+    const isAnonymous = !(request.token ?? this.#connection.token);
     const isBatch = request.path.endsWith("sys/batch-write");
-    const refused = { ...refusal, method: request.method, path: request.path, namespace, status };
+    const refused = { ...refusal, method: request.method, path: request.path, namespace, status, isAnonymous };
     const gate = isBatch ? BATCH_AT_GATE : request.preflight === true ? PREFLIGHT_AT_GATE : undefined;
     const hint = hintFor(refused, gate === undefined ? advice : { gate, ...advice });
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;

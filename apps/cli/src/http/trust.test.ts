@@ -28,6 +28,13 @@ describe("the server's certificate", () => {
     expect(await read({ VAULT_CACERT: fileWith(intermediate.cert) })).toBe("read");
   });
 
+  it("is refused with what is wrong with the given CA", async () => {
+    expect(await read({ VAULT_CACERT: fileWith(issue("other").cert) })).toContain(
+      "The CA that you gave has not issued",
+    );
+    expect(await read({ VAULT_CACERT: fileWith(root.key) })).toContain("holds no certificate");
+  });
+
   it("is not left to the system's authorities if VAULT_CAPATH is empty", async () => {
     expect(await read({ VAULT_CAPATH: temporaryDirectory() })).toContain("There is no CA certificate in");
   });

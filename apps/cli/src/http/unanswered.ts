@@ -49,10 +49,22 @@ async function atOneNode(given: Connection, failure: CallError): Promise<Error> 
   if (spoken !== undefined) return wrongScheme(connection, spoken, cause);
   if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ERR_TLS/.test(code)) {
     return new LocalError(
-      `The certificate of ${origin} cannot be trusted: ${cause.message}. Give its CA with ${advice.ca}.`,
+      `The certificate of ${origin} cannot be trusted: ${cause.message}. ${trustAdvice(connection, code)}`,
       { cause },
     );
   }
   const next = code === "ECONNREFUSED" ? ` Is the server running there? Set the address with ${advice.address}.` : "";
   return new RemoteError(`Cannot reach ${origin}: ${cause.message || code}.${next}`, 0, { cause });
+}
+
+function trustAdvice({ address, caCertificates, advice = DEFAULT_ADVICE }: Connection, code: string): string {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return `Set ${advice.address} to one of the certificate's names.`;
+  if (code === "CERT_NOT_YET_VALID") return "Check this machine's clock.";
+  if (code === "CERT_HAS_EXPIRED")
+    return `Check this machine's clock, or ask the server's operator to renew the certificate. A Strongroom node renews one of its cluster's CA when it is unsealed on its own machine: strongroom operator unseal -address=https://127.0.0.1:${address.port || 443} -tls-skip-verify`;
+  if (caCertificates.length === 0) return `Give its CA with ${advice.ca}.`;
+  const fault = caCertificates.some((pem) => pem.includes("CERTIFICATE-----"))
+    ? "The CA that you gave has not issued it"
+    : "The file that you gave as the CA holds no certificate, but perhaps a key";
+  return `${fault}. Ask the server's operator for the CA's certificate, and give that with ${advice.ca}.`;
 }

@@ -1,6 +1,6 @@
 /**
  * Parses `key=value` arguments as Vault's tool does. `key=@file` reads the value from a file, `key=-` from standard
- * input. `@file` and `-` alone are JSON objects or `.env` files, whose members are merged in. A key that is given more
+ * input. `@file` and `-` alone are JSON, YAML or `.env` files, whose members are merged in. A key that is given more
  * than once becomes a list. `\@` and `\-` escape a value that begins with `@`, and a dash.
  */
 
@@ -93,7 +93,19 @@ async function readObject(context: Context, argument: string): Promise<string> {
   const fromInput = argument === "-";
   const text = fromInput ? await readInputText(context, "the data") : readText(argument.slice(1), "the data");
   const source = fromInput ? "standard input" : argument.slice(1);
+  const first =
+    text
+      .split(/[\r\n]/)
+      .map((line) => line.trim())
+      .find((line) => /^[^#]/.test(line)) ?? "";
+  // A line such as "Error: not found" in a pipe is YAML too, and must not replace a secret.
+  if (first === "---" || (/\.ya?ml$/i.test(source) && !/^(?:$|\{|[^:=]*=)/.test(first)))
+    return (await import("./yaml-data.ts")).jsonOfYaml(text, source);
   if (looksLikeEnvFile(text)) {
+    if (/^[\w.-]+:(?: |$)/.test(first))
+      throw new LocalError(
+        `${source}: expected NAME=value. If this is YAML, begin it with the line ---, or end the file's name in .yaml.`,
+      );
     const { members, warnings } = parseEnvFile(text, source);
     if (members.size === 0) throw new LocalError(`There is no data in ${source}.`);
     for (const warning of warnings) context.terminal.error(`WARNING! ${warning}\n`);

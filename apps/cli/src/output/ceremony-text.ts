@@ -17,6 +17,9 @@ const ENDS: Readonly<Record<string, string>> = {
   interrupted: "Interrupted, because another node leads the cluster now. Start again.",
 };
 
+export const OLDER_BACKUPS =
+  "Backups from before this rekey still need the old shares: keep those for as long as these backups.";
+
 /** The lines by which a custodian recognizes the cluster that asks for a share. */
 export function askerText(name: string | undefined, address: URL): string {
   return `${name ? `Cluster: ${display(name)}\n` : ""}Address: ${address.origin}\n`;
@@ -56,7 +59,8 @@ export function ceremonyChanges(before: Ceremony | undefined, after: Ceremony): 
 }
 
 /** The last line of a ceremony that has ended. */
-export function endText({ state, members = [] }: Ceremony): string | undefined {
+export function endText({ kind, state, members = [] }: Ceremony): string | undefined {
+  if (kind === "rekey" && state === "complete") return `${ENDS[state]} ${OLDER_BACKUPS}`;
   return members.length === 0 ? ENDS[state] : `${ENDS[state]} Members ${unsealSummary(members)}`;
 }
 

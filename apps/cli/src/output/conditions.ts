@@ -6,13 +6,15 @@ import type { Connection } from "../http/connection.ts";
 import type { Terminal } from "../input/terminal.ts";
 
 /** Returns the summary with the subjects and the start, on one line. */
-export function conditionLine({ kind, state, summary, subjects, count, since }: ReportedCondition): string {
+export function conditionLine(condition: ReportedCondition): string {
+  const { kind, state, summary, subjects, count, since, acceptance } = condition;
   const named = subjects.map(({ name, detail }) => (name && detail ? `${name}: ${detail}` : name || detail));
   const total = (count ?? 0) > Math.max(1, subjects.length) ? [`${count} in all`] : [];
   const facts = [...named, ...total, ...(since === null ? [] : [`since ${since.slice(0, 19)}Z`])].join("; ");
-  const lead = state === "open" ? summary : `The check for ${kind} has no result.`;
+  const lead = state === "unknown" ? `The check for ${kind} has no result.` : summary;
+  const note = acceptance ? ` Accepted until ${acceptance.until.slice(0, 19)}Z. ${acceptance.reason}`.trimEnd() : "";
   // A detail can quote an outside system.
-  return (facts === "" ? lead : `${lead} (${facts})`).replaceAll(/\p{Cc}/gu, " ");
+  return ((facts === "" ? lead : `${lead} (${facts})`) + note).replaceAll(/\p{Cc}/gu, " ");
 }
 
 /** Returns a paragraph for each condition, and nothing if there are none. */
@@ -21,6 +23,7 @@ export function conditionsText(conditions: readonly ReportedCondition[]): string
     .map((condition) => {
       const { state, severity, kind, remedy } = condition;
       if (state === "unknown") return `\n[unknown] ${conditionLine(condition)}\n`;
+      if (state === "accepted") return `\n[accepted] ${kind}: ${conditionLine(condition)}\n`;
       return `\n[${severity}] ${kind}: ${conditionLine(condition)}\n  → ${remedy}\n`;
     })
     .join("");

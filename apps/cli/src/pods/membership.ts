@@ -1,6 +1,6 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
 import { isReady, type Release } from "@strongroom/kubernetes/release";
-import { LocalError } from "../errors.ts";
+import { LocalError, RemoteError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { isIgnored } from "../ignored-signals.ts";
 import { joinToken, read, write } from "../setup/cluster-calls.ts";
@@ -105,6 +105,44 @@ export async function untilOthersHoldData(cluster: PodCluster, gone: readonly st
   });
 }
 
+/** Throws `LocalError` if a sync or a person has changed the number of pods under a command. */
+export async function requireSize(release: Release, replicas: number): Promise<void> {
+  const { length } = await release.wantedPods();
+  if (length === replicas) return;
+  throw new LocalError(
+    `The StatefulSet now has ${length} pods, not ${replicas}. Set server.ha.replicas=${replicas} in the values, or pause their sync. Then run the command again.`,
+  );
+}
+
+/** Returns the number of voters. Throws `LocalError` unless those of this release are exactly its pods. */
+export async function confirmVoters(cluster: PodCluster): Promise<number> {
+  const { release } = cluster;
+  const voters = (await membersIn(cluster)).filter(({ isVoter }) => isVoter).map(({ name }) => name);
+  const own = voters
+    .filter((name) => release.ordinalOf(name) !== undefined)
+    .sort()
+    .join(", ");
+  const pods = (await release.wantedPods()).sort();
+  if (own === pods.join(", ") || !(await joiningOf(release)).votes) return voters.length;
+  throw new LocalError(
+    `The voters are ${own}, but the pods are ${pods.join(", ")}. Run: ${release.command("scale", `${pods.length}`)}`,
+  );
+}
+
+/** Changes these fields of the cluster's plan, which a release before 0.6.0 lacks. Returns a warning if that is refused. */
+export async function storePlan(
+  api: Caller,
+  fields: { readonly voters: number; readonly tls_names?: readonly string[]; readonly shared_backups?: boolean },
+): Promise<string> {
+  try {
+    await api.call({ method: "POST", path: "sys/plan", body: JSON.stringify(fields) }, [404]);
+    return "";
+  } catch (error) {
+    if (!(error instanceof RemoteError)) throw error;
+    return `\nThe cluster's plan was not changed: ${error.message}\nRun later: strongroom write sys/plan voters=${fields.voters}\n`;
+  }
+}
+
 /** Returns how the chart lets new pods join. */
 export async function joiningOf(release: Release): Promise<{ readonly needsTokens: boolean; readonly votes: boolean }> {
   const config = (await release.podConfig(`${release.name}-0`)) ?? "";
@@ -118,6 +156,7 @@ export async function joiningOf(release: Release): Promise<{ readonly needsToken
 export async function joinPods(cluster: PodCluster, pods: readonly string[], api: Caller = cluster): Promise<void> {
   const { release } = cluster;
   const { needsTokens, votes } = await joiningOf(release);
+  const size = Math.max((await release.wantedPods()).length, ...pods.map((pod) => (release.ordinalOf(pod) ?? 0) + 1));
   const invited = new Set<string>();
   let isStopping = false;
   let storing = Promise.resolve();
@@ -156,6 +195,7 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
   const waiting = new Set(pods);
   try {
     await release.until(async () => {
+      await requireSize(release, size);
       const members = await membersIn(api);
       const reasons: string[] = [];
       for (const pod of waiting) {
@@ -165,6 +205,8 @@ export async function joinPods(cluster: PodCluster, pods: readonly string[], api
       }
       return reasons.join("; and for ") || undefined;
     });
+    // The new claims become owners of the notes.
+    await release.setNotes({ "was-ready": "true" });
   } finally {
     await withdraw().finally(() => {
       for (const signal of INTERRUPTS) process.off(signal, stop);

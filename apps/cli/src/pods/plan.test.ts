@@ -65,7 +65,7 @@ describe("a plan", () => {
     const { api, cluster } = await scriptedRelease([SEALED, EMPTY, EMPTY]);
     const plan = await Recovery.plan(cluster, { lost: [] as readonly string[] } as RecoveryOptions);
     api.forbidden = ["pods"];
-    await expect(run(plan)).rejects.toThrow("namespace n:\n  delete pods\n  create pods\n  get pods/exec");
+    await expect(run(plan)).rejects.toThrow("namespace n:\n  delete pods\n  get pods/exec");
     expect(api.changes).toEqual([]);
   });
 });

@@ -15,6 +15,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Text for the operator before the question. */
   readonly notice?: string;
+  /** The steps may destroy what exists only once, so a missing terminal is no yes. */
+  readonly needsConsent?: boolean;
   /** Throws if the operator may not carry out all steps. */
   readonly authorize?: () => Promise<void>;
 }
@@ -22,13 +24,15 @@ export interface Plan {
 /** Prints the plan, asks on a terminal, and runs it. Returns false if it was only printed. Throws `LocalError` for a no. */
 export async function carryOut(
   terminal: Terminal,
-  { steps, notice = "", authorize }: Plan,
+  { steps, notice = "", needsConsent, authorize }: Plan,
   flags: { readonly plan: boolean; readonly yes: boolean },
 ): Promise<boolean> {
   const lines = steps.map(({ title }, i) => `  ${i + 1}. ${title}\n`).join("");
   terminal.out(`${lines || "Nothing is left to do.\n"}${notice && `\n${notice}\n`}\n`);
   if (flags.plan) return false;
   if (steps.length > 0) await authorize?.();
+  if (needsConsent && !flags.yes && terminal.ask === undefined)
+    throw new LocalError("Nothing was changed. To accept this loss without a terminal, add -yes.");
   if (steps.length > 0 && !flags.yes) await confirm(terminal, "Nothing was changed.");
   const printer = new Steps(terminal);
   try {

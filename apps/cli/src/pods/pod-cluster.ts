@@ -1,5 +1,5 @@
 /** The servers of a release, as the operator's machine reaches them through the API server. */
-import { type Release, type Tunnel, whyNotRunning } from "@strongroom/kubernetes/release";
+import { type Release, type Tunnel, trustSecretOf, whyNotRunning } from "@strongroom/kubernetes/release";
 import { asError } from "@strongroom/runtime";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
@@ -86,7 +86,7 @@ export class PodCluster {
       return { pod, state, text: TEXTS[state], hasLeader, clusterId };
     } catch (error) {
       const refusal = (await this.#tunnels.get(pod))?.refusal();
-      if (refusal !== undefined) throw refusal;
+      if (refusal !== undefined) return { ...silent(""), text: `was not asked (no tunnel: ${refusal.message})` };
       return silent(asError(error).message.split("\n")[0] ?? "");
     }
   }
@@ -160,8 +160,10 @@ export class PodCluster {
 
   async #readCa(secret: string | undefined): Promise<readonly string[]> {
     const { caCert } = this.#credentials;
-    const pem = caCert ?? (secret && (await this.release.secret(secret))?.texts["ca.crt"]);
-    return pem ? [pem] : [];
+    if (caCert !== undefined || secret === undefined) return caCert ? [caCert] : [];
+    // During a move to another source, the pods present either. A role may be limited to the servers' Secret.
+    const overlap = await this.release.secret(trustSecretOf(this.release)).catch(() => undefined);
+    return [await this.release.secret(secret), overlap].flatMap((one) => one?.texts["ca.crt"] || []);
   }
 }
 
@@ -172,7 +174,7 @@ export function describe(views: readonly PodView[]): string {
 /** Throws `LocalError` with the remedy unless a pod serves, and no recovery is under way. */
 export async function requireServing({ release }: PodCluster, views: readonly PodView[]): Promise<void> {
   // A recovery that runs all pods again may need a replacement to finish.
-  const isStopped = (await release.note("recovery")) !== undefined && views.length <= 1;
+  const isStopped = (await release.note(views.length <= 1 ? "recovery" : "only-pod")) !== undefined;
   if (isStopped) throw new LocalError(`A recovery is under way. Finish it: ${release.command("recover")}`);
   if (views.some(({ state }) => state === "serving")) return;
   const remedy = views.some(({ state }) => state === "sealed")

@@ -6,7 +6,7 @@ const DISCARD = "Delete the data claim of s-1";
 
 async function interrupted(progress: object) {
   const scripted = await scriptedRelease([SEALED, EMPTY, EMPTY]);
-  await scripted.release.setNote("recovery", JSON.stringify({ replicas: 3, empty: [], lost: [], ...progress }));
+  await scripted.release.setNotes({ recovery: JSON.stringify({ replicas: 3, empty: [], lost: [], ...progress }) });
   return scripted;
 }
 
@@ -22,6 +22,14 @@ describe("a repeated recovery", () => {
   it("gives up a pod that this run or an earlier one has named", async () => {
     expect(await stepsAfter(prepared, { lost: ["s-1"] })).toContain(DISCARD);
     expect(await stepsAfter({ ...prepared, lost: ["s-1"] }, {})).toContain(DISCARD);
+  });
+
+  it("needs consent to give up an unseen claim that may have the only recovery key", async () => {
+    const { api, cluster, release } = await interrupted({ first: "s-1", isPrepared: true });
+    release.podConfig = async () => 'initialize "admin" {}';
+    api.objects = api.objects.filter(({ metadata }) => metadata.name !== "s-0");
+    const plan = await Recovery.plan(cluster, { lost: ["s-0"] as readonly string[] } as RecoveryOptions);
+    expect(plan).toMatchObject({ needsConsent: true, notice: expect.stringContaining("ONLY RECOVERY KEY") });
   });
 
   it("keeps the new claim of a pod that was given up, once the others join", async () => {
@@ -51,9 +59,41 @@ describe("a repeated recovery", () => {
     ]);
   });
 
+  it.each([true, false])("copies the audit records before it changes a volume (hold: %s)", async (hold) => {
+    expect((await stepsAfter({}, { hold, folder: "f" })).join("\n")).toContain(
+      "audit records to f\nMake a new cluster",
+    );
+  });
+
   it("never gives up the first node, and cannot be aborted once there is one", async () => {
     await expect(stepsAfter(prepared, { lost: ["s-0"] })).rejects.toThrow("s-0 is the first node");
     await expect(Recovery.planAbort((await interrupted(prepared)).cluster)).rejects.toThrow("changed the volumes");
+  });
+});
+
+describe("a recovery beside a sync", () => {
+  const options = { lost: [] as readonly string[] } as RecoveryOptions;
+
+  it("holds the pods back by a note, changes nothing that the chart renders, and stops at fewer pods", async () => {
+    const { api, cluster, release, deleted } = await scriptedRelease([SEALED, EMPTY, EMPTY]);
+    const { steps } = await Recovery.plan(cluster, options);
+    await steps[0]?.run();
+    expect([await release.note("only-pod"), deleted("Pod")]).toEqual(["none", ["s-0", "s-1", "s-2"]]);
+    expect(api.changes.map(({ object }) => object.kind)).toEqual(["Secret", "Pod", "Pod", "Pod"]);
+    await release.resize(2);
+    await expect(steps[1]?.run()).rejects.toThrow("now has 2 pods, not 3");
+    await (await Recovery.planAbort(cluster)).steps[0]?.run();
+    expect((await release.secret("s-state"))?.texts).toEqual({});
+  });
+
+  it("lets only the first node start, and does not end while a voter has no pod", async () => {
+    const { cluster, release, server } = await interrupted({ first: "s-2", isPrepared: true });
+    const { steps } = await Recovery.plan(cluster, options);
+    await steps[0]?.run();
+    expect(await release.note("only-pod")).toBe("s-2");
+    for (const pod of release.podNames(3)) server(pod).routes = serving(release.podNames(4));
+    await expect(steps.at(-1)?.run()).rejects.toThrow("The voters are s-0, s-1, s-2, s-3, but");
+    expect(await release.note("only-pod")).toBeUndefined();
   });
 });
 

@@ -1,21 +1,30 @@
 /**
- * Makes a new cluster of the best survivor, or of a backup, while all servers are stopped. A note on the StatefulSet says how
- * far it has come. It lets a second run resume, and makes the chart refuse upgrades that would start the pods.
+ * Makes a new cluster of the best survivor, or of a backup, while all servers are stopped. The release's notes say how far it
+ * has come, and which pod may start. The others wait in their init container, so a sync or an upgrade starts no server.
  */
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import {
   DATA_DIRECTORY,
-  deletePod,
   discardClaim,
+  endPod,
   isReady,
   OfflinePod,
   requirePermissions,
 } from "@strongroom/kubernetes/release";
 import { asError, present } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
-import { joiningOf, joinPods, membersIn, requireCapabilities, untilOthersHoldData } from "./membership.ts";
+import {
+  confirmVoters,
+  joiningOf,
+  joinPods,
+  membersIn,
+  requireCapabilities,
+  requireSize,
+  untilOthersHoldData,
+} from "./membership.ts";
+import { lossOf } from "./own-files.ts";
 import type { Plan, Step } from "./plan.ts";
 import { describe, type PodCluster } from "./pod-cluster.ts";
 import type { Unsealer } from "./unseal.ts";
@@ -36,7 +45,7 @@ export interface RecoveryOptions {
 }
 
 interface Progress {
-  /** The number of pods to start again. */
+  /** The number of pods at the start. */
   readonly replicas: number;
   /** The pods that had no cluster, or that the operator has given up. */
   readonly empty: readonly string[];
@@ -53,7 +62,8 @@ interface Progress {
   readonly isJoining?: boolean;
 }
 
-const NOTE = "recovery";
+const OLD_CHART =
+  "The pods of this chart cannot wait for a recovery. Upgrade the release first, which needs no ready pod, or use the command of release 0.5.0.";
 const UNCHECKED =
   "No pod can check your login before the first node is unsealed. If it is refused then, run the command again with another.";
 
@@ -107,7 +117,15 @@ export class Recovery {
       // The new cluster may not know the token of this login.
       await cluster.logOut();
     };
-    return { steps: recovery.#steps(), notice: canCheck ? notice : `${notice}\n${UNCHECKED}`, hold, authorize };
+    const loss = await lossOf(release, lost);
+    const lines = [
+      notice,
+      !canCheck && UNCHECKED,
+      views.length === 0 &&
+        `This starts the pods. Set server.ha.replicas=${progress.replicas} in the values, and pause their sync until then.`,
+      loss.notice,
+    ];
+    return { steps: recovery.#steps(), ...loss, notice: lines.filter(Boolean).join("\n"), hold, authorize };
   }
 
   /** Plans the start of the old cluster. Throws `LocalError` if a volume may have been changed. */
@@ -118,9 +136,9 @@ export class Recovery {
     if (progress.first !== undefined)
       throw new LocalError(`The recovery has changed the volumes already. Finish it: ${release.command("recover")}`);
     const run = async (): Promise<void> => {
-      await Promise.all((await release.podsWithClaims()).map((pod) => new OfflinePod(release, pod).stop()));
-      await release.resize(progress.replicas);
-      await release.setNote(NOTE, null);
+      await release.setNotes({ "only-pod": null });
+      for (const pod of await release.wantedPods()) await new OfflinePod(release, pod).resume();
+      await release.setNotes({ recovery: null });
     };
     const notice = `With key shares, they start sealed. Then run: ${release.command("unseal")}`;
     return { steps: [{ title: `Start the ${progress.replicas} pods of the old cluster again`, run }], notice };
@@ -128,12 +146,11 @@ export class Recovery {
 
   #steps(): Step[] {
     const { snapshot, folder } = this.#options;
-    const { first, isPrepared, isJoining, lost, hold = false } = this.#progress;
+    const { first, isPrepared, isJoining, lost } = this.#progress;
     const source = snapshot?.file ?? "the best survivor";
     const offline: (Step | false)[] = [
       { title: "Stop all servers", run: () => this.#stop() },
       { title: "Start a pod on each claim", run: () => this.#mount() },
-      hold && { title: `Copy the audit records to ${folder}`, run: () => this.#copyAudit() },
       snapshot === undefined &&
         first === undefined && {
           title: `Save the survivors' state in ${folder}, and compare it`,
@@ -145,6 +162,7 @@ export class Recovery {
           title: `Save the volumes' state in ${folder}, as far as it can be read`,
           run: () => this.#save(() => {}),
         },
+      { title: `Copy the audit records to ${folder}`, run: () => this.#copyAudit() },
       { title: `Make a new cluster of ${source}`, run: () => this.#prepare() },
     ];
     const online: (Step | false)[] = [
@@ -153,34 +171,37 @@ export class Recovery {
       lost.length > 0 && { title: `Delete the data claim of ${lost.join(", ")}`, run: () => this.#discardLost() },
       { title: "Start the other pods, and let them join", run: () => this.#join() },
     ];
-    return [...(isPrepared ? [] : offline), ...online].filter((step) => step !== false);
+    const steps = [...(isPrepared ? [] : offline), ...online].filter((step) => step !== false);
+    return steps.map((step, at) => ({ ...step, run: () => this.#checkPods(at === 0).then(() => step.run()) }));
   }
 
+  /** The first step holds the pods back, and starts those of a release that was stopped. Further pods only wait. */
+  async #checkPods(isFirstStep: boolean): Promise<void> {
+    const { release } = this.#cluster;
+    const { replicas, template } = (await release.statefulSet()).spec;
+    if (template.spec.initContainers === undefined) throw new LocalError(OLD_CHART);
+    if (isFirstStep) await this.#note({});
+    if (isFirstStep && replicas === 0) await release.resize(this.#progress.replicas);
+    if (replicas < this.#progress.replicas) await requireSize(release, this.#progress.replicas);
+  }
+
+  /** This also ends the programs of an interrupted run. */
   async #stop(): Promise<void> {
     const { release } = this.#cluster;
-    await this.#note({});
-    await release.resize(0);
-    await release.until(async () => {
-      const running: string[] = [];
-      for (const name of release.podNames(this.#progress.replicas)) {
-        const pod = await release.pod(name);
-        if (pod === undefined) continue;
-        await deletePod(release, pod, { mayForce: this.#progress.lost.includes(name) });
-        running.push(name);
-      }
-      if (running.length === 0) return undefined;
-      return `${running.join(", ")} to stop. If the machine of a pod is lost, add -lost=POD.`;
-    });
+    const end = (pod: string): Promise<void> =>
+      endPod(release, pod, {
+        mayForce: this.#progress.lost.includes(pod),
+        advice: `. If its machine is lost, add -lost=${pod}.`,
+      });
+    await Promise.all((await release.wantedPods()).map(end));
   }
 
   async #mount(): Promise<void> {
     const { release } = this.#cluster;
-    const { replicas, lost } = this.#progress;
-    const claims = (await release.podsWithClaims()).filter((pod) => release.podNames(replicas).includes(pod));
-    await Promise.all(lost.map((pod) => new OfflinePod(release, pod).stop()));
-    this.#offline = claims.filter((pod) => !lost.includes(pod)).map((pod) => new OfflinePod(release, pod));
+    const pods = (await release.wantedPods()).filter((pod) => !this.#progress.lost.includes(pod));
+    this.#offline = pods.map((pod) => new OfflinePod(release, pod));
     if (this.#offline.length === 0) throw new LocalError(`No claim is left to work on. ${this.#abortHint()}`);
-    await Promise.all(this.#offline.map((pod) => pod.start()));
+    await Promise.all(this.#offline.map((pod) => pod.untilHeld()));
     await mkdir(this.#options.folder, { recursive: true, mode: 0o700 });
   }
 
@@ -242,14 +263,13 @@ export class Recovery {
       });
     }
     for (const pod of this.#offline) if (pod !== first) await pod.setDataAside();
-    await Promise.all(this.#offline.map((pod) => pod.stop()));
     await this.#note({ isPrepared: true });
   }
 
   /** A volume that was given up may come back with its old node. */
   async #start(): Promise<void> {
     const { release } = this.#cluster;
-    await release.resize(1, release.ordinalOf(this.#progress.first ?? ""));
+    await new OfflinePod(release, this.#progress.first ?? "").resume();
   }
 
   async #unseal(): Promise<void> {
@@ -286,9 +306,11 @@ export class Recovery {
   async #join(): Promise<void> {
     const { release } = this.#cluster;
     await this.#note({ isJoining: true });
-    await release.resize(this.#progress.replicas);
-    await joinPods(this.#cluster, release.podNames(this.#progress.replicas));
-    await release.setNote(NOTE, null);
+    const pods = await release.wantedPods();
+    for (const pod of pods) await new OfflinePod(release, pod).resume();
+    await joinPods(this.#cluster, pods);
+    await confirmVoters(this.#cluster);
+    await release.setNotes({ recovery: null });
   }
 
   #untilFirst(states: readonly string[]): Promise<void> {
@@ -300,7 +322,12 @@ export class Recovery {
 
   #note(changes: Partial<Progress>): Promise<void> {
     this.#progress = { ...this.#progress, ...changes };
-    return this.#cluster.release.setNote(NOTE, JSON.stringify(this.#progress));
+    const { first = "", isPrepared, isJoining } = this.#progress;
+    const only = isPrepared ? first : "none";
+    return this.#cluster.release.setNotes({
+      recovery: JSON.stringify(this.#progress),
+      "only-pod": isJoining ? null : only,
+    });
   }
 
   #abortHint(): string {
@@ -309,7 +336,10 @@ export class Recovery {
 }
 
 async function progressOf({ release }: PodCluster): Promise<Progress | undefined> {
-  const noted = await release.note(NOTE);
+  if ((await release.statefulSet()).metadata.annotations?.["strongroom.io/recovery"] !== undefined)
+    throw new LocalError("The command of release 0.5.0 has begun a recovery. Finish it with that command.");
+  if (!release.hasGate) throw new LocalError(OLD_CHART);
+  const noted = await release.note("recovery");
   return noted === undefined ? undefined : (JSON.parse(noted) as Progress);
 }
 
@@ -328,8 +358,8 @@ async function firstProgress(cluster: PodCluster, { snapshot }: RecoveryOptions)
       `The cluster has a leader for ${working.join(", ")}, so it needs no recovery. Unseal it, or run: ${release.command("replace", "POD")}`,
     );
   }
-  const last = (await release.podsWithClaims()).at(-1);
-  const replicas = views.length || (last === undefined ? 0 : (release.ordinalOf(last) ?? 0) + 1);
+  const counts = [...(await release.claims()).keys()].map((pod) => (release.ordinalOf(pod) ?? 0) + 1);
+  const replicas = views.length || Math.max(0, ...counts);
   if (replicas === 0) throw new LocalError("The release has neither pods nor claims. Raise server.ha.replicas first.");
   return { replicas, empty: views.filter(({ state }) => state === "empty").map(({ pod }) => pod), lost: [] };
 }

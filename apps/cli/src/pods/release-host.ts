@@ -1,11 +1,11 @@
 /** A release as the place on which the steps of `setup` run. */
-import { discardClaim, type Release } from "@strongroom/kubernetes/release";
+import { CLAIM_MARKS, discardClaim, type Release } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Steps } from "../output/steps.ts";
 import { write } from "../setup/cluster-calls.ts";
 import { SETUP_PHASES, type SetupHost, type SetupPhase } from "../setup/plan.ts";
-import { joinPods } from "./membership.ts";
+import { joinPods, storePlan } from "./membership.ts";
 import { describe, type PodCluster, type PodView } from "./pod-cluster.ts";
 
 interface HostOptions {
@@ -16,10 +16,29 @@ interface HostOptions {
   readonly memberUnseal: boolean;
 }
 
-/** The chart notes a release that had a ready pod, which covers clusters that were initialized by hand. */
+const ANEW = "To begin anew without its data, uninstall the release, delete its claims, and install it again.";
+
+/** A release that had a ready pod counts as finished, which covers clusters that were initialized in another way. */
 export async function setupPhaseOf(release: Release): Promise<SetupPhase | undefined> {
   const noted = await release.note("setup");
-  return SETUP_PHASES.find((phase) => phase === noted) ?? ((await release.note("was-ready")) ? "finished" : undefined);
+  const isMarked = [...(await release.claims()).values()].some(
+    ({ metadata }) => metadata.annotations?.[CLAIM_MARKS.wasReady] && metadata.deletionTimestamp === undefined,
+  );
+  return (
+    SETUP_PHASES.find((phase) => phase === noted) ??
+    (isMarked || (await release.note("was-ready")) ? "finished" : undefined)
+  );
+}
+
+/** Records that a pod is ready, so that `init` takes empty volumes for lost data. */
+export function noteCluster(release: Release): Promise<void> {
+  return release.setNotes({ "was-ready": "true" });
+}
+
+/** Returns the advice for an `init` that finds sealed pods, as after `helm uninstall`. */
+export async function earlierClusterText(cluster: PodCluster): Promise<string> {
+  if (!(await cluster.lookAtAll()).some(({ state }) => state === "sealed")) return "";
+  return `Unseal it with its shares: ${cluster.release.command("unseal")}\n${ANEW}\n`;
 }
 
 export function releaseHost(
@@ -29,13 +48,13 @@ export function releaseHost(
   const { release } = cluster;
   const first = `${release.name}-0`;
   const lostDataText = (): string =>
-    `This release has had a cluster, and all of its volumes are empty, so its data is lost. Nothing was changed. Keep the old shares, and restore a backup with the value server.restore, or with: ${release.command("recover", "-snapshot=FILE")}`;
+    `This release has had a cluster, and all of its volumes are empty, so its data is lost. Nothing was changed. Keep the old shares, and restore a backup with the value server.restore, or with: ${release.command("recover", "-snapshot=FILE")}\n${ANEW}`;
   return {
     publicAddress,
     lostDataText,
     discardsAllNodes: true,
     readPhase: () => setupPhaseOf(release),
-    writePhase: (phase) => release.setNote("setup", phase),
+    writePhase: (phase) => release.setNotes({ setup: phase }),
 
     /** A pod that does not answer may have a cluster, so a new one needs the word of all. */
     async connect() {
@@ -49,7 +68,11 @@ export function releaseHost(
         if (views.length === 0) throw new LocalError("The release has no pods. Raise server.ha.replicas.");
         const silent = views.filter(({ state }) => state === "silent");
         const isKnown = silent.length === 0 || (phase !== "begun" && withData() !== undefined);
-        return isKnown ? undefined : `the pods: ${describe(silent)}`;
+        if (isKnown) return undefined;
+        const secret = release.secretOf("tls");
+        if (secret === undefined || (await release.secret(secret).catch(() => true)))
+          return `the pods: ${describe(silent)}`;
+        return `the secret ${secret}. If it is the chart's, look at the release's Job ${release.name}-prepare-*.`;
       });
       if (withData() === undefined && phase !== undefined && phase !== "begun") throw new LocalError(lostDataText());
       if (withData() === undefined && (await release.podConfig(first))?.includes("restore {"))
@@ -81,7 +104,12 @@ export function releaseHost(
       if (memberUnseal) await write(api, "sys/member-unseal", { any_address: true });
       const pods = await release.wantedPods();
       await steps.run("Let the other pods join, and wait until all are ready", () => joinPods(cluster, pods, api));
-      return `\nTo reach the cluster from this machine, first run:\n\n${reachingLines(release)}`;
+      const warning = await storePlan(api, {
+        voters: pods.length,
+        tls_names: release.secretOf("tls") ? [release.host] : [],
+        shared_backups: true,
+      });
+      return `${warning}\nTo reach the cluster from this machine, first run:\n\n${reachingLines(release)}`;
     },
   };
 }

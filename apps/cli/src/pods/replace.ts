@@ -1,5 +1,5 @@
 /** Replaces the node of one pod by a new one with an empty volume. */
-import { deletePod, discardClaim, requirePermissions } from "@strongroom/kubernetes/release";
+import { discardClaim, endPod, requirePermissions } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
 import {
   changeMember,
@@ -10,6 +10,7 @@ import {
   requireCapabilities,
   untilOthersHoldData,
 } from "./membership.ts";
+import { lossOf } from "./own-files.ts";
 import type { Plan, Step } from "./plan.ts";
 import { type PodCluster, type PodView, requireServing } from "./pod-cluster.ts";
 
@@ -26,7 +27,7 @@ export async function planReplacement(cluster: PodCluster, pod: string): Promise
   const member = members.find(({ name }) => name === pod);
   checkOthers(own, { views, voters: members.filter(({ name, isVoter }) => isVoter && name !== pod) });
   const steps: (Step | false)[] = [
-    own.state === "serving" && { title: `Stop ${pod}, so that its clients move on`, run: () => stop(cluster, pod) },
+    own.state === "serving" && { title: `Stop ${pod}, so that its clients move on`, run: () => endPod(release, pod) },
     member !== undefined && {
       title: `Remove ${pod} from the cluster`,
       run: () => changeMember(cluster, member, "remove-peer"),
@@ -50,7 +51,11 @@ export async function planReplacement(cluster: PodCluster, pod: string): Promise
       "join-token": (await joiningOf(release)).needsTokens,
     });
   };
-  return { steps: steps.filter((step) => step !== false), authorize };
+  return {
+    steps: steps.filter((step) => step !== false),
+    authorize,
+    ...(await lossOf(release, own.state === "empty" ? [] : [pod])),
+  };
 }
 
 /** A node that has failed may go while a majority of the others is sound. A sound one only while all of them are. */
@@ -68,15 +73,4 @@ export function checkOthers(
   const isSound = own.state === "serving" || own.state === "sealed";
   if (faults.length > 0 && (isSound || 2 * faults.length >= voters.length))
     throw new LocalError(`The others cannot do without ${own.pod}: ${faults.join("; ")}. Mend that first.`);
-}
-
-/** The StatefulSet starts the pod again, but it is not ready before it is removed. */
-async function stop({ release }: PodCluster, name: string): Promise<void> {
-  const uid = (await release.pod(name))?.metadata.uid;
-  await release.until(async () => {
-    const pod = await release.pod(name);
-    if (pod === undefined || pod.metadata.uid !== uid) return undefined;
-    await deletePod(release, pod, { mayForce: false });
-    return `${name} to stop`;
-  });
 }

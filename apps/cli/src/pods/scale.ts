@@ -1,21 +1,38 @@
 /** Changes the number of pods together with the members. */
-import { discardClaim, requirePermissions } from "@strongroom/kubernetes/release";
+import { CLAIM_MARKS, discardClaim, type Release, requirePermissions } from "@strongroom/kubernetes/release";
 import { LocalError } from "../errors.ts";
 import {
   changeMember,
+  confirmVoters,
   joiningOf,
   joinPods,
   membersIn,
   type PodMember,
   requireCapabilities,
+  requireSize,
+  storePlan,
   untilOthersHoldData,
 } from "./membership.ts";
+import { lossOf } from "./own-files.ts";
 import type { Plan, Step } from "./plan.ts";
 import { describe, type PodCluster, type PodView, requireServing } from "./pod-cluster.ts";
 import { setupPhaseOf } from "./release-host.ts";
 
+interface ScalePlan extends Plan {
+  /** Compares the voters with the pods, and stores their number in the cluster's plan. Returns text for the operator. */
+  readonly finish?: () => Promise<string>;
+}
+
+interface Change {
+  readonly views: readonly PodView[];
+  readonly joining: readonly string[];
+  readonly leaving: readonly PodMember[];
+  readonly isBeyond: (pod: string) => boolean;
+  readonly clusterId: string;
+}
+
 /** Looks at the release, and changes nothing. Throws `LocalError` if the cluster cannot get this size safely. */
-export async function planScale(cluster: PodCluster, replicas: number): Promise<Plan> {
+export async function planScale(cluster: PodCluster, replicas: number): Promise<ScalePlan> {
   const { release } = cluster;
   const wanted = release.podNames(replicas);
   if ((await release.podConfig(`${release.name}-${replicas - 1}`)) === undefined) {
@@ -46,13 +63,8 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
   }
   const joining = wanted.filter((pod) => !staying.some(({ name }) => name === pod));
   checkJoining(joining, views, release.command("replace", "POD"));
-  const claims = await release.podsWithClaims();
-  // An earlier shrink by hand has left these. A pod that is empty, or is still starting, keeps its claim.
-  const stale = joining.filter((pod) => {
-    const { state = "stopped" } = views.find((view) => view.pod === pod) ?? {};
-    return claims.includes(pod) && state !== "empty" && state !== "silent" && state !== "serving";
-  });
-  const surplus = claims.filter(isBeyond);
+  const clusterId = views.find(({ state }) => state === "serving")?.clusterId ?? "";
+  const { stale, surplus, kept } = await sortClaims(release, { views, joining, leaving, isBeyond, clusterId });
   const { needsTokens, votes } = await joiningOf(release);
   // An interrupted shrink has demoted these.
   const demoted = votes ? staying.filter(({ isVoter }) => !isVoter) : [];
@@ -77,10 +89,28 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
       run: () => demote(cluster, { leaving, wanted }),
     },
     views.length > replicas && resize,
-    leaving.length > 0 && { title: `Remove ${namesOf(leaving)} from the cluster`, run: () => remove(cluster, leaving) },
+    leaving.length > 0 && {
+      title: `Remove ${namesOf(leaving)} from the cluster`,
+      async run() {
+        // A second run knows the claims by this mark.
+        for (const pod of surplus) await release.markClaim(pod, clusterId);
+        await remove(cluster, leaving, replicas);
+      },
+    },
     surplus.length > 0 && discarding(cluster, surplus),
   ];
-  const notice = replicas % 2 === 0 ? `${replicas} nodes survive no more failures than ${replicas - 1}.` : "";
+  const loss = await lossOf(release, [...stale, ...surplus]);
+  const notice = [
+    loss.notice,
+    kept.length > 0 && `The claims of ${kept.join(", ")} stay, because their data is not known.`,
+    views.length !== replicas && `A sync must have server.ha.replicas=${replicas} by now, or be paused until it has.`,
+    replicas % 2 === 0 && `${replicas} nodes survive no more failures than ${replicas - 1}.`,
+  ];
+  const finish = async (): Promise<string> => {
+    await requireSize(release, replicas);
+    const voters = await confirmVoters(cluster);
+    return votes ? storePlan(cluster, { voters }) : "";
+  };
   const authorize = async (): Promise<void> => {
     await requirePermissions(release, { pod: surplus[0] ?? wanted.at(-1) });
     await requireCapabilities(cluster, {
@@ -92,7 +122,35 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
       "remove-peer": leaving.length > 0,
     });
   };
-  return { steps: steps.filter((step) => step !== false), notice, authorize };
+  return {
+    steps: steps.filter((step) => step !== false),
+    ...loss,
+    notice: notice.filter(Boolean).join("\n"),
+    authorize,
+    finish,
+  };
+}
+
+/** A claim may go only if its node was seen to be this cluster's. Throws `LocalError` if a new pod would start on another. */
+async function sortClaims(
+  release: Release,
+  { views, joining, leaving, isBeyond, clusterId }: Change,
+): Promise<Record<"stale" | "surplus" | "kept", string[]>> {
+  const claims = await release.claims();
+  const stateOf = (pod: string) => views.find((view) => view.pod === pod)?.state ?? "stopped";
+  const hasLeft = (pod: string): boolean => claims.get(pod)?.metadata.annotations?.[CLAIM_MARKS.leaves] === clusterId;
+  // A pod that is empty, or is still starting, keeps its claim.
+  const stale = joining.filter((pod) => claims.has(pod) && !["empty", "silent", "serving"].includes(stateOf(pod)));
+  const unseen = stale.filter((pod) => stateOf(pod) === "stopped" && !hasLeft(pod)).map((pod) => `data-${pod}`);
+  if (unseen.length > 0) {
+    throw new LocalError(
+      `Nothing was changed, because new pods would start on claims that may hold the data of another cluster. If you do not need it, run: kubectl -n ${release.namespace} delete pvc ${unseen.join(" ")}`,
+    );
+  }
+  const isKnown = (pod: string): boolean =>
+    hasLeft(pod) || leaving.some(({ name }) => name === pod) || ["empty", "removed"].includes(stateOf(pod));
+  const beyond = [...claims.keys()].filter(isBeyond);
+  return { stale, surplus: beyond.filter(isKnown), kept: beyond.filter((pod) => !isKnown(pod)) };
 }
 
 /** Refuses joining pods that may belong to another cluster. They hold the real data if the serving cluster was initialized by mistake. */
@@ -135,8 +193,9 @@ async function demote(
 }
 
 /** A node that is removed while it runs would refuse the clients that are still connected to it. */
-async function remove(cluster: PodCluster, leaving: readonly PodMember[]): Promise<void> {
+async function remove(cluster: PodCluster, leaving: readonly PodMember[], replicas: number): Promise<void> {
   await cluster.release.until(async () => {
+    await requireSize(cluster.release, replicas);
     const members = await membersIn(cluster);
     const running = members.filter(({ id, isOnline }) => isOnline && leaving.some((member) => member.id === id));
     return running.length === 0 ? undefined : `${namesOf(running)} to stop`;

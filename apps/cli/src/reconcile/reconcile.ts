@@ -1,6 +1,6 @@
 /** Reconciles a restored cluster with the audit records that were written after its backup (ADR 52). */
 import type { AuditHeads } from "@strongroom/audit";
-import { asError } from "@strongroom/runtime";
+import { asError, shellQuoted } from "@strongroom/runtime";
 import { Failures, inventoryOf, type PacedApi, put, Selection, UNAVAILABLE } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
@@ -34,7 +34,7 @@ interface Run {
   readonly failures: Failures;
 }
 
-/** Throws `LocalError` if the cluster was not restored with a hold, or a file cannot be read, before anything is changed. */
+/** Throws `LocalError` if the cluster has no record of a restore, or a file cannot be read, before anything is changed. */
 export async function reconcile(
   api: PacedApi,
   { files, isPlan }: { readonly files: readonly string[]; readonly isPlan: boolean },
@@ -42,7 +42,9 @@ export async function reconcile(
 ): Promise<Reconciliation> {
   const hold = (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
   if (hold["restore_time"] === undefined)
-    throw new LocalError("This cluster is not on hold, and was not restored with one. Restore the backup with -hold.");
+    throw new LocalError(
+      "This cluster has no record of a restore. Up to release 0.5.0, only one with -hold left a record.",
+    );
   const [backupTime, restoreTime] = [isoOf(hold["snapshot_time"]), isoOf(hold["restore_time"])];
   const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
   const history = await readHistory(files, { backupTime, restoreTime, heads }).catch((cause: unknown) => {
@@ -67,7 +69,9 @@ export async function reconcile(
     kind: "no records",
     path: source,
     time,
-    remedy: `${message}. ${isLoss ? "Find them" : "If it served requests later, find those records"}, and reconcile again with all files`,
+    remedy: isLoss
+      ? `${message}. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show (nothing, for a node that was removed before the backup), and run: strongroom operator raft hold done ${shellQuoted(source)}`
+      : `${message}. If it served requests later, find those records, and reconcile again with all files`,
     ...(isLoss && { loss: isLoss }),
   }));
   const { lost, absent } = await checkWrites(run, history.writes);

@@ -11,6 +11,7 @@ import {
 import { NetworkError } from "@strongroom/network";
 import { HttpClient } from "@strongroom/network/http";
 import { fromUtf8, StrongroomError } from "@strongroom/runtime";
+import { VariableError } from "@strongroom/runtime/env-file";
 import { LocalError, RemoteError } from "../errors.ts";
 import { DEFAULT_ADVICE } from "../http/advice.ts";
 import { callerSettings, TIMEOUT_MS } from "../http/caller-settings.ts";
@@ -39,7 +40,13 @@ export function openDelivery(
 }
 
 /** Returns a `RemoteError` or `LocalError` for an error of a delivery. `path` names the secret that was wanted. */
-export async function commandError(error: Error, connection: Connection, path?: string): Promise<Error> {
+export async function commandError(
+  error: Error,
+  connection: Connection,
+  path?: string,
+  method: "GET" | "LIST" = "GET",
+): Promise<Error> {
+  if (error instanceof VariableError) return new LocalError(error.message);
   if (error instanceof LocalError || error instanceof RemoteError || !(error instanceof StrongroomError)) return error;
   if (error instanceof ClientOptionsError) return new LocalError(`Cannot read the secrets: ${error.message}.`);
   if (error.cause instanceof LocalError) return error.cause;
@@ -52,5 +59,5 @@ export async function commandError(error: Error, connection: Connection, path?: 
   const response = { status: reply.status, address: new URL(error.address), refusal: refusalOf(reply), text };
   const gate = "This command cannot ask for an approval. Use: strongroom kv get -approval-reason=TEXT PATH";
   const api = new ServerApi({ ...connection, advice: { ...(connection.advice ?? DEFAULT_ADVICE), gate } });
-  return api.failure({ method: "GET", path }, { ...response, json: parseBody(text) });
+  return api.failure({ method, path }, { ...response, json: parseBody(text) });
 }

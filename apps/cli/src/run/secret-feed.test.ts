@@ -27,12 +27,13 @@ async function open() {
     await server.close();
     rmSync(folder, { recursive: true });
   });
-  const put = (data: object) => node.call("update", "secret/data/app", { body: { data } });
+  const put = (data: object, name = "app") => node.call("update", `secret/data/${name}`, { body: { data } });
   await put({ password: "first" });
   const { token } = authOf(await node.call("update", "auth/token/create", { body: {} }));
   const warnings: string[] = [];
   const feedOf = ({
     at = address,
+    path = "secret/app",
     follows = false,
     cache = undefined as CacheFile | undefined,
     rollout = undefined as object | undefined,
@@ -41,7 +42,7 @@ async function open() {
     const feed = new SecretFeed({
       connection: connection as Connection,
       login: auth.token(token),
-      sources: [sourceOf("secret/app")],
+      sources: [sourceOf(path)],
       names: {},
       follows,
       cache,
@@ -66,9 +67,7 @@ describe("SecretFeed", () => {
     await put({ password: "second" });
     await expect.poll(() => passed).toEqual(["second"]);
     await node.call("delete", "secret/data/app");
-    await expect
-      .poll(() => warnings)
-      .toEqual(["The command keeps its current secrets. No data found at secret/data/app"]);
+    await expect.poll(() => warnings).toEqual(["The command keeps its current secrets. No data found at secret/app"]);
     expect([passed, feed.hasDelivered, feed.validForMs]).toEqual([["second"], true, Number.POSITIVE_INFINITY]);
   });
 
@@ -86,7 +85,7 @@ describe("SecretFeed", () => {
     expect(await inOutage()).toEqual(variables);
     expect(warnings).toEqual([expect.stringMatching(/^The cluster is unavailable. Using the secrets cached at 2/)]);
     await node.call("delete", "secret/data/app");
-    await expect(feedOf({ cache }).start()).rejects.toThrow(/^No data found at secret.data.app$/);
+    await expect(feedOf({ cache }).start()).rejects.toThrow(/^No data found at secret.app$/);
     expect(existsSync(path)).toBe(false);
   });
 
@@ -109,4 +108,15 @@ describe("SecretFeed", () => {
     await checked.promise;
     expect(existsSync(path)).toBe(false);
   });
+});
+
+it("follows the secrets that are added to a folder", async () => {
+  const { feedOf, put } = await open();
+  const feed = feedOf({ path: "secret/", follows: true });
+  let variables = await feed.start();
+  feed.onChange = async (next) => {
+    variables = next;
+  };
+  await put({ value: "k" }, "API_KEY");
+  await expect.poll(() => Object.fromEntries(variables)).toEqual({ password: "first", API_KEY: "k" });
 });

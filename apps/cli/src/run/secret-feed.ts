@@ -14,14 +14,15 @@ import type {
   Rollout,
   Subscription,
 } from "@strongroom/delivery";
-import { isRetryable } from "@strongroom/delivery";
-import { asError, parseExactly, sleep } from "@strongroom/runtime";
+import { isRetryable, readFolder, valuesOf } from "@strongroom/delivery";
+import { asError, sleep } from "@strongroom/runtime";
+import type { NamedValues } from "@strongroom/runtime/env-file";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import type { Connection } from "../http/connection.ts";
 import type { CacheFile } from "./cache-file.ts";
 import { commandError, openDelivery } from "./open-delivery.ts";
-import { type SecretValues, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
+import { isFolder, type Source, type SourceOptions, type Variables, variablesFrom } from "./sources.ts";
 
 interface FeedOptions extends Pick<DeliveryOptions, "consumer" | "follows" | "overlapMs"> {
   readonly connection: Connection;
@@ -165,30 +166,57 @@ export class SecretFeed {
     return variablesFrom((source) => this.#read(reader, source), sources, names);
   }
 
-  async #read(reader: Reader, { path, version }: Source): Promise<SecretValues> {
-    const { connection, cache } = this.#options;
+  async #read(reader: Reader, source: Source): Promise<readonly NamedValues[]> {
+    const { path, single } = source;
+    const worded: Pick<Reader, "list" | "secret"> = {
+      list: (folder) => reader.list(folder).catch((error: unknown) => this.#fail(error, folder, "LIST")),
+      secret: (name, ...rest) => reader.secret(name, ...rest).catch((error: unknown) => this.#fail(error, name, "GET")),
+    };
+    if (isFolder(source)) {
+      const secrets = await readFolder(worded, path);
+      if (secrets.length > 0) return secrets;
+      throw new RemoteError(
+        `No data found in ${path}. Subfolders are not read. See them with: strongroom kv list ${path}`,
+        404,
+      );
+    }
+    try {
+      return [await this.#readOne(worded, source)];
+    } catch (error) {
+      if (this.#hasStarted || single || !(error instanceof RemoteError) || ![403, 404].includes(error.status))
+        throw error;
+      if ((await reader.list(path).catch(() => [])).length === 0) throw error;
+      throw new RemoteError(`${error.message}\nTo read all secrets of that folder, write ${path}/`, error.status);
+    }
+  }
+
+  async #fail(error: unknown, path: string, method: "GET" | "LIST"): Promise<never> {
+    const worded = await commandError(asError(error), this.#options.connection, path, method);
+    PATHS.set(worded, path);
+    throw worded;
+  }
+
+  async #readOne(reader: Pick<Reader, "secret">, { path, version }: Source): Promise<NamedValues> {
     const query = version === undefined ? undefined : { version };
-    const secret = await reader.secret(path, query, { isName: true, method: "GET" }).catch(async (error: unknown) => {
-      const worded = await commandError(asError(error), connection, path);
-      PATHS.set(worded, path);
-      throw worded;
-    });
+    const secret = await reader.secret(path, query, { isName: true, method: "GET" });
     // Other engines ignore the version, and return their current value.
     if (version !== undefined && secret !== undefined && secret.kvVersion !== 2) {
       throw new LocalError(`${path} has no versions. Only KV version 2 keeps them.`);
     }
-    if (secret?.leaseId && cache !== undefined) {
+    if (secret?.leaseId && this.#options.cache !== undefined) {
       throw new LocalError(`${path} has a lease, which ends with the command, so -cache cannot keep it.`);
     }
-    const { data } = (secret === undefined ? {} : parseExactly(secret.json)) as { data?: SecretValues["data"] | null };
-    const values = (secret?.kvVersion === 2 ? data?.["data"] : data) as SecretValues["data"] | null | undefined;
-    const read = await this.delivery.resolve(path, { isName: true });
-    if (values == null) {
-      throw new RemoteError(`No data found at ${read}${version === undefined ? "" : ` in version ${version}`}`, 404);
+    const values = valuesOf(secret);
+    if (values === undefined) {
+      const meant = path.includes("/data/") ? `. Did you mean ${path.replace("/data/", "/")}?` : "";
+      throw new RemoteError(
+        `No data found at ${path}${version === undefined ? "" : ` in version ${version}`}${meant}`,
+        404,
+      );
     }
     // The time until a static role rotates differs at each read, which must not restart the program.
     const changing = secret?.kvVersion === undefined && "last_vault_rotation" in values ? "ttl" : undefined;
-    return { path: read, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
+    return { path, data: Object.fromEntries(Object.entries(values).filter(([key]) => key !== changing)) };
   }
 
   async #deliver(variables: Variables, handover: Handover): Promise<void> {

@@ -1,9 +1,16 @@
-/** Turns the arguments PATH and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
-import { asError } from "@strongroom/runtime";
+/** Turns the arguments PATH, FOLDER/ and NAME=PATH#KEY of `run`, and the references of its files, into variables. */
+import { asError, present } from "@strongroom/runtime";
+import {
+  checkVariableName,
+  folderVariables,
+  loadsCode,
+  type NamedValues,
+  type VariableNames,
+  variablesOf,
+  variableText,
+} from "@strongroom/runtime/env-file";
 import { isTemporary, LocalError, RemoteError } from "../errors.ts";
 import { fullPath } from "../http/kv-path.ts";
-import { loadsCode } from "../output/code-variables.ts";
-import { checkVariableName, type VariableNames, variablesOf, variableText } from "../output/variables.ts";
 
 export type Variables = ReadonlyMap<string, string>;
 
@@ -26,13 +33,12 @@ export interface SourceOptions extends VariableNames {
   readonly files?: boolean | undefined;
 }
 
-export interface SecretValues {
-  /** The path of the API, such as `secret/data/app`. */
-  readonly path: string;
-  readonly data: Readonly<Record<string, unknown>>;
-}
+/** Returns the secret of a source, or all secrets of a folder. */
+type Read = (source: Source) => Promise<readonly NamedValues[]>;
 
-type Read = (source: Source) => Promise<SecretValues>;
+export function isFolder({ path, single }: Source): boolean {
+  return single === undefined && path.endsWith("/");
+}
 
 /** Parses an argument PATH or NAME=PATH#KEY. Throws `LocalError`. */
 export function sourceOf(text: string): Source {
@@ -50,10 +56,18 @@ export async function variablesFrom(
   sources: readonly Source[],
   options: SourceOptions,
 ): Promise<Variables> {
-  const reads = sources.map((source) => variablesIn(read, source, options));
+  const inFolders: (readonly NamedValues[])[] = [];
+  const reads = sources.map(async (source, i) => {
+    const secrets = await read(source);
+    if (!isFolder(source)) return variablesIn(present(secrets[0], "a missing secret is an error"), source, options);
+    inFolders[i] = secrets;
+    return folderVariables(secrets, options);
+  });
   const found = await Promise.all(reads).catch(async (first: unknown) => {
     throw (await unresolved(sources, reads)) ?? first;
   });
+  // A secret that is added to one folder must not replace a variable of another.
+  folderVariables(inFolders.flat(), options);
   const named = namedIn(sources);
   const vetted = sources.flatMap((source, i) => {
     const variables = [...(found[i] ?? [])];
@@ -78,15 +92,14 @@ export function refuseCode(
   const named = namedIn(sources);
   for (const [name, value] of variables) {
     if (named.has(name) || !isCode(name, value, options)) continue;
-    const path = sources.some(({ text }) => text === origin) ? origin : "PATH";
+    const path = sources.some(({ text }) => text === origin) ? origin.replace(/\/$/, "/SECRET") : "PATH";
     throw new LocalError(
       `${origin} has a key for ${name}, which can change the program that runs. Use -prefix, or accept it by adding ${name}=${path}#KEY.`,
     );
   }
 }
 
-async function variablesIn(read: Read, source: Source, options: SourceOptions): Promise<Variables> {
-  const { data, path } = await read(source);
+function variablesIn({ data, path }: NamedValues, source: Source, options: SourceOptions): Variables {
   if (source.single === undefined) return variablesOf(data, options);
   const { name, key } = source.single;
   if (!Object.hasOwn(data, key)) throw new LocalError(`${path} has no key ${JSON.stringify(key)}.`);

@@ -19,11 +19,15 @@ export async function regainAuthority(terminal: Terminal, connection: Connection
   const { sealed, hasKeyService, threshold } = await sealStateOf(api);
   const unseal = (key: string): Promise<ApiBody> =>
     patiently("the node to take a share", () => write(api, "sys/unseal", { key }));
-  const shares = sealed && !hasKeyService ? await askShares(terminal, threshold, unseal) : undefined;
+  const question = { threshold, reason: "The set-up was interrupted, and no root token was kept." };
+  const shares = sealed && !hasKeyService ? await askShares(terminal, question, unseal) : undefined;
   if (shares !== undefined) await unsealWith(api, shares);
   await untilUnsealed(api);
   if (connection.token !== undefined && (await isRoot(new ServerApi(connection)))) return connection.token;
-  const [key, ...others] = shares ?? (await askShares(terminal, threshold, (share) => requireShare(api, share)));
+  return generateRootToken(api, shares ?? (await askShares(terminal, question, (share) => requireShare(api, share))));
+}
+
+export async function generateRootToken(api: ServerApi, [key, ...others]: readonly string[]): Promise<string> {
   // An abandoned ceremony blocks the next one for ten minutes, so one request has all shares.
   const made = await patiently("a root token", () =>
     write(api, "sys/ceremony/generate-root", { key, more_keys: others }),
@@ -70,13 +74,13 @@ function hasRootPolicy(body: ApiBody | undefined): boolean {
 }
 
 /** Returns different shares in hexadecimal. At a terminal it asks again for one that is mistyped, or that `check` refuses. */
-async function askShares(
+export async function askShares(
   terminal: Terminal,
-  threshold: number,
+  { threshold, reason }: { readonly threshold: number; readonly reason: string },
   check: (share: string) => Promise<unknown>,
 ): Promise<readonly string[]> {
   const { parseShare } = await import("@strongroom/seal");
-  terminal.error(`The set-up was interrupted, and no root token was kept. ${threshold} shares let it continue.\n`);
+  terminal.error(`${reason} ${threshold} shares let it continue.\n`);
   const shares = new Set<string>();
   while (shares.size < threshold) {
     const typed = (await terminal.promptHidden(`Share ${shares.size + 1} of ${threshold} (will be hidden): `)).trim();
@@ -93,7 +97,11 @@ async function askShares(
     } catch (cause) {
       if (!isBadShare(cause)) throw cause;
       if (terminal.ask === undefined)
-        throw new RemoteError("One of the shares is not of this cluster. Run this command again.", 400, { cause });
+        throw new RemoteError(
+          "One of the shares is not of this cluster, or a rekey lies between it and this data. Run this command again.",
+          400,
+          { cause },
+        );
       terminal.error("That is no share of this cluster. The shares that were given before still count.\n");
     }
   }
@@ -106,7 +114,7 @@ function isBadShare(error: unknown): boolean {
 }
 
 /** Any other refusal is of the challenge, and the next one may be accepted. */
-async function requireShare(api: ServerApi, share: string): Promise<void> {
+export async function requireShare(api: ServerApi, share: string): Promise<void> {
   await patiently("the node to check a share", () =>
     proveShareAt(api, share).then(
       () => true,

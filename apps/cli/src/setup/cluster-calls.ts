@@ -3,6 +3,7 @@ import { present } from "@strongroom/runtime";
 import { isTemporary } from "../errors.ts";
 import type { ApiBody, ServerApi } from "../http/server-api.ts";
 import { pause, waitFor } from "../wait.ts";
+import type { ClusterPlan } from "./plan.ts";
 
 type Caller = Pick<ServerApi, "call">;
 
@@ -25,6 +26,7 @@ export interface Member {
 
 /** This timeout is long enough for a busy machine. */
 const READY_TIMEOUT_MS = 120_000;
+const PLAN_RETRIES = 15;
 const RETRY_MS = 100;
 
 /** Sends a write, and returns the body of its response. */
@@ -111,6 +113,19 @@ export async function mountKv(api: Caller): Promise<boolean> {
   if ((await read(api, "sys/mounts"))?.["secret/"] !== undefined) return false;
   await write(api, "sys/mounts/secret", { type: "kv", options: { version: "2" } });
   return true;
+}
+
+/** The plan is empty if the cluster has none, or if the token may not read it. */
+export async function readClusterPlan(api: Caller): Promise<ClusterPlan> {
+  return (await api.call({ method: "GET", path: "sys/plan" }, [403, 404])).json?.data ?? {};
+}
+
+/** Changes the given fields. A server of an earlier release keeps no plan. */
+export async function writeClusterPlan(api: Caller, plan: ClusterPlan): Promise<void> {
+  const request = { method: "POST", path: "sys/plan", body: JSON.stringify(plan) } as const;
+  // A cluster from an older backup refuses a plan until it has raised its version, soon after its unseal.
+  for (let left = PLAN_RETRIES; (await api.call(request, left > 0 ? [400, 404] : [404])).status === 400; left--)
+    await pause(1000);
 }
 
 /** Creates a join token for one node, with the fields of `sys/storage/raft/join-token`. */

@@ -1,20 +1,19 @@
 /** `strongroom setup` on the machine that founds a cluster. */
-import { X509Certificate } from "node:crypto";
-import { readFileSync, rmSync } from "node:fs";
+import { existsSync, rmSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { LocalError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { Steps } from "../output/steps.ts";
 import { joinToken, untilVoters } from "./cluster-calls.ts";
+import { finishMachine, runFinished } from "./finished-machine.ts";
 import { checkHandOver } from "./hand-over.ts";
-import { createJoinLine } from "./join-line.ts";
+import { joinLinesText } from "./join-line.ts";
 import { hasHadCluster, phaseFile, readPhase, writePhase } from "./layout.ts";
 import type { Machine, PlanRows } from "./machine.ts";
-import { JOIN_CONFIG_FILE, originOfConfig } from "./node-config.ts";
-import { publicSeal } from "./node-questions.ts";
+import { JOIN_CONFIG_FILE } from "./node-config.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
-import { reportFinished, type SetupWishes, setUpCluster } from "./set-up-cluster.ts";
+import { type SetupWishes, setUpCluster } from "./set-up-cluster.ts";
 
 export interface Founding extends Pick<SetupWishes, "amend"> {
   /** The number of nodes, with this one. */
@@ -27,12 +26,16 @@ export interface Founding extends Pick<SetupWishes, "amend"> {
   askPlan(hasShares: boolean): Promise<{ readonly plan: SetupPlan; readonly rows: PlanRows }>;
 }
 
+export const RESTORING =
+  "This machine has begun to restore a backup. Finish that with: strongroom setup -restore=BACKUP";
+
 /** Returns the exit code. Throws `LocalError` before it changes anything if the machine has other data, or has lost its own. */
 export async function foundCluster(machine: Machine, founding: Founding): Promise<number> {
   const { terminal, layout } = machine;
   const phase = readPhase(layout);
   const hasData = await machine.holdsData();
   const isKept = hasHadCluster(phase);
+  if (phase === "restoring") throw new LocalError(RESTORING);
   if (isKept && !hasData) throw new LocalError(lostDataText(machine));
   if (phase === "rejoining" || (hasData && phase === "joining"))
     throw new LocalError("This machine has begun to join a cluster. Finish that with: strongroom setup -join");
@@ -51,55 +54,47 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
   const steps = new Steps(terminal);
   await steps.run("Prepare this machine", async () => {
     await machine.install(choices, folders);
-    // An earlier run may have been interrupted while it discarded a node, or may have tried to join.
-    if (!hasData && phase !== undefined && (phase === "joining" || machine.node.pid === undefined))
+    if (hasData) return;
+    const joinConfig = join(layout.config, JOIN_CONFIG_FILE);
+    // The server may wait for a join token, or an earlier run may have been interrupted while it discarded a node.
+    if (phase === "joining" || existsSync(joinConfig) || (phase !== undefined && machine.node.pid === undefined))
       await machine.discard();
-    rmSync(join(layout.config, JOIN_CONFIG_FILE), { force: true });
+    rmSync(joinConfig, { force: true });
   });
   const host: SetupHost = {
     publicAddress: new URL(machine.node.apiAddress),
     readPhase: async () => (phase === "joining" ? undefined : phase),
-    writePhase: async (next) => writePhase(layout, next),
+    async writePhase(next) {
+      writePhase(layout, next);
+      if (hasHadCluster(next) && !machine.node.restoresAtStart) machine.forbidFounding();
+    },
+    // The names in a written configuration may be meant for this node alone.
+    clusterPlan: { voters: votersOf(machine, founding), tls_names: choices?.altNames ?? [], shared_backups: true },
     connect: async () => ({ ...(await steps.run("Start the server", () => machine.connect())), token: founding.token }),
     discardCluster: () => discardCluster(machine),
-    addMembers: async (api) => `${await addMembers(machine, founding, api)}${usageText(machine)}`,
+    async addMembers(api) {
+      await machine.poll("the cluster's CA", async (connection) => (await machine.isOpen(connection)) || undefined);
+      const usage = finishMachine(
+        machine,
+        [plan.auditFile].filter((file) => isAbsolute(file)),
+      );
+      return `${await addMembers(machine, founding, api)}${usage}`;
+    },
     lostDataText: () => lostDataText(machine),
   };
   return setUpCluster(terminal, host, { askPlan: async () => plan, amend: founding.amend });
 }
 
-/** Starts the server of a machine that is set up, unless it runs, and reports its conditions. */
-export async function runFinished(
-  machine: Machine,
-  token: string | undefined,
-  amend?: SetupWishes["amend"],
-): Promise<number> {
-  const { terminal, layout } = machine;
-  if (originOfConfig(layout) !== "written" && machine.isChangedBy(await machine.askChoices({ hasData: true })))
-    throw new LocalError(
-      `This machine is set up already. To change its settings, edit ${layout.config} and restart the server.`,
-    );
-  const connection = await machine.connect();
-  terminal.out(`This machine is set up already.\n${usageText(machine)}`);
-  return reportFinished(terminal, { ...connection, token }, amend);
-}
-
 export function otherData({ dataDirectory }: Machine): LocalError {
   return new LocalError(
-    `${dataDirectory} has the data of a node that this command has not set up, so nothing was changed.`,
+    `${dataDirectory} has the data of a node that this command has not set up, so nothing was changed. To use this machine anyway, stop its server and move that data away. "strongroom setup -restore=BACKUP" then brings a cluster back.`,
   );
 }
 
-/** Says how clients reach the node, and how its server is run. */
-export function usageText(machine: Machine): string {
-  const { apiAddress, caFile } = machine.node;
-  const fingerprint =
-    caFile && new X509Certificate(readFileSync(caFile)).fingerprint256.replaceAll(":", "").toLowerCase();
-  const trust = caFile
-    ? `  export STRONGROOM_CA_FINGERPRINT=${fingerprint}\n\nOther clients and browsers need a copy of ${caFile}.`
-    : "";
-  const advice = machine.service.pid() === undefined ? "" : `${machine.service.advice}\n`;
-  return `\nThe console is at ${apiAddress}/ui/. The command line needs:\n\n  export VAULT_ADDR=${apiAddress}\n${trust}\n${advice}`;
+/** Nodes of `retry_join` need no line. A list without this node does not tell their number, so the plan then allows any. */
+function votersOf({ node: { peers, apiAddress } }: Machine, { nodes }: Founding): number {
+  if (nodes > 1 || peers.length === 0) return nodes;
+  return peers.length > 1 && peers.includes(apiAddress) ? peers.length : 0;
 }
 
 async function addMembers(machine: Machine, { nodes, joinTtl, joinFiles }: Founding, api: ServerApi): Promise<string> {
@@ -111,20 +106,7 @@ async function addMembers(machine: Machine, { nodes, joinTtl, joinFiles }: Found
     });
     return "";
   }
-  const { keyService } = machine.node;
-  const made = [];
-  for (let node = 1; node < nodes; node++)
-    made.push(await createJoinLine(api, { ttl: joinTtl, seal: keyService && publicSeal(keyService) }));
-  if (made[0] === undefined) return "";
-  return `
-On each other machine, run "strongroom setup -join", and paste one of these lines. Each admits and unseals one node until
-${made[0].expiration}, so guard it like the shares. An administrator gets more with "strongroom setup join-line".
-
-${made
-  .map(({ line }) => `  ${line}\n\n`)
-  .join("")
-  .trimEnd()}
-`;
+  return joinLinesText(machine, api, { count: nodes - 1, ttl: joinTtl });
 }
 
 async function discardCluster(machine: Machine): Promise<void> {
@@ -145,8 +127,8 @@ function foldersOf({ auditFile, backups }: SetupPlan): readonly string[] {
 function lostDataText({ dataDirectory, layout }: Machine): string {
   return `This machine has had a cluster, but ${dataDirectory} has no data. Nothing was changed.
 
-- If its disk is not mounted, mount it.
+- If its disk is not mounted, mount it, and restart the server.
 - If other nodes run, remove this one with "strongroom operator raft remove-peer", and run "strongroom setup -join".
-- Otherwise restore a backup: strongroom operator raft snapshot restore -data-dir=${dataDirectory} BACKUP
+- Otherwise restore a backup: strongroom setup -restore=BACKUP
 - Only to give the old cluster up, delete ${phaseFile(layout)}.`;
 }

@@ -23,6 +23,14 @@ export function checkHandOver(terminal: Terminal, { pgpKeys, isConfirmed }: Plan
   }
 }
 
+/** A script may need a short-lived credential in a file, so that is not refused. */
+export function warnOfFile(terminal: Terminal, credential: string): void {
+  if (terminal.outputIsFile === true)
+    terminal.error(
+      `Warning: standard output is a file, and gets ${credential}. Guard it like the shares, and delete it after use.\n`,
+    );
+}
+
 /** `shares` are in base64. Throws `LocalError` unless the operator confirms. */
 export async function handOver(
   terminal: Terminal,

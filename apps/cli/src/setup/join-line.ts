@@ -4,13 +4,23 @@ import { dirname } from "node:path";
 import { decodeJoinToken } from "@strongroom/cluster";
 import { LocalError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
-import { joinToken, read } from "./cluster-calls.ts";
+import { joinToken, read, readClusterPlan } from "./cluster-calls.ts";
+import { warnOfFile } from "./hand-over.ts";
+import type { Machine } from "./machine.ts";
 import type { SealChoice } from "./node-config.ts";
+import { publicSeal } from "./node-questions.ts";
 
-export interface JoinLine {
-  readonly token: string;
+/** What a cluster expects of each of its machines. */
+export interface ClusterNeeds {
   /** The folders to which each node writes audit records and backups. */
   readonly folders: readonly string[];
+  readonly auditFiles: readonly string[];
+  /** The names that each node's certificate has besides its own. */
+  readonly altNames: readonly string[];
+}
+
+export interface JoinLine extends ClusterNeeds {
+  readonly token: string;
   /** It has no secret. Undefined if custodians unseal the cluster. */
   readonly seal: SealChoice | undefined;
 }
@@ -27,9 +37,27 @@ export async function createJoinLine(
   api: ServerApi,
   { ttl, seal }: { readonly ttl: string | undefined; readonly seal: SealChoice | undefined },
 ): Promise<{ readonly line: string; readonly expiration: string }> {
-  const facts = Buffer.from(JSON.stringify({ folders: await foldersOf(api), seal })).toString("base64url");
+  const facts = Buffer.from(JSON.stringify({ ...(await needsOf(api)), seal })).toString("base64url");
   const { token, expiration } = await joinToken(api, { open: true, ttl: ttl ?? JOIN_TTL_FLAG["join-ttl"].default });
   return { line: `${PREFIX}${facts}.${checksumOf(facts)}.${token}`, expiration };
+}
+
+/** Creates lines for the other machines of a first one. Returns them as text for the operator, or "". */
+export async function joinLinesText(
+  { terminal, node: { keyService } }: Machine,
+  api: ServerApi,
+  { count, ttl }: { readonly count: number; readonly ttl: string | undefined },
+): Promise<string> {
+  const made = [];
+  while (made.length < count) made.push(await createJoinLine(api, { ttl, seal: keyService && publicSeal(keyService) }));
+  if (made[0] === undefined) return "";
+  warnOfFile(terminal, "the join lines");
+  return `
+On each other machine, run "strongroom setup -join", and paste one of these lines. Each admits and unseals one node until
+${made[0].expiration}, so guard it like the shares. An administrator gets more with "strongroom setup join-line".
+
+${made.map(({ line }) => `  ${line}`).join("\n\n")}
+`;
 }
 
 /** Throws `LocalError` or `JoinTokenError`; neither quotes the text. */
@@ -42,17 +70,22 @@ export function parseJoinLine(text: string): JoinLine {
     );
   const damaged = new LocalError("The join line is incomplete or mistyped. Copy it again.");
   if (checksum !== checksumOf(facts)) throw damaged;
-  let parsed: { readonly folders?: unknown; readonly seal?: Partial<SealChoice> };
+  let parsed: { readonly [Name in keyof ClusterNeeds]?: unknown } & { readonly seal?: Partial<SealChoice> };
   try {
     parsed = { ...(JSON.parse(Buffer.from(facts, "base64url").toString()) as object) };
     decodeJoinToken(token);
   } catch {
     throw damaged;
   }
-  const { folders, seal } = parsed;
+  // A line of 0.5.0 has only the folders and the seal.
+  const { folders, auditFiles = [], altNames = [], seal } = parsed;
   const isText = (value: unknown): value is string => typeof value === "string";
-  if (!Array.isArray(folders) || !folders.every((folder) => isText(folder) && folder.startsWith("/"))) throw damaged;
-  if (seal === undefined) return { token, folders: folders as string[], seal };
+  const texts = (list: unknown, start: string): readonly string[] => {
+    if (Array.isArray(list) && list.every((each) => isText(each) && each.startsWith(start))) return list;
+    throw damaged;
+  };
+  const needs = { folders: texts(folders, "/"), auditFiles: texts(auditFiles, "/"), altNames: texts(altNames, "") };
+  if (seal === undefined) return { token, ...needs, seal };
   const { type, settings } = { ...seal };
   if (
     !isText(type) ||
@@ -60,7 +93,7 @@ export function parseJoinLine(text: string): JoinLine {
     !Object.entries(settings).every(([key, value]) => /^\w+$/.test(key) && isText(value))
   )
     throw damaged;
-  return { token, folders: folders as string[], seal: { type, settings } };
+  return { token, ...needs, seal: { type, settings } };
 }
 
 /** The token has a checksum of its own. */
@@ -68,14 +101,17 @@ function checksumOf(facts: string): string {
   return hash("sha256", facts).slice(0, 8);
 }
 
-async function foldersOf(api: ServerApi): Promise<readonly string[]> {
+/** `api` needs sudo. */
+export async function needsOf(api: ServerApi): Promise<ClusterNeeds> {
   type Device = { readonly options?: { readonly file_path?: string } | null };
   const devices = Object.values((await read(api, "sys/audit")) ?? {}) as readonly Device[];
-  const folders = devices.map(({ options }) => dirname(options?.file_path ?? ""));
+  const auditFiles = devices.map(({ options }) => options?.file_path ?? "").filter((file) => file.startsWith("/"));
+  const folders = auditFiles.map((file) => dirname(file));
   const { json } = await api.call({ method: "LIST", path: SCHEDULES }, [404]);
   for (const name of (json?.data?.["keys"] ?? []) as readonly string[]) {
     const schedule = await read(api, `${SCHEDULES}/${name}`);
     if (schedule?.["storage_type"] === "local") folders.push(String(schedule["path_prefix"]));
   }
-  return [...new Set(folders.filter((folder) => folder.startsWith("/")))];
+  const { tls_names: altNames = [] } = await readClusterPlan(api);
+  return { folders: [...new Set(folders.filter((folder) => folder.startsWith("/")))], auditFiles, altNames };
 }

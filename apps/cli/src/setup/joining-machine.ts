@@ -1,8 +1,7 @@
 /** `strongroom setup -join` on a further machine. */
 import { rmSync } from "node:fs";
 import { connect } from "node:net";
-import { join } from "node:path";
-import { caFingerprint, decodeJoinToken, lastingHttpsCa } from "@strongroom/cluster";
+import { caFingerprint, decodeJoinToken } from "@strongroom/cluster";
 import { hasSnapshotState, NodeIdentity, parseHostPort } from "@strongroom/cluster/node";
 import type { ConditionReport } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
@@ -14,11 +13,11 @@ import { Steps } from "../output/steps.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { pause } from "../wait.ts";
 import { sealStateOf } from "./cluster-calls.ts";
-import { otherData, runFinished, usageText } from "./first-machine.ts";
+import { finishMachine, runFinished } from "./finished-machine.ts";
+import { otherData, RESTORING } from "./first-machine.ts";
 import { parseJoinLine } from "./join-line.ts";
 import { hasHadCluster, readPhase, writePhase } from "./layout.ts";
 import type { Machine } from "./machine.ts";
-import { assignments, JOIN_CONFIG_FILE } from "./node-config.ts";
 import { finalConditions, reportConditions } from "./set-up-cluster.ts";
 
 const DIAL_TIMEOUT_MS = 5000;
@@ -44,6 +43,7 @@ export async function joinMachine(
     return code;
   }
   if (hasData && phase === undefined) throw otherData(machine);
+  if (hasData && phase === "restoring") throw new LocalError(RESTORING);
   if (hasData && phase !== "joining" && phase !== "rejoining")
     throw new LocalError(
       `This machine has begun a cluster of its own. Finish that without -join, or stop its server and empty ${machine.dataDirectory}.`,
@@ -52,15 +52,18 @@ export async function joinMachine(
   const line = parseJoinLine(await terminal.promptHidden("Join line (will be hidden): "));
   const { addresses, caFingerprint: cluster } = decodeJoinToken(line.token);
   // A node that was admitted and never reached has acknowledged nothing, so it can begin again.
-  const hasState = hasData && hasSnapshotState(machine.dataDirectory);
-  // A first node has no such state either, and may have been initialized here since a join has failed.
+  const hasState = hasData && (await machine.holdsEntries());
+  // A first node may have been initialized here since a join has failed.
   const membership = hasData ? NodeIdentity.open(machine.dataDirectory).membership : undefined;
   if (membership !== undefined && caFingerprint(membership.caCertificateDer) !== cluster)
     throw new LocalError(
       `${machine.dataDirectory} has the data of another cluster than this line's, so nothing was changed. To join anyway, stop the server and move that folder away.`,
     );
   const localHost = await reach(addresses);
-  const choices = await machine.askChoices({ hasData: hasState, cluster: { localHost, seal: line.seal } });
+  const choices = await machine.askChoices({
+    hasData: hasState,
+    cluster: { localHost, seal: line.seal, altNames: line.altNames },
+  });
   await machine.confirm(choices, line.folders, [
     ["Also writes to", line.folders.join(", ") || "no other folder"],
     ["Joins", addresses.join(", ")],
@@ -77,7 +80,7 @@ export async function joinMachine(
     await steps.run("Start the server, and join", () => machine.connect().then(() => untilVoter(machine, patienceMs)));
   } catch (error) {
     const pid = machine.service.pid();
-    if (pid !== undefined && !hasSnapshotState(machine.dataDirectory)) await machine.service.stop(pid);
+    if (pid !== undefined && !hasState && !hasSnapshotState(machine.dataDirectory)) await machine.service.stop(pid);
     rmSync(joinFile, { force: true });
     throw error;
   }
@@ -86,9 +89,10 @@ export async function joinMachine(
     () => untilUnsealed(machine, patienceMs),
     ({ isSealed }) => (isSealed ? "Unseal the node: it is a member, but still SEALED" : "Unseal the node"),
   );
+  const usage = finishMachine(machine, line.auditFiles);
   writePhase(layout, "finished");
   rmSync(joinFile, { force: true });
-  terminal.out(`\nThis node is a voting member of the cluster.\n${usageText(machine)}`);
+  terminal.out(`\nThis node is a voting member of the cluster.\n${usage}`);
   const report = await checkedConditions({ ...connection, token }, patienceMs);
   const code = reportConditions(terminal, report);
   return report?.conditions.some(({ kind }) => kind === KEY_SERVICE_FAILING) ? EXIT_INCOMPLETE : code;
@@ -112,7 +116,6 @@ async function checkedConditions(connection: Connection, patienceMs: number): Pr
 
 /** Gives the token to the server. Returns the file that has it. */
 async function prepareJoin(machine: Machine, token: string, hasState: boolean): Promise<string> {
-  const { config } = machine.layout;
   const { joinFile, pid } = machine.node;
   // A server that someone else has started waits for its token, if it has a file for that.
   const isWaiting = joinFile !== undefined && pid !== undefined && machine.service.pid() !== pid;
@@ -120,8 +123,7 @@ async function prepareJoin(machine: Machine, token: string, hasState: boolean): 
   // A server asks to be unsealed only after its start.
   else if (!isWaiting && pid !== undefined && (await sealStateOf(new ServerApi(await machine.connect()))).sealed)
     await machine.stop();
-  const file = joinFile ?? join(config, "join-token");
-  if (joinFile === undefined) machine.writeForServer(join(config, JOIN_CONFIG_FILE), assignments({ join_file: file }));
+  const file = machine.forbidFounding();
   machine.writeForServer(file, `${token}\n`);
   return file;
 }
@@ -185,14 +187,8 @@ async function untilUnsealed(
 ): Promise<Connection & { readonly isSealed: boolean }> {
   const endMs = nodeClock.monotonicMs() + patienceMs;
   const ask = async (connection: Connection) => {
-    const { sealed } = await sealStateOf(new ServerApi(connection));
-    const isReady = !sealed && trustsClusterCa(machine, connection);
-    return isReady || nodeClock.monotonicMs() >= endMs ? { ...connection, isSealed: sealed } : undefined;
+    if (!(await machine.isOpen(connection)) && nodeClock.monotonicMs() < endMs) return undefined;
+    return { ...connection, isSealed: (await sealStateOf(new ServerApi(connection))).sealed };
   };
   return machine.poll("the node to be unsealed", ask, 2 * patienceMs + DIAL_TIMEOUT_MS);
-}
-
-/** A node that joins starts with a CA of its own, and may be unsealed before it has exchanged that for the cluster's. */
-function trustsClusterCa({ node, dataDirectory }: Machine, { caCertificates }: Connection): boolean {
-  return node.caFile === undefined || caCertificates[0] === lastingHttpsCa(dataDirectory, nodeClock.wallMs());
 }

@@ -24,8 +24,8 @@ export interface Owner {
 }
 
 /** `rejoining` is `joining` on a machine that has had a cluster before. */
-export type MachinePhase = SetupPhase | "joining" | "rejoining";
-const PHASES: readonly MachinePhase[] = [...SETUP_PHASES, "joining", "rejoining"];
+export type MachinePhase = SetupPhase | "joining" | "rejoining" | "restoring";
+const PHASES: readonly MachinePhase[] = [...SETUP_PHASES, "joining", "rejoining", "restoring"];
 
 const SYSTEM: Layout = {
   isSystem: true,
@@ -92,7 +92,7 @@ export function readPhase(layout: Layout): MachinePhase | undefined {
 
 /** True if custodians hold shares for data that this machine has had. */
 export function hasHadCluster(phase: MachinePhase | undefined): boolean {
-  return phase === "handed-over" || phase === "finished" || phase === "rejoining";
+  return phase === "handed-over" || phase === "finished" || phase === "rejoining" || phase === "restoring";
 }
 
 export function writePhase(layout: Layout, phase: MachinePhase): void {
@@ -107,9 +107,23 @@ export function provideFolder(folder: string, owner: Owner | undefined): void {
     if (owner !== undefined) chownSync(folder, owner.uid, owner.gid);
   }
   if (!isWritable(folder, owner)) {
-    const advice = owner === undefined ? "" : ` Run: chown ${owner.uid}:${owner.gid} ${folder}`;
+    const advice = owner === undefined ? "" : ` ${ownerAdvice(folder, owner)}`;
     throw new LocalError(`${folder} is no folder to which the server can write.${advice}`);
   }
+}
+
+/** Another owner may be the server of another machine, which a `chown` would lock out. */
+function ownerAdvice(folder: string, owner: Owner): string {
+  const { uid, mode } = statSync(folder);
+  if (uid === 0 && (mode & 0o020) === 0) return `Run: chown ${owner.uid}:${owner.gid} ${folder}`;
+  return `It belongs to user ${uid}, and the server is user ${owner.uid}. Change its owner only if no other node uses it. Otherwise the server needs the same number on all machines: see "A shared folder" in docs/guides/operate/production.md.`;
+}
+
+/** Writes a file that all users can read. */
+export function writePublicFile(path: string, text: string): void {
+  provideParent(path);
+  writeFileDurably(path, text);
+  chmodSync(path, 0o644);
 }
 
 /** The server's user must pass through the new folders, whatever the operator's umask. */

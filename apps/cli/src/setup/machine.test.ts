@@ -1,5 +1,5 @@
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { chownSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -98,6 +98,13 @@ describe("Machine", () => {
 });
 
 describe("provideFolder", () => {
+  it("advises no chown for a folder to which another machine's server may write", () => {
+    if (process.getuid?.() === 0) chownSync(root, 4711, 4711);
+    expect(() => provideFolder(root, { uid: 4712, gid: 4712 })).toThrow(
+      /^(?!.*chown).*the same number on all machines/,
+    );
+  });
+
   it("lets the server's user pass through new parents, whatever the umask", () => {
     mkdirSync(join(root, "old"), { mode: 0o700 });
     const before = process.umask(0o077);

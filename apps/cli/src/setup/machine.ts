@@ -3,7 +3,7 @@ import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync } from "node:
 import { join } from "node:path";
 import { checkFilePath } from "@strongroom/audit";
 import { CallError } from "@strongroom/client/api";
-import { DirectoryInUseError, discardNode, holdsData } from "@strongroom/cluster";
+import { DirectoryInUseError, discardNode, holdsData, holdsEntries, lastingHttpsCa } from "@strongroom/cluster";
 import { formatHostPort, writeFileDurably } from "@strongroom/cluster/node";
 import { asError } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
@@ -16,7 +16,14 @@ import type { Terminal } from "../input/terminal.ts";
 import { pause, TimeoutError } from "../wait.ts";
 import { patiently, sealStateOf } from "./cluster-calls.ts";
 import { hasHadCluster, type Layout, provideFolder, readPhase } from "./layout.ts";
-import { CONFIG_FILE, configText, type NodeChoices, originOfConfig } from "./node-config.ts";
+import {
+  assignments,
+  CONFIG_FILE,
+  configText,
+  JOIN_CONFIG_FILE,
+  type NodeChoices,
+  originOfConfig,
+} from "./node-config.ts";
 import { askNodeChoices, givenNodeFlags, type NodeDefaults, type NodeFlags } from "./node-questions.ts";
 import { type Service, serviceFor } from "./service.ts";
 
@@ -26,6 +33,8 @@ export interface MachineParts {
   readonly flags: NodeFlags;
   /** Returns the CA of a certificate that the configuration names, as PEM. */
   readonly readCa: () => string | undefined;
+  /** The path by which the operator has called this command. */
+  readonly calledAs?: string | undefined;
 }
 
 export type PlanRows = readonly (readonly [name: string, value: string])[];
@@ -42,7 +51,7 @@ export class Machine {
     this.#parts = parts;
     this.terminal = parts.terminal;
     this.layout = parts.layout;
-    this.service = serviceFor(parts.layout);
+    this.service = serviceFor(parts.layout, parts.calledAs);
   }
 
   /** Reads the configuration anew. Throws its errors. */
@@ -71,6 +80,19 @@ export class Machine {
     }
   }
 
+  /** False if the node has stored nothing of a cluster, although it may have been admitted to one. */
+  async holdsEntries(): Promise<boolean> {
+    try {
+      return await holdsEntries(this.dataDirectory);
+    } catch (error) {
+      if (!(error instanceof DirectoryInUseError)) throw error;
+      return this.poll("the node's state", async (connection) => {
+        const { json } = await new ServerApi(connection).call({ method: "GET", path: "sys/leader" });
+        return json?.["raft_committed_index"] !== 0;
+      });
+    }
+  }
+
   /** Asks about the node. Returns undefined for a configuration that a person has written, which decides in place of the flags. */
   async askChoices(defaults: Pick<NodeDefaults, "hasData" | "cluster">): Promise<NodeChoices | undefined> {
     const { terminal, layout, flags } = this.#parts;
@@ -91,9 +113,8 @@ export class Machine {
     return this.#files(choices).some(([path, bytes]) => !hasContent(path, bytes));
   }
 
-  /** Prints the plan, and asks at a terminal. `folders` are those to which the server writes. Throws `LocalError`. */
-  async confirm(choices: NodeChoices | undefined, folders: readonly string[], rows: PlanRows): Promise<void> {
-    const { terminal, flags } = this.#parts;
+  /** Throws `LocalError` if the server would not write to one of the folders. */
+  checkFolders(choices: NodeChoices | undefined, folders: readonly string[]): void {
     // A written configuration may allow other places, which only its server checks.
     const allowed = { directories: choices === undefined ? ["/"] : [], own: [this.dataDirectory] };
     for (const folder of folders) {
@@ -105,6 +126,12 @@ export class Machine {
       }
     }
     this.service.check(folders);
+  }
+
+  /** Prints the plan, and asks at a terminal. `folders` are those to which the server writes. Throws `LocalError`. */
+  async confirm(choices: NodeChoices | undefined, folders: readonly string[], rows: PlanRows): Promise<void> {
+    const { terminal, flags } = this.#parts;
+    this.checkFolders(choices, folders);
     await this.#requireOwnSecrets(choices);
     const all: PlanRows = [
       ...this.#rowsOf(choices),
@@ -125,7 +152,7 @@ export class Machine {
   /** Creates the user, the folders, the configuration and the unit. Stops a server that would not notice them. */
   async install(choices: NodeChoices | undefined, folders: readonly string[]): Promise<void> {
     const { layout, service, dataDirectory } = this;
-    const owner = service.owner();
+    const owner = service.owner(folders);
     for (const folder of [dataDirectory, layout.logs, ...folders]) provideFolder(folder, owner);
     if (originOfConfig(layout) === "none") {
       mkdirSync(layout.config, { recursive: true });
@@ -146,6 +173,28 @@ export class Machine {
     if (owner === undefined) return;
     chownSync(path, 0, owner.gid);
     chmodSync(path, 0o640);
+  }
+
+  /** Makes the server wait for a join token if it ever finds no data, so that it founds no second cluster. Returns that token's file. */
+  forbidFounding(): string {
+    const { config } = this.layout;
+    const { joinFile = join(config, "join-token") } = this.node;
+    const file = join(config, JOIN_CONFIG_FILE);
+    // An interrupted run may have left the file unreadable for the server.
+    if (this.node.joinFile === undefined || existsSync(file))
+      this.writeForServer(file, assignments({ join_file: joinFile }));
+    return joinFile;
+  }
+
+  /** True if the node is unsealed, and has exchanged the CA with which it has started for the cluster's. */
+  async isOpen(connection: Connection): Promise<boolean> {
+    if ((await sealStateOf(new ServerApi(connection))).sealed) return false;
+    return this.node.caFile === undefined || connection.caCertificates[0] === this.lastingCa;
+  }
+
+  /** Undefined while the node's CA or its certificate is about to be replaced. */
+  get lastingCa(): string | undefined {
+    return lastingHttpsCa(this.dataDirectory, nodeClock.wallMs());
   }
 
   async stop(): Promise<void> {

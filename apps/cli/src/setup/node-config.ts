@@ -61,9 +61,15 @@ export function configText({ name, clusterName, address, listen, altNames, seal 
 
 /** Returns a file of `packaging/debian` in this installation. The container image has none. */
 export function packagedFile(name: string): string | undefined {
+  const path = installedPath(join("packaging/debian", name));
+  return path && readFileSync(path, "utf8");
+}
+
+/** Finds a file by its path from the top of this installation. */
+export function installedPath(name: string): string | undefined {
   for (let folder = dirname(LAUNCHER); folder !== dirname(folder); folder = dirname(folder)) {
-    const path = join(folder, "packaging/debian", name);
-    if (existsSync(path)) return readFileSync(path, "utf8");
+    const path = join(folder, name);
+    if (existsSync(path)) return path;
   }
   return undefined;
 }

@@ -35,7 +35,7 @@ export const NODE_FLAGS = {
   "tls-alt-name": {
     kind: "list",
     value: "HOST",
-    help: "Further name in the node's certificate, such as a load balancer's. May be given more than once.",
+    help: "Further name in the node's certificate, such as a load balancer's. Nodes that join get those of the first. May be given more than once.",
   },
   unseal: {
     kind: "string",
@@ -58,8 +58,12 @@ export interface NodeDefaults {
   readonly earlier: ConfiguredNode | undefined;
   /** The earlier node has data, so it keeps its name at another address. */
   readonly hasData: boolean;
-  /** Set for a node that joins: its own address on the way to a member, and the cluster's seal. */
-  readonly cluster?: { readonly localHost: string; readonly seal: SealChoice | undefined };
+  /** Set if the cluster exists: this machine's address on the way to a member, the cluster's seal, and its names. */
+  readonly cluster?: {
+    readonly localHost?: string;
+    readonly seal: SealChoice | undefined;
+    readonly altNames?: readonly string[];
+  };
 }
 
 const CUSTODIANS = "custodians";
@@ -100,6 +104,7 @@ export async function askNodeChoices(
   const name = (flags.name ?? (hasData ? earlier : before)?.name ?? nameFor(address)).toLowerCase();
   if (!isNodeName(name)) throw new LocalError(`Invalid -name: ${NODE_NAME_RULE}.`);
   const altNames = flags["tls-alt-name"].map((each) => parseAddress("-tls-alt-name", each, DEFAULT_PORT).host);
+  const keptNames = hasData || altNames.length === 0 ? (earlier?.altNames ?? []) : [];
   const listen =
     flags.listen === undefined
       ? (before?.listen ?? listenFor(address))
@@ -109,7 +114,7 @@ export async function askNodeChoices(
     clusterName: flags["cluster-name"] ?? earlier?.clusterName,
     address,
     listen,
-    altNames: altNames.length > 0 ? altNames : (earlier?.altNames ?? []),
+    altNames: [...new Set([...keptNames, ...altNames, ...(cluster?.altNames ?? [])])],
     ...(await askSeal(terminal, flags, defaults)),
   };
 }
@@ -222,7 +227,7 @@ function parseAddress(flag: string, text: string, defaultPort: number): HostPort
   const port = Number(url?.port || defaultPort);
   const isPlain =
     /^[\w.:[\]-]+$/.test(bare) && URL.parse(`https://${formatHostPort({ host, port })}`)?.hostname.includes(host);
-  if (!isPlain || host === "" || port < 1 || port > 65_533)
+  if (!isPlain || !/^[\w:]/.test(host) || port < 1 || port > 65_533)
     throw new LocalError(
       `Invalid ${flag} ${JSON.stringify(text)}: give a host name or an IP address, and optionally a port up to 65533.`,
     );

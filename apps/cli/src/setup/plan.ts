@@ -10,6 +10,8 @@ import type { ServerApi } from "../http/server-api.ts";
 export const SETUP_PHASES = ["begun", "handed-over", "finished"] as const;
 export type SetupPhase = (typeof SETUP_PHASES)[number];
 
+export const DEFAULT_NODES = 3;
+
 export interface SharePlan {
   readonly shares: number;
   readonly threshold: number;
@@ -36,12 +38,21 @@ export interface Administrator {
   readonly password: string | undefined;
 }
 
+/** The fields of `sys/plan`. */
+export interface ClusterPlan {
+  readonly voters?: number;
+  readonly tls_names?: readonly string[];
+  readonly shared_backups?: boolean;
+}
+
 /** The machine or the release on which a cluster is set up. */
 export interface SetupHost {
   /** The address at which people reach the cluster, if that is not the connection's. An invitation names it. */
   readonly publicAddress?: URL | undefined;
   /** `discardCluster` also empties the nodes that a key service has let join by themselves. */
   readonly discardsAllNodes?: true;
+  /** Is stored before the first backup, so that a restore finds it. */
+  readonly clusterPlan?: ClusterPlan;
   /** Reads the phase from a place that outlives the cluster's storage. Undefined if no set-up has begun here. */
   readPhase(): Promise<SetupPhase | undefined>;
   /** Resolves when the phase is durable. */

@@ -1,14 +1,14 @@
 /** The two ways to run a node's server: as a unit of systemd, or as a process that outlives this command. */
-import { execFileSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { writeFileDurably } from "@strongroom/cluster/node";
+import { execFileSync, spawnSync } from "node:child_process";
+import { existsSync, lstatSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { asError } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import { waitFor } from "../wait.ts";
-import type { Layout, Owner } from "./layout.ts";
+import { type Layout, type Owner, writePublicFile } from "./layout.ts";
 import { packagedFile } from "./node-config.ts";
 import { LAUNCHER, NodeProcess } from "./node-process.ts";
+import { HIDDEN, lastingCommand, mendedUnit, quoted } from "./unit.ts";
 
 export interface Service {
   /** The plan shows this text. */
@@ -17,8 +17,10 @@ export interface Service {
   readonly advice: string;
   /** Throws `LocalError` if the server could not run, or not write to these folders. Changes nothing. */
   check(folders: readonly string[]): void;
-  /** Returns the server's user, and creates it if it is missing. Undefined if that is the user of this command. */
-  owner(): Owner | undefined;
+  /** Returns the server's user, and creates a missing one that suits `folders`. Undefined for the user of this command. */
+  owner(folders?: readonly string[]): Owner | undefined;
+  /** Makes the next start run this command's release. Returns a line for the operator, or "" if nothing has changed. */
+  mend(): string;
   /** Lets the server write to the folders. Returns true if a running server must be restarted for that. */
   install(folders: readonly string[]): boolean;
   start(): void;
@@ -33,57 +35,74 @@ export interface Service {
 const UNIT = "strongroom.service";
 const UNIT_FILE = `/etc/systemd/system/${UNIT}`;
 const USER = "strongroom";
-/** The unit hides these folders from the server. */
-const HIDDEN = /^\/(?:home|root|tmp|var\/tmp|run\/user)(?:\/|$)/;
+const SYSTEM_UID_MAX = 999;
 const STOP_TIMEOUT_MS = 60_000;
 
-export function serviceFor(layout: Layout): Service {
+export function serviceFor(layout: Layout, calledAs: string | undefined): Service {
   // See sd_booted(3).
-  return layout.isSystem && existsSync("/run/systemd/system") ? new SystemdService() : new ProcessService(layout);
+  return layout.isSystem && existsSync("/run/systemd/system")
+    ? new SystemdService(calledAs)
+    : new ProcessService(layout);
 }
 
 class SystemdService implements Service {
   readonly title = `the systemd unit ${UNIT}`;
   readonly advice = "systemd runs the server, also after a reboot. Its log: journalctl -u strongroom";
+  readonly #calledAs: string | undefined;
+
+  constructor(calledAs: string | undefined) {
+    this.#calledAs = calledAs;
+  }
 
   check(folders: readonly string[]): void {
     const hidden = folders.find((folder) => HIDDEN.test(folder));
     if (hidden !== undefined)
       throw new LocalError(`The systemd unit hides ${hidden} from the server. Choose another folder.`);
-    const file = [LAUNCHER, process.execPath].find((path) => HIDDEN.test(path));
+    const file = hiddenProgram();
     if (file !== undefined && !hasUnit())
       throw new LocalError(
         `The systemd unit would hide ${file} from the server. Install Strongroom below /opt, or give -dir.`,
       );
   }
 
-  owner(): Owner {
+  owner(folders: readonly string[] = []): Owner {
     const find = (): Owner => ({ uid: Number(program("id", "-u", USER)), gid: Number(program("id", "-g", USER)) });
     try {
       return find();
     } catch {
       const account = ["--home-dir", "/var/lib/strongroom", "--no-create-home", "--shell", "/usr/sbin/nologin"];
+      const uid = sharedUid(folders);
+      if (uid !== undefined) account.push(`--uid=${uid}`);
       program("useradd", "--system", "--user-group", ...account, USER);
       return find();
     }
   }
 
+  mend(): string {
+    // A link is an operator's: it masks the unit, or names another file.
+    if (!lstatSync(UNIT_FILE, { throwIfNoEntry: false })?.isFile() || hiddenProgram() !== undefined) return "";
+    const command = lastingCommand(this.#calledAs);
+    const unit = readFileSync(UNIT_FILE, "utf8");
+    const mended = mendedUnit(unit, command);
+    if (mended !== unit) writePublicFile(UNIT_FILE, mended);
+    // An interrupted run may have written the file.
+    if (mended !== unit || property("NeedDaemonReload") === "yes") program("systemctl", "daemon-reload");
+    return mended === unit ? "" : `Updated ${UNIT_FILE}: from its next start on, the server is ${command}.\n`;
+  }
+
   install(folders: readonly string[]): boolean {
-    if (!hasUnit()) {
+    if (hasUnit()) this.mend();
+    else {
       const unit = packagedFile(UNIT);
       if (unit === undefined) throw new LocalError(`This installation lacks packaging/debian/${UNIT}.`);
-      const command = [process.execPath, "--", LAUNCHER].map((word) => quoted(word).replaceAll("$", "$$$$")).join(" ");
-      writeUnitFile(
-        UNIT_FILE,
-        unit.replace("/usr/bin/strongroom", () => command),
-      );
+      writePublicFile(UNIT_FILE, mendedUnit(unit, lastingCommand(this.#calledAs)));
     }
     const dropIn = `${UNIT_FILE}.d/setup.conf`;
     const before = existsSync(dropIn) ? readFileSync(dropIn, "utf8") : "[Service]\n";
     const missing = folders
       .map((folder) => `ReadWritePaths=${quoted(`-${folder}`)}\n`)
       .filter((line) => !before.includes(line));
-    if (missing.length > 0) writeUnitFile(dropIn, `${before.trimEnd()}\n${missing.join("")}`);
+    if (missing.length > 0) writePublicFile(dropIn, `${before.trimEnd()}\n${missing.join("")}`);
     program("systemctl", "daemon-reload");
     program("systemctl", "enable", UNIT);
     return missing.length > 0;
@@ -144,6 +163,10 @@ class ProcessService implements Service {
       : undefined;
   }
 
+  mend(): string {
+    return "";
+  }
+
   install(): boolean {
     return false;
   }
@@ -193,6 +216,10 @@ function isAlive(pid: number): boolean {
   }
 }
 
+function hiddenProgram(): string | undefined {
+  return [LAUNCHER, process.execPath].find((path) => HIDDEN.test(path));
+}
+
 function hasUnit(): boolean {
   return property("LoadState") !== "not-found";
 }
@@ -201,15 +228,11 @@ function property(name: string): string {
   return program("systemctl", "show", `--property=${name}`, "--value", UNIT);
 }
 
-function writeUnitFile(path: string, text: string): void {
-  mkdirSync(dirname(path), { recursive: true, mode: 0o755 });
-  writeFileDurably(path, text);
-  chmodSync(path, 0o644);
-}
-
-/** See systemd.syntax(7), and the specifiers of systemd.unit(5). */
-function quoted(word: string): string {
-  return JSON.stringify(word).replaceAll("%", "%%");
+/** Returns the number of a system user that this machine lacks, if one owns a folder: other nodes write there under it. */
+function sharedUid(folders: readonly string[]): number | undefined {
+  return folders
+    .map((folder) => statSync(folder, { throwIfNoEntry: false })?.uid ?? 0)
+    .find((uid) => uid > 0 && uid <= SYSTEM_UID_MAX && spawnSync("getent", ["passwd", String(uid)]).status === 2);
 }
 
 function program(name: string, ...args: readonly string[]): string {

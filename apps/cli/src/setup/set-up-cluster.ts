@@ -14,12 +14,21 @@ import { Steps } from "../output/steps.ts";
 import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { createAdministrator } from "./administrator.ts";
 import { regainAuthority, revokeRootTokens, untilUnsealed } from "./authority.ts";
-import { initialize, mountKv, sealStateOf, unsealWith, untilServing, write } from "./cluster-calls.ts";
-import { checkHandOver, handOver } from "./hand-over.ts";
+import {
+  initialize,
+  mountKv,
+  sealStateOf,
+  unsealWith,
+  untilServing,
+  write,
+  writeClusterPlan,
+} from "./cluster-calls.ts";
+import { checkHandOver, handOver, warnOfFile } from "./hand-over.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
 import { enableAudit, scheduleBackups } from "./safeguards.ts";
 
 const CONDITION_ATTEMPTS = 20;
+const FIRST_CHECK_ATTEMPTS = 5;
 const CONDITION_PAUSE_MS = 1000;
 
 interface Run {
@@ -96,9 +105,16 @@ export async function finalConditions(
 ): Promise<ConditionReport | undefined> {
   for (let attempt = 1; ; attempt++) {
     const report = await conditionsOf(connection);
-    if (report !== undefined || attempt === CONDITION_ATTEMPTS) return report;
+    const isSettled = report !== undefined && (attempt >= FIRST_CHECK_ATTEMPTS || !awaitsFirstCheck(report));
+    if (isSettled || attempt === CONDITION_ATTEMPTS) return report;
     await sleep(timers, CONDITION_PAUSE_MS);
   }
+}
+
+/** An unsealed node needs a moment to try its audit devices and its backups. */
+function awaitsFirstCheck({ conditions }: ConditionReport): boolean {
+  if (conditions.some(({ kind }) => kind === "sealed")) return false;
+  return conditions.some(({ kind, state }) => state === "unknown" && /^(?:audit|backup)_/.test(kind));
 }
 
 /** Prints the open conditions, and returns the exit code. */
@@ -139,6 +155,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   const login = await steps.run(`Create the administrator ${plan.administrator.name}`, () =>
     createAdministrator(connection, plan.administrator, host.publicAddress ?? connection.address),
   );
+  if (host.clusterPlan !== undefined) await writeClusterPlan(api, host.clusterPlan);
   // The first backup has the administrator, so that its restore needs no ceremony.
   const { failure } = await steps.run(
     "Schedule backups",
@@ -155,6 +172,7 @@ async function finish({ terminal, steps, host, plan }: Run, connection: Connecti
   const members = await host.addMembers(api);
   const report = await finalConditions(connection);
   await steps.run("Revoke the root token", () => revokeRootTokens(connection));
+  if (plan.administrator.password === undefined) warnOfFile(terminal, "the administrator's invitation");
   // The invitation may be the only way in, and a finished set-up never shows one.
   await terminal.outBytes(Buffer.from(`${members}\n${login}`));
   await host.writePhase("finished");

@@ -1,6 +1,9 @@
 /** A release of three pods in memory, each with a scripted server, for tests of the decisions that the operator's commands make. */
+
+import { join } from "node:path";
 import { Release } from "@strongroom/kubernetes/release";
-import { MemoryApi, objectOf } from "@strongroom/kubernetes/testing";
+import { MemoryApi, objectOf, runScript, servePods } from "@strongroom/kubernetes/testing";
+import { temporaryDirectory } from "@strongroom/network/testing";
 import { present } from "@strongroom/runtime";
 import { nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -13,6 +16,8 @@ export interface ScriptedRelease {
   readonly release: Release;
   readonly cluster: PodCluster;
   readonly server: (pod: string) => Harness;
+  /** Returns the folder that stands for the data volume of a pod. */
+  readonly volume: (pod: string) => string;
   /** Returns the names of the objects of a kind that were deleted, in that order. */
   readonly deleted: (kind: string) => string[];
 }
@@ -38,7 +43,11 @@ export async function scriptedRelease(routes: readonly Routes[]): Promise<Script
   onTestFinished(async () => void (await Promise.all(servers.map((server) => server.close()))));
   const server = (pod: string): Harness => present(servers[PODS.indexOf(pod)], "each pod has routes");
   const labels = { "app.kubernetes.io/name": "strongroom", "app.kubernetes.io/instance": "s" };
-  const spec = { containers: [], volumes: [{ name: "join", secret: { secretName: "s-join" } }] };
+  const spec = {
+    containers: [],
+    initContainers: [{ name: "gate" }],
+    volumes: [{ name: "join", secret: { secretName: "s-join" } }],
+  };
   const data = Object.fromEntries(PODS.map((pod) => [`${pod}.hcl`, "join_file"]));
   const api = new MemoryApi([
     objectOf("StatefulSet", { namespace: "n", name: "s", labels }, { spec: { replicas: 3, template: { spec } } }),
@@ -62,10 +71,13 @@ export async function scriptedRelease(routes: readonly Routes[]): Promise<Script
     restoreAll();
     return nodeTimers.immediate(callback);
   };
-  const access = { namespace: "n", server: async () => ({ host: "", caCert: "", token: "" }), forget() {} };
+  const root = temporaryDirectory();
+  const access = await servePods((stream) =>
+    runScript(join(root, stream.url.pathname.split("/").at(-2) ?? ""), stream),
+  );
   const timers = { ...nodeTimers, after };
   const release = await Release.find(
-    {},
+    { namespace: "n" },
     { access, clock, timers, entropy: nodeEntropy, timeoutMs: 5000, onWait() {} },
     api,
   );
@@ -79,6 +91,7 @@ export async function scriptedRelease(routes: readonly Routes[]): Promise<Script
     release,
     cluster: new PodCluster(release, { caCert: undefined, token: "hvs.test", user: undefined }),
     server,
+    volume: (pod) => join(root, pod, "var/lib/strongroom"),
     deleted: (kind) =>
       api.changes.flatMap(({ type, object }) =>
         type === "DELETED" && object.kind === kind ? object.metadata.name : [],

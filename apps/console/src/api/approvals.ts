@@ -37,6 +37,10 @@ export interface HeldRequest {
   readonly request_path?: string;
   readonly request_operation?: string;
   readonly request_data: JsonObject | null;
+  /** `keys` are those that a write gives, unless it has other parameters too. */
+  readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
+  /** Stands for that of `change`, where there is none. */
+  readonly outdated?: boolean;
   /** Lists do not have it. */
   readonly change?: Change | null;
   /** The group, if the request is for a membership. */
@@ -51,6 +55,7 @@ export interface HeldRequest {
   readonly creation_time: string;
   readonly expire_time: string;
   readonly needs: string;
+  readonly waits_for?: string;
   readonly authorizations: readonly Decision[];
   readonly ended: (Decision & { readonly reason: string }) | null;
 }
@@ -78,8 +83,14 @@ export function requestHref(id: string): string {
   return `/approvals/${encodePath(id)}`;
 }
 
-/** Says what a request does, such as "Read secret/data/prod/db". */
-export function subjectOf({ group, request_operation: operation = "", request_path: path }: HeldRequest): string {
+/** Says what a request does, such as "Read secret/prod/db". */
+export function subjectOf({
+  group,
+  secret,
+  request_operation: operation = "",
+  request_path: path,
+}: HeldRequest): string {
+  if (secret) return secret.title;
   return group ? `Join ${group.name}` : `${operation.charAt(0).toUpperCase()}${operation.slice(1)} ${path}`;
 }
 

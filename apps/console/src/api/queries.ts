@@ -80,6 +80,14 @@ export function useAction<Input = void, Output = unknown>(
     mutationFn: run,
     onSuccess: (output, input) => {
       then?.(output, input);
+      // An invalidation joins a first read that is still running, and may have begun before the change.
+      for (const { queryKey, state, promise } of queries.getQueryCache().findAll({ fetchStatus: "fetching" })) {
+        if (state.data === undefined)
+          promise?.then(
+            () => queries.invalidateQueries({ queryKey, exact: true }),
+            () => {},
+          );
+      }
       void queries.invalidateQueries();
     },
   });

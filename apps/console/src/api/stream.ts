@@ -4,7 +4,7 @@ import { useNamespace } from "./location.ts";
 import { apiUrl, type Query } from "./paths.ts";
 import { ApiError, hasStatus, write } from "./request.ts";
 
-export type StreamState = "connecting" | "live" | "closed";
+export type StreamState = "connecting" | "live" | "reconnecting" | "closed";
 
 export interface StreamOptions<Message> {
   /** The path after `/v1/`, not escaped. Undefined closes the stream. */
@@ -15,17 +15,21 @@ export interface StreamOptions<Message> {
   readonly resume?: () => Query;
   /** The stream needs no login, and so no ticket. */
   readonly anonymous?: boolean;
-  readonly onMessage: (message: Message) => void;
+  /** The server sends a message at once and every few seconds, so silence means that the connection is lost. */
+  readonly isSteady?: boolean;
+  /** `isFirst`: it is the first message of its connection. */
+  readonly onMessage: (message: Message, isFirst: boolean) => void;
 }
 
 const FIRST_RETRY_MS = 500;
+const SILENCE_MS = 20_000;
 const LAST_RETRY_MS = 30_000;
 /** The stream has ended, or the token may no longer follow it (RFC 6455 §7.4.1). */
 const FINAL_CODES = [1000, 1008];
 
 /** Follows a stream while the component is shown, and reconnects with growing pauses. */
 export function useStream<Message>(options: StreamOptions<Message>): StreamState {
-  const { path, anonymous = false } = options;
+  const { path, anonymous = false, isSteady = false } = options;
   const namespace = useNamespace();
   const query = JSON.stringify(options.query ?? {});
   const [state, setState] = useState<StreamState>("connecting");
@@ -40,20 +44,35 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
     let [socket, timer, pauseMs] = [undefined as WebSocket | undefined, 0, FIRST_RETRY_MS];
     const lost = (isFinal: boolean): void => {
       if (signal.aborted) return;
-      setState(isFinal ? "closed" : "connecting");
+      clearTimeout(timer);
+      setState(isFinal ? "closed" : "reconnecting");
       if (!isFinal) timer = window.setTimeout(connect, (pauseMs * (1 + Math.random())) / 2);
       pauseMs = Math.min(2 * pauseMs, LAST_RETRY_MS);
+    };
+    const awaitMessage = (): void => {
+      if (!isSteady) return;
+      clearTimeout(timer);
+      timer = window.setTimeout(() => {
+        if (socket) Object.assign(socket, { onclose: null, onmessage: null }).close();
+        lost(false);
+      }, SILENCE_MS);
     };
     const open = ({ ticket }: { ticket?: string }): void => {
       if (signal.aborted) return;
       const target = apiUrl(prefix + path, { ...JSON.parse(query), ...resume(), ticket });
       socket = new WebSocket(location.origin.replace("http", "ws") + target);
       socket.onclose = ({ code }) => lost(FINAL_CODES.includes(code));
-      socket.onopen = () => setState("live");
+      socket.onopen = () => isSteady || setState("live");
+      let isFirst = true;
+      awaitMessage();
       socket.onmessage = ({ data }: MessageEvent<string>) => {
         const message = JSON.parse(data) as Message & { type?: string };
         if (message.type !== "error") pauseMs = FIRST_RETRY_MS;
-        if (!signal.aborted) onMessage(message);
+        if (signal.aborted) return;
+        onMessage(message, isFirst);
+        if (isFirst) setState("live");
+        isFirst = false;
+        awaitMessage();
       };
     };
     const connect = (): void => {
@@ -69,7 +88,7 @@ export function useStream<Message>(options: StreamOptions<Message>): StreamState
       clearTimeout(timer);
       socket?.close();
     };
-  }, [path, query, namespace, anonymous]);
+  }, [path, query, namespace, anonymous, isSteady]);
 
   return path === undefined ? "closed" : state;
 }

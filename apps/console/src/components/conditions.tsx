@@ -16,7 +16,7 @@ export function Conditions({
   readonly except?: readonly string[];
 }): ReactNode {
   const { data, isError } = useConditions({ isAnonymous });
-  const shown = (isError ? [] : (data?.conditions ?? [])).filter(
+  const shown = (isError ? [] : (data?.conditions.concat(data.accepted ?? []) ?? [])).filter(
     ({ kind, state, subjects }) =>
       (state === "open" || !isAnonymous) && !(except.includes(kind) && subjects.length === 0),
   );
@@ -24,19 +24,19 @@ export function Conditions({
   return (
     <section aria-label="Conditions" className="stack tight">
       {shown.map((condition) => (
-        <Condition key={condition.kind} condition={condition} />
+        <Condition key={[condition.kind, condition.member, condition.acceptance?.until].join()} condition={condition} />
       ))}
     </section>
   );
 }
 
 function Condition({ condition }: { readonly condition: ReportedCondition }): ReactNode {
-  const { kind, state, severity, summary, remedy, since, count, subjects } = condition;
+  const { kind, state, severity, summary, remedy, since, count, subjects, acceptance } = condition;
   const isOpen = state === "open";
   return (
     <Notice tone={!isOpen ? "info" : severity === "critical" ? "bad" : "warn"}>
       <p>
-        <strong>{isOpen ? summary : `The check for ${kind} has no result.`}</strong>
+        <strong>{isOpen || acceptance ? summary : `The check for ${kind} has no result.`}</strong>
         {(count ?? 0) > Math.max(1, subjects.length) && ` ${count} in all.`}
         {since !== null && (
           <>
@@ -50,6 +50,7 @@ function Condition({ condition }: { readonly condition: ReportedCondition }): Re
           {name && <code>{name}</code>} {detail}
         </p>
       ))}
+      {acceptance && <p>{`Accepted until ${acceptance.until.slice(0, 10)}. ${acceptance.reason}`}</p>}
       {isOpen && <p>{withCode(remedy)}</p>}
     </Notice>
   );

@@ -64,9 +64,30 @@ export function Command({ words }: { readonly words: readonly string[] }): React
   return (
     <div className="command">
       <Terminal />
-      <code className="grow">{line}</code>
+      <code className="grow">
+        {line.split(/(?<= )(--?\w[\w-]{0,24})/).map((part, i) =>
+          i % 2 === 0 ? (
+            part
+          ) : (
+            // biome-ignore lint/suspicious/noArrayIndexKey: the parts have no state.
+            <span key={i} className="nowrap">
+              {part}
+            </span>
+          ),
+        )}
+      </code>
       <CopyButton text={line} name="the command" />
     </div>
+  );
+}
+
+/** Shows a command with technical parts, such as an ID, only on request. */
+export function FoldedCommand({ words }: { readonly words: readonly string[] }): ReactNode {
+  return (
+    <details>
+      <summary className="muted small">As a command</summary>
+      <Command words={words} />
+    </details>
   );
 }
 

@@ -16,6 +16,7 @@ const FEWEST_USES = 20;
 export interface TokenFacts {
   readonly accessor: string;
   readonly display_name: string;
+  readonly meta?: Login["metadata"];
   readonly entity_id: string;
   readonly expire_time: string | null;
   /** Missing in the root namespace. */
@@ -69,7 +70,7 @@ export async function begin(token: string, login?: Login, way?: LoginWay): Promi
   sessions.set({
     token,
     namespace: home === undefined ? namespace : (home.namespace_path ?? "").replace(/\/$/, ""),
-    name: facts?.display_name || login?.metadata?.username || "token",
+    name: (facts?.meta ?? login?.metadata)?.username || facts?.display_name || "token",
     identity: entityId || facts?.accessor || token,
     entityId,
     isOwned: login !== undefined,

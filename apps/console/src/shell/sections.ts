@@ -102,7 +102,12 @@ const SECTIONS: readonly Section[] = [
     name: "ceremony",
     title: "Ceremonies",
     icon: Users,
-    isOffered: ({ isRoot }) => isRoot,
+    // A custodian joins by a link, and needs no menu.
+    isOffered: ({ may, isRoot }) =>
+      isRoot &&
+      ["ceremony", "custodians", "rekey/init", "rekey-recovery-key/init", "generate-root/attempt"].some((path) =>
+        may(`sys/${path}`, "read", "update"),
+      ),
   },
 ];
 

@@ -4,7 +4,9 @@ import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
 import { goTo, useNamespace } from "../api/location.ts";
 import { useSealStatus } from "../api/node.ts";
-import { hasStatus } from "../api/request.ts";
+import { useLoad } from "../api/queries.ts";
+import { hasStatus, read } from "../api/request.ts";
+import { useRules } from "../api/rules.ts";
 import { Button } from "../components/button.tsx";
 import { lazy } from "../components/lazy.tsx";
 import { dependentsOf, end } from "../session/lifetime.ts";
@@ -34,6 +36,11 @@ export function Brand(): ReactNode {
 export function Sidebar({ session, current }: { readonly session: Session; readonly current: string }): ReactNode {
   const sections = useUsableSections() ?? [];
   const namespace = useNamespace() || "root";
+  const { isKnown, may } = useRules();
+  const usesNamespaces = namespace !== "root" || may("sys/namespaces/", "list");
+  const below = useLoad(["namespaces"], () => read<{ keys?: string[] }>("sys/internal/ui/namespaces"), {
+    enabled: isKnown && !usesNamespaces,
+  });
   const [isChoosing, setChoosing] = useState(false);
   const [isMenuOpen, setMenuOpen] = useState(false);
   const closeMenu = (): void => setMenuOpen(false);
@@ -51,11 +58,13 @@ export function Sidebar({ session, current }: { readonly session: Session; reado
         aria-expanded={isMenuOpen}
         onClick={() => setMenuOpen(!isMenuOpen)}
       />
-      <Button className="namespace-button" icon={Layers} onClick={() => setChoosing(true)}>
-        <span className="unseen">Namespace </span>
-        <span className="grow clipped">{namespace}</span>
-        <ChevronsUpDown className="muted" />
-      </Button>
+      {(usesNamespaces || Boolean(below.data?.keys?.length)) && (
+        <Button className="namespace-button" icon={Layers} onClick={() => setChoosing(true)}>
+          <span className="unseen">Namespace </span>
+          <span className="grow clipped">{namespace}</span>
+          <ChevronsUpDown className="muted" />
+        </Button>
+      )}
       {isChoosing && (
         <NamespaceDialog
           home={session.namespace}

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { fstatSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -38,6 +38,26 @@ describe("findAccess", () => {
     expect([access.namespace, (await access.server()).token]).toEqual(["namespace", "third"]);
   });
 
+  it("prefers the kubeconfig in its home to the pod, unless that chooses no context", async () => {
+    for (const name of ["token", "ca.crt", "namespace"]) file(`runner/${name}`, "runner");
+    const HOME = join(folder, "runner");
+    const find = () =>
+      findAccess({ environment: { HOME, KUBERNETES_SERVICE_HOST: "::1" }, podFolder: HOME }, new VirtualTime());
+    file("runner/.kube/config", config({}, { "proxy-url": "socks5://127.0.0.1" }));
+    expect(await (await find()).server()).toMatchObject({
+      host: "https://127.0.0.1:1",
+      proxy: new URL("socks5://127.0.0.1:1080"),
+    });
+    file("runner/.kube/config", "");
+    expect((await find()).namespace).toBe("runner");
+  });
+
+  it("gives a credential plugin its own error output, for prompts and reasons", async () => {
+    const script = "console.log(JSON.stringify({ status: { token: String(fs.fstatSync(2).ino) } }))";
+    const access = await open(file("prompting", config({ exec: { command: process.execPath, args: ["-e", script] } })));
+    expect((await access.server()).token).toBe(String(fstatSync(2).ino));
+  });
+
   it("merges several files, and finds relative paths beside the file that names them", async () => {
     for (const name of ["ca", "key", "token"]) file(`second/${name}`, `${name} text`);
     const user = { tokenFile: "token", "client-key": "key", "client-certificate-data": btoa("cert text") };
@@ -67,6 +87,12 @@ describe("findAccess", () => {
   });
 
   it.each([
+    [config({ exec: { command: "./none", installHint: "Install it." } }), "cannot be started (ENOENT)\nInstall it."],
+    [
+      config({ exec: { command: "/bin/sh", args: ["-c", "echo hidden; exit 7"] } }),
+      /sh gave no credentials \(exit code 7\)$/,
+    ],
+    [config({}, { "proxy-url": "ftp://a:hidden@127.0.0.1" }), /^proxy-url in the kubeconfig must be[^@]*$/],
     [config({ as: "root" }), '"as" in the kubeconfig is not supported'],
     [{ ...config({}), users: [] }, 'the kubeconfig has no user "u"'],
     ['token: "hidden', /^the kubeconfig \S+ is not valid YAML$/],

@@ -26,7 +26,7 @@ export interface Access {
 /** The kubelet replaces a token minutes before it expires. */
 const REREAD_MS = 30_000;
 
-/** Tries the given file, `KUBECONFIG`, the pod and `~/.kube/config`, in this order. Throws `SetupError`. */
+/** Tries the given file, `KUBECONFIG`, `~/.kube/config` and the pod, in this order, as kubectl does. Throws `SetupError`. */
 export async function findAccess(options: AccessOptions, clock: Clock): Promise<Access> {
   const { namespace, load } = await findCluster(options);
   let current: Promise<Credentials> | undefined;
@@ -58,7 +58,15 @@ async function findCluster(options: AccessOptions): Promise<ClusterAccess> {
   const { KUBECONFIG = "", KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port = "443", HOME } = environment;
   const files = kubeconfig ? [kubeconfig] : KUBECONFIG.split(delimiter).filter((file) => file !== "");
   if (files.length > 0) return readKubeconfig(files, options);
-  if (!host || context !== undefined) return readKubeconfig([join(HOME ?? "/", ".kube", "config")], options);
+  const otherwise = host && context === undefined ? () => ownCluster({ host, port, podFolder }) : undefined;
+  return readKubeconfig([join(HOME ?? "/", ".kube", "config")], options, otherwise);
+}
+
+async function ownCluster({
+  host,
+  port,
+  podFolder,
+}: Record<"host" | "port" | "podFolder", string>): Promise<ClusterAccess> {
   const read = (name: string): Promise<string> =>
     readFile(join(podFolder, name), "utf8").catch((cause: unknown) => {
       throw new SetupError(`cannot read ${join(podFolder, name)}: set automountServiceAccountToken`, { cause });

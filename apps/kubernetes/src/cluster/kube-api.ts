@@ -1,8 +1,10 @@
 /** The client of the API server: calls on objects, paged lists and watches. */
-import { type ApiCall, apiFailure, apiRequest, KubernetesError } from "@strongroom/cloud/kubernetes";
-import { WAIT_LIMIT_MS } from "@strongroom/network";
-import { HttpClient } from "@strongroom/network/http";
-import { fromUtf8 } from "@strongroom/runtime";
+import type { IncomingMessage } from "node:http";
+import { type ApiCall, type ApiServer, apiFailure, apiRequest, KubernetesError } from "@strongroom/cloud/kubernetes";
+import { boundedWait, NetworkError, WAIT_LIMIT_MS } from "@strongroom/network";
+import { HttpClient, type HttpRequest, readResponse } from "@strongroom/network/http";
+import { ProviderApi, ProviderError, type ProviderRules } from "@strongroom/network/provider";
+import { fromUtf8, proxyFor } from "@strongroom/runtime";
 import type { Access } from "./access.ts";
 import { SetupError, statusOf } from "./errors.ts";
 import type { KubeObject, ObjectName, Resource } from "./objects.ts";
@@ -41,12 +43,24 @@ const PAGE_ITEMS = 250;
 const MAX_RESPONSE_BYTES = PAGE_ITEMS * 1536 * 1024;
 /** The server ends a watch after this time. One that lasts longer has lost its connection. */
 const WATCH_SECONDS = 120;
+/** As kubectl does, a call is repeated this often if the server asks for a pause. */
+export const THROTTLED_REPEATS = 10;
+const RULES: ProviderRules = {
+  message: ["message"],
+  retries: { count: 2, throttledCount: THROTTLED_REPEATS, firstPauseMs: 250 },
+};
 
 /** The methods throw `KubernetesError` for a refusal, and `NetworkError` if there is no answer. */
 export class KubeApi {
   readonly #access: Access;
   readonly #checkWrite: () => void;
-  readonly #http = new HttpClient();
+  #proxy: URL | undefined;
+  readonly #provider = new ProviderApi({
+    ...RULES,
+    name: "the Kubernetes API server",
+    memoryMs: WAIT_LIMIT_MS,
+    http: new HttpClient({ proxyFor: (url) => this.#proxy ?? proxyFor(url, process.env) }),
+  });
 
   /** `checkWrite` runs before each request other than GET, and prevents it by throwing. */
   constructor(access: Access, checkWrite: () => void = () => {}) {
@@ -113,10 +127,7 @@ export class KubeApi {
     const query = { watch: "true", allowWatchBookmarks: "true", timeoutSeconds: `${WATCH_SECONDS}`, resourceVersion };
     const signal = AbortSignal.any([stop, AbortSignal.timeout(WATCH_SECONDS * 1000 + WAIT_LIMIT_MS)]);
     const server = await this.#access.server();
-    const response = await this.#http.open(apiRequest(server, listCall(resource, selection, query), signal));
-    const { statusCode = 0 } = response;
-    if (statusCode === 401) this.#access.forget();
-    if (statusCode !== 200) throw apiFailure(server, statusCode, Buffer.concat(await response.toArray()));
+    const response = await this.#open(server, apiRequest(server, listCall(resource, selection, query), signal));
     let rest = "";
     for await (const chunk of response.setEncoding("utf8") as AsyncIterable<string>) {
       const lines = chunk.split("\n");
@@ -139,12 +150,28 @@ export class KubeApi {
   /** Sends any request, and returns the JSON of a successful answer. */
   async call<Answer>(call: ApiCall): Promise<Answer> {
     const server = await this.#access.server();
-    if (call.method !== "GET") this.#checkWrite();
-    const request = apiRequest(server, call, AbortSignal.timeout(WAIT_LIMIT_MS));
-    const { status, body } = await this.#http.send({ ...request, maxResponseBytes: MAX_RESPONSE_BYTES });
+    const request = {
+      ...apiRequest(server, call, boundedWait(undefined).signal),
+      maxResponseBytes: MAX_RESPONSE_BYTES,
+    };
+    return parsed(fromUtf8((await readResponse(await this.#open(server, request), request)).body));
+  }
+
+  /** Returns a success as a stream, because a page may have more values than the client for providers would parse. */
+  async #open(server: ApiServer, request: HttpRequest): Promise<IncomingMessage> {
+    this.#proxy = server.proxy;
+    const admit = request.method === "GET" ? undefined : async () => this.#checkWrite();
+    const { status, body, stream } = await this.#provider
+      .send({ ...request, admit, streams: true }, request.signal)
+      .catch((error: unknown) => {
+        if (!(error instanceof ProviderError)) throw error;
+        const { failure } = error;
+        if (failure.status) throw new KubernetesError(failure.status, failure.reason?.slice(2) || "no reason given");
+        throw new NetworkError(error.message, { unsent: error.outcome === "not-done", cause: failure.cause });
+      });
     if (status === 401) this.#access.forget();
-    if (status < 200 || status >= 300) throw apiFailure(server, status, body);
-    return parsed(fromUtf8(body));
+    if (stream === undefined) throw apiFailure(server, status, body);
+    return stream;
   }
 }
 

@@ -1,9 +1,11 @@
 /** Reads kubeconfig files as kubectl does: tokens, client certificates and credential plugins. */
-import { execFile } from "node:child_process";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { promisify } from "node:util";
+import { isatty } from "node:tty";
 import { type ApiServer, isRecord, isTextList } from "@strongroom/cloud/kubernetes";
+import { parseObject } from "@strongroom/network/provider";
 import { SetupError } from "./errors.ts";
 
 export interface Credentials {
@@ -27,15 +29,19 @@ interface Entry {
   readonly folder: string;
 }
 
-const UNSUPPORTED = ["proxy-url", "auth-provider", "username", "password", "as", "as-uid", "as-groups"];
-const PLUGIN_TIMEOUT_MS = 60_000;
+const UNSUPPORTED = ["auth-provider", "username", "password", "as", "as-uid", "as-groups"];
+/** A person may need as long for a device code. */
+const PLUGIN_TIMEOUT_MS = 900_000;
+const PLUGIN_OUTPUT_MAX = 1024 * 1024;
 
-/** Merges the files, of which the first to define a name wins. Missing ones are skipped. Throws `SetupError`. */
+/** Merges the files, of which the first to define a name wins. Missing ones are skipped. `otherwise` serves if they choose no context. Throws `SetupError`. */
 export async function readKubeconfig(
   paths: readonly string[],
   options: { readonly context?: string | undefined; readonly environment: Environment },
+  otherwise?: () => Promise<ClusterAccess>,
 ): Promise<ClusterAccess> {
   const files = (await Promise.all(paths.map(readConfig))).filter((file) => file !== undefined);
+  if (otherwise && files.every((file) => text(file, "current-context") === "")) return otherwise();
   if (files.length === 0) {
     throw new SetupError(`no kubeconfig at ${paths.join(" or ")}: run in a pod, or set KUBECONFIG or -kubeconfig`);
   }
@@ -89,6 +95,7 @@ async function credentialsOf(
   const server: ApiServer = {
     host: about.server,
     caCert,
+    proxy: proxyOf(cluster),
     token: fromPlugin("token") || (await fileOf(user, "tokenFile")).trim() || text(user, "token"),
     tls: {
       cert: fromPlugin("clientCertificateData") || (await pem(user, "client-certificate")),
@@ -101,29 +108,49 @@ async function credentialsOf(
   return { server, expiresAtMs: Date.parse(fromPlugin("expirationTimestamp")) || Number.POSITIVE_INFINITY };
 }
 
-/** Returns the `status` of the plugin's ExecCredential. */
+function proxyOf(cluster: Entry): URL | undefined {
+  if (text(cluster, "proxy-url") === "") return undefined;
+  const proxy = URL.parse(text(cluster, "proxy-url"));
+  if (proxy?.protocol === "http:" || proxy?.protocol === "https:") return proxy;
+  if (proxy?.protocol !== "socks5:" || text(cluster, "server").startsWith("http:"))
+    throw new SetupError("proxy-url in the kubeconfig must be an http or https URL, or socks5 for a server with TLS");
+  proxy.port ||= "1080";
+  return proxy;
+}
+
+/** Returns the `status` of the plugin's ExecCredential. Only its standard output is secret, so it prompts and complains itself. */
 async function runPlugin(
   plugin: Entry,
   { about, environment }: { readonly about: object; readonly environment: Environment },
 ): Promise<Entry> {
   const command = text(plugin, "command");
-  const { apiVersion, args, env, provideClusterInfo } = plugin.fields;
-  const spec = { interactive: false, ...(provideClusterInfo === true && { cluster: about }) };
+  const { apiVersion, args, env, provideClusterInfo, interactiveMode } = plugin.fields;
+  const interactive = interactiveMode !== "Never" && isatty(0);
+  if (interactiveMode === "Always" && !interactive)
+    throw new SetupError(`the credential plugin ${command} needs a terminal as standard input`);
+  const spec = { interactive, ...(provideClusterInfo === true && { cluster: about }) };
   const variables = {
     ...environment,
     ...Object.fromEntries(recordsOf(env).map(({ name, value }) => [String(name), String(value)])),
     KUBERNETES_EXEC_INFO: JSON.stringify({ apiVersion, kind: "ExecCredential", spec }),
   };
-  try {
-    const path = command.includes("/") ? resolve(plugin.folder, command) : command;
-    const options = { env: variables, timeout: PLUGIN_TIMEOUT_MS };
-    const { stdout } = await promisify(execFile)(path, isTextList(args) ? args : [], options);
-    const { status } = JSON.parse(stdout) as Fields;
-    if (isRecord(status)) return { fields: status, folder: "" };
-  } catch {
-    // The error would quote the plugin's output.
-  }
-  throw new SetupError(`the credential plugin ${command} gave no credentials: try it with kubectl`);
+  const child = spawn(command.includes("/") ? resolve(plugin.folder, command) : command, isTextList(args) ? args : [], {
+    env: variables,
+    signal: AbortSignal.timeout(PLUGIN_TIMEOUT_MS),
+    stdio: [interactive ? "inherit" : "ignore", "pipe", "inherit"],
+  });
+  let output = Buffer.alloc(0);
+  child.stdout.on("data", (chunk: Buffer) => {
+    if (output.length > PLUGIN_OUTPUT_MAX) child.stdout.destroy();
+    else output = Buffer.concat([output, chunk]);
+  });
+  const [code, signal] = await once(child, "close").catch((cause: NodeJS.ErrnoException) => {
+    const fault = child.killed ? "has timed out" : `cannot be started (${cause.code})\n${text(plugin, "installHint")}`;
+    throw new SetupError(`the credential plugin ${command} ${fault}`.trim());
+  });
+  const { status } = parseObject(output);
+  if (code === 0 && isRecord(status)) return { fields: status, folder: "" };
+  throw new SetupError(`the credential plugin ${command} gave no credentials (${signal ?? `exit code ${code}`})`);
 }
 
 async function pem(entry: Entry, name: string): Promise<string> {

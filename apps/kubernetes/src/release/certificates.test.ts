@@ -1,4 +1,6 @@
 import { X509Certificate } from "node:crypto";
+import { gzipSync } from "node:zlib";
+import { KubernetesError } from "@strongroom/cloud/kubernetes";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { serve } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
@@ -9,7 +11,9 @@ import { CA_ANNOTATION } from "../injector/agent-trust.ts";
 import { objectOf } from "../testing/memory-api.ts";
 import { memoryRelease, RELEASE_LABELS } from "../testing/memory-release.ts";
 import { servePods } from "../testing/pod-server.ts";
+import { ensureCertificate } from "./authority.ts";
 import { planRenewal, type RenewalOptions } from "./certificates.ts";
+import { fillCopy } from "./trust.ts";
 
 const DAY_MS = 86_400_000;
 const NOW_MS = Date.UTC(2030, 0, 1);
@@ -58,10 +62,14 @@ async function start(volume = "tls") {
   });
   const { api, release, time } = await memoryRelease({
     access,
-    template: { containers: [], volumes: [{ name: volume, secret: { secretName: "vault-tls" } }] },
+    template: {
+      containers: [],
+      initContainers: [{ name: "gate" }],
+      volumes: [{ name: volume, secret: { secretName: "vault-tls" } }],
+    },
     onPause() {
       if (!files.follow) return;
-      files.cas = stored("vault-tls", "ca.crt");
+      files.cas = stored("vault-trust", "ca.crt") || stored("vault-tls", "ca.crt");
       files.identity = { cert: stored("vault-tls", "tls.crt"), key: stored("vault-tls", "tls.key") };
     },
   });
@@ -111,8 +119,14 @@ describe("a renewal", () => {
     files.follow = false;
     await renew({ skipped: ["secrets/vault-0"] });
     const tunnel = await release.tunnel("vault-0");
-    const refusals = [undefined, new Error("forbidden")];
-    release.tunnel = async () => ({ ...tunnel, refusal: () => refusals.shift() });
+    release.tunnel = async () => ({ ...tunnel, refusal: () => new Error("bad gateway") });
+    await expect(renew()).rejects.toThrow("vault-0 to serve the new certificate (no tunnel: bad gateway)");
+    release.tunnel = async () => ({
+      ...tunnel,
+      refusal() {
+        throw new Error("forbidden");
+      },
+    });
     await expect(renew()).rejects.toThrow("forbidden");
   });
 
@@ -184,6 +198,44 @@ describe("a change of the CA", () => {
     await expect(second.steps[0]?.run()).rejects.toThrow("Another change of the CA has just begun");
   });
 
+  it("first deletes Helm's revisions that have rendered the CA, or says that it could not look", async () => {
+    const { api, plan, renew } = await start();
+    for (const [at, ca] of [OTHER, CA, undefined].entries()) {
+      const manifest =
+        ca && `# Source: a/tls-secret.yaml\nmetadata:\n  name: vault-tls\ndata:\n  ca.crt: ${btoa(ca.cert)}\n`;
+      const texts = { release: gzipSync(JSON.stringify({ manifest })).toString("base64") };
+      const revision = secret(`helm.v${at + 1}`, texts, { labels: { name: "vault", status: "superseded" } });
+      api.objects.push(Object.assign(revision, { type: "helm.sh/release.v1" }));
+    }
+    const left = () => api.objects.flatMap(({ metadata }) => /^helm.(.*)/.exec(metadata.name)?.[1] ?? []);
+    await renew();
+    expect(left()).toEqual(["v2", "v3"]);
+    await (await plan(NEW_CA)).steps[0]?.run();
+    expect(left()).toEqual(["v3"]);
+    api.list = () => Promise.reject(new KubernetesError(403, "forbidden"));
+    expect((await plan(NEW_CA)).warning).toContain("list Secrets");
+  });
+
+  it("overlaps under cert-manager without a change of its Secret, until the servers present the new certificate", async () => {
+    const { api, files, renew, patch, stored } = await start();
+    api.objects.push(
+      part("kube-system", "csi", "vault-csi-ca"),
+      secret("vault-csi-ca", {}, { namespace: "kube-system" }),
+    );
+    const cas = () => ["tls", "trust", "csi-ca"].map((name) => stored(`vault-${name}`, "ca.crt"));
+    await patch("vault-tls", { metadata: { annotations: { "cert-manager.io/certificate-name": "a" } } });
+    await renew({ trust: OTHER.cert });
+    await fillCopy(api, { name: "vault", namespace: "secrets", from: "vault-tls", to: "kube-system" });
+    expect(cas()).toEqual([CA.cert, CA.cert + OTHER.cert, CA.cert + OTHER.cert]);
+    const { cert, key } = createIdentity(
+      { title: "New", hosts: HOSTS, validity: lasting(9), issuer: OTHER },
+      nodeEntropy,
+    );
+    await patch("vault-tls", { data: { "ca.crt": btoa(OTHER.cert), "tls.crt": btoa(cert), "tls.key": btoa(key) } });
+    await renew();
+    expect([files.identity.cert, ...cas()]).toEqual([cert, OTHER.cert, "", OTHER.cert]);
+  });
+
   it("names each pod that does not trust a given CA, with its reason, until that is skipped", async () => {
     const { api, files, plan, renew, patch, titles } = await start();
     await patch("vault-tls", { metadata: { labels: null } });
@@ -216,5 +268,48 @@ describe("a change of the CA", () => {
     ]);
     await renew({ ...options, skipped: ["secrets/broken", "shop/fixed", "shop/late", "shop/own", "shop/stopped"] });
     expect([titles(files.cas), files.identity]).toEqual([["CA", "Other"], SERVER]);
+  });
+});
+
+describe("the certificate of the Job", () => {
+  const wanted = { hosts: HOSTS.slice(0, 2), days: 90, allowsNewCa: false };
+
+  it.each([[["vault-tls"]], [["vault-tls", "vault-tls-ca"]]])("is made once where %j is missing", async (missing) => {
+    const { api, release, stored, plan } = await start();
+    for (const name of missing) await api.delete(SECRETS, release.named(name));
+    await Promise.allSettled([1, 2].map(() => ensureCertificate(release, wanted)));
+    expect(await ensureCertificate(release, wanted)).toBe(false);
+    const ca = stored("vault-tls-ca", "tls.crt");
+    expect([stored("vault-tls", "ca.crt"), ca === CA.cert]).toEqual([ca, missing.length === 1]);
+    expect(new X509Certificate(stored("vault-tls", "tls.crt")).verify(new X509Certificate(ca).publicKey)).toBe(true);
+    expect((await plan()).steps).toHaveLength(1);
+  });
+
+  it.each([
+    [{}, 59, false],
+    [{}, 61, true],
+    [{ days: 30 }, 0, true],
+    [{ hosts: ["other"] }, 0, true],
+  ])("with %j after %i days is issued again under the same CA: %s", async (change, days, isIssued) => {
+    const { release, stored, time } = await start();
+    time.advance(days * DAY_MS);
+    await ensureCertificate(release, { ...wanted, ...change, allowsNewCa: true });
+    expect([stored("vault-tls", "tls.crt") !== SERVER.cert, stored("vault-tls", "ca.crt")]).toEqual([
+      isIssued,
+      CA.cert,
+    ]);
+  });
+
+  it("replaces a CA without its key only if it must and may, and never during a change of the CA", async () => {
+    const { api, release, stored, renew } = await start();
+    await api.delete(SECRETS, release.named("vault-tls-ca"));
+    expect(await ensureCertificate(release, { ...wanted, allowsNewCa: true })).toBe(false);
+    await expect(ensureCertificate(release, { ...wanted, days: 30 })).rejects.toThrow(
+      /lacks the key.*-new-ca -days=30/,
+    );
+    await ensureCertificate(release, { ...wanted, days: 30, allowsNewCa: true });
+    expect(stored("vault-tls", "ca.crt")).toBe(stored("vault-tls-ca", "tls.crt"));
+    await renew({ ...NEW_CA, pauses: true });
+    expect(await ensureCertificate(release, wanted)).toBe(false);
   });
 });

@@ -7,10 +7,22 @@ import { WAIT_LIMIT_MS } from "@strongroom/network";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { handshake } from "@strongroom/network/tls";
 import { SetupError } from "../cluster/errors.ts";
-import { createIdentity, type Identity } from "../cluster/identity.ts";
-import { keyOf, SECRETS, type TextMap } from "../cluster/objects.ts";
-import { INSTANCE_LABEL, type Release } from "./release.ts";
-import { findClients, holds, untilTrusted, updateCopies } from "./trust.ts";
+import type { Identity } from "../cluster/identity.ts";
+import { keyOf, SECRETS } from "../cluster/objects.ts";
+import {
+  authorityOf,
+  CERT_MANAGER_MARK,
+  identityIn,
+  issue,
+  newAuthority,
+  obstacleOf,
+  RELEASE_LABEL,
+  store,
+  termsOf,
+} from "./authority.ts";
+import { revisionsBeyond } from "./helm-history.ts";
+import { encoded, INSTANCE_LABEL, type Release } from "./release.ts";
+import { findClients, holds, trustSecretOf, untilTrusted, updateCopies } from "./trust.ts";
 import { whyNotRunning } from "./workloads.ts";
 
 export interface RenewalOptions {
@@ -31,6 +43,7 @@ export interface Renewal {
   readonly fixedPods: readonly string[];
   /** True if the steps change the CAs that clients must trust. */
   readonly changesTrust: boolean;
+  readonly warning?: string;
 }
 
 interface Served {
@@ -41,11 +54,6 @@ interface Served {
   readonly cas: readonly X509Certificate[];
 }
 
-const DAY_MS = 86_400_000;
-/** A certificate begins this much earlier, for clients whose clocks are behind. */
-const BACKDATE_MS = 300_000;
-const CA_DAYS_MIN = 7300;
-
 /** Looks at the release, and changes nothing. Throws `SetupError` if the options do not fit it. */
 export async function planRenewal(release: Release, options: RenewalOptions): Promise<Renewal> {
   const wanted = options.trust === undefined ? undefined : authoritiesIn(options.trust);
@@ -54,29 +62,76 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
   const { texts = {}, metadata } = (await release.secret(secret)) ?? {};
   const [certificate] = certificatesOf(texts["tls.crt"] ?? "");
   if (certificate === undefined)
-    throw new SetupError(`The secret ${secret} has no certificate. If it is the chart's, helm upgrade issues one.`);
-  if (metadata?.annotations?.["cert-manager.io/certificate-name"] !== undefined)
     throw new SetupError(
-      `cert-manager keeps the secret ${secret}. Run: cmctl renew -n ${release.namespace} ${release.name}`,
+      `The secret ${secret} has no certificate. If it is the chart's, delete the release's Job, and upgrade or sync the release.`,
     );
-  const served = { release, options, secret, certificate, cas: certificatesOf(texts["ca.crt"] ?? "") };
-  if (wanted !== undefined)
-    return changing(served, [{ title: "Let all pods trust the given CA too", run: () => trustToo(served, wanted) }]);
-  if (metadata?.labels?.[INSTANCE_LABEL] !== release.instance || secret !== `${release.name}-tls`)
-    throw new SetupError(
-      `The secret ${secret} is not the chart's, so renew it yourself. For a new CA, begin with -trust.`,
-    );
+  const trust = texts["ca.crt"] ?? "";
+  const served = { release, options, secret, certificate, cas: certificatesOf(trust) };
+  const isManaged = metadata?.annotations?.[CERT_MANAGER_MARK] !== undefined;
+  if (wanted !== undefined) return overlap(served, wanted, isManaged);
+  const isLabelled = [INSTANCE_LABEL, RELEASE_LABEL].some((label) => metadata?.labels?.[label] === release.instance);
+  if (isManaged || !isLabelled || secret !== `${release.name}-tls`)
+    return withHistory(release, await endOverlap(served, isManaged), trust);
   const authority = (await release.secret(authorityOf(release)))?.texts;
   const [present, next] = [identityIn(authority, "tls"), identityIn(authority, "next")];
-  if (options.newCa || next !== undefined) return changeOfCa(served, next);
-  const ca = present && new X509Certificate(present.cert);
-  const way = `Change the CA: ${release.command("renew-certificate", "-new-ca")}`;
-  if (present === undefined || !served.cas.some(({ fingerprint256 }) => fingerprint256 === ca?.fingerprint256))
-    throw new SetupError(`This release lacks the key of its CA, which the chart of 0.4.0 did not keep. ${way}`);
-  if (Date.parse(ca?.validTo ?? "") < release.parts.clock.wallMs() + daysOf(served) * DAY_MS)
-    throw new SetupError(`The CA would end before a certificate of ${daysOf(served)} days. ${way}`);
+  if (options.newCa || next !== undefined) return withHistory(release, await changeOfCa(served, next), "");
+  const obstacle = obstacleOf(release, present, { trust, days: daysOf(served) });
+  if (present === undefined || obstacle !== undefined) throw new SetupError(obstacle ?? "");
   const title = `Serve a new certificate of ${daysOf(served)} days, under the same CA`;
-  return { steps: [{ title, run: () => serve(served, present) }], fixedPods: [], changesTrust: false };
+  const steps = [{ title, run: () => serve(served, present) }];
+  return withHistory(release, { steps, fixedPods: [], changesTrust: false }, trust);
+}
+
+/** `trust` has the CAs that may come back. */
+async function withHistory(release: Release, renewal: Renewal, trust: string): Promise<Renewal> {
+  const { names, warning } = await revisionsBeyond(release, trust);
+  const forget = names.map((name) => ({
+    title: `Delete Helm's revision ${name.split(".v").at(-1)}, which would bring an old CA back`,
+    run: () => release.api.delete(SECRETS, release.named(name)),
+  }));
+  return { ...renewal, steps: [...forget, ...renewal.steps], warning };
+}
+
+/** The parts prefer a Secret of trusted CAs to the servers' ca.crt, which cert-manager or a sync may replace at any time. */
+async function overlap(served: Served, wanted: readonly X509Certificate[], isManaged: boolean): Promise<Renewal> {
+  const { release, options } = served;
+  const title = "Let all pods trust the given CA too";
+  if (!release.hasGate) {
+    if (isManaged)
+      throw new SetupError("Under cert-manager, -trust needs a chart after 0.5.0. Upgrade the release first.");
+    return changing(served, [{ title, run: () => trustToo(served, wanted) }]);
+  }
+  const run = async (): Promise<void> => {
+    const earlier = certificatesOf((await release.secret(trustSecretOf(release)))?.texts["ca.crt"] ?? "");
+    const cas = distinct([...earlier, ...served.cas, ...wanted]);
+    await release.putSecret(trustSecretOf(release), { "ca.crt": cas.join("") });
+    await (isManaged ? passOn({ ...served, cas }) : setTrust({ ...served, cas }));
+    const servers = (await release.wantedPods()).map((pod) => keyOf(release.named(pod)));
+    await untilTrusted(release, { cas, wanted, skipped: [...options.skipped, ...servers] });
+  };
+  const warning = `Once the servers have their new certificate, drop the old CA: ${release.command("renew-certificate")}`;
+  return { ...(await changing(served, [{ title, run }])), warning };
+}
+
+/** Of a certificate from another source, only the overlap is the command's. */
+async function endOverlap(served: Served, isManaged: boolean): Promise<Renewal> {
+  const { release, secret, options } = served;
+  if (options.newCa || options.days !== undefined || (await release.secret(trustSecretOf(release))) === undefined) {
+    const way = isManaged ? `run: cmctl renew -n ${release.namespace} ${release.name}` : "renew it yourself";
+    throw new SetupError(`The secret ${secret} is not the chart's, so ${way}\nFor a new CA, begin with -trust.`);
+  }
+  const drop = async (): Promise<void> => {
+    await release.api.delete(SECRETS, release.named(trustSecretOf(release)));
+    await passOn(served);
+  };
+  const steps = [
+    {
+      title: `Wait until all servers present the certificate of ${secret}`,
+      run: () => untilServed(served, served.certificate.toString()),
+    },
+    { title: `Trust only the CAs in ca.crt of ${secret}`, run: drop },
+  ];
+  return { steps, fixedPods: [], changesTrust: false };
 }
 
 /** Clients that trust only a server's certificate would be cut off by the next one of its issuer. */
@@ -89,16 +144,16 @@ function authoritiesIn(pem: string): readonly X509Certificate[] {
 
 function changeOfCa(served: Served, begun: Identity | undefined): Promise<Renewal> {
   const { release, options } = served;
-  const validity = validityOf(served, Math.max(CA_DAYS_MIN, 2 * daysOf(served)));
-  const next = begun ?? createIdentity({ title: "Strongroom CA", validity }, release.parts.entropy);
+  const next = begun ?? newAuthority(release, daysOf(served));
   const ca = new X509Certificate(next.cert);
   const trustBoth = async (): Promise<void> => {
     if (begun === undefined) await beginChange(release, next);
+    await release.api.delete(SECRETS, release.named(trustSecretOf(release)));
     await trustToo(served, [ca]);
   };
   const dropOld = async (): Promise<void> => {
     await setTrust({ ...served, cas: [ca] });
-    const data = { ...encoded({ "tls.crt": next.cert, "tls.key": next.key }), "next.crt": null, "next.key": null };
+    const data = encoded({ "tls.crt": next.cert, "tls.key": next.key, "next.crt": null, "next.key": null });
     await release.change(SECRETS, release.named(authorityOf(release)), { data });
   };
   const steps = [
@@ -116,88 +171,69 @@ async function changing({ release, cas }: Served, steps: Renewal["steps"], next?
   return { steps, fixedPods: fixed.map(({ pod }) => keyOf(pod.metadata)), changesTrust: true };
 }
 
-/** Of two runs at the same time, only one stores its CA. A Secret that this creates has the marks by which Helm adopts it. */
+/** Of two runs at the same time, only one stores its CA. */
 async function beginChange(release: Release, next: Identity): Promise<void> {
-  const name = authorityOf(release);
-  const data = encoded({ "next.crt": next.cert, "next.key": next.key });
-  const stored = await release.secret(name);
+  const stored = await release.secret(authorityOf(release));
   if (stored?.texts["next.crt"] !== undefined) throw new SetupError("Another change of the CA has just begun.");
-  if (stored !== undefined) {
-    const { resourceVersion } = stored.metadata;
-    return release.change(SECRETS, release.named(name), { metadata: { resourceVersion }, data });
-  }
-  const annotations = {
-    "meta.helm.sh/release-name": release.instance,
-    "meta.helm.sh/release-namespace": release.namespace,
-    "helm.sh/resource-policy": "keep",
-  };
-  const metadata = { name, labels: { "app.kubernetes.io/managed-by": "Helm" }, annotations };
-  await release.api.create(SECRETS, { namespace: release.namespace }, { metadata, data });
+  await store(release, stored ?? authorityOf(release), { "next.crt": next.cert, "next.key": next.key });
 }
 
 async function trustToo(served: Served, wanted: readonly X509Certificate[]): Promise<void> {
-  const cas = [...new Map([...served.cas, ...wanted].map((ca) => [ca.fingerprint256, ca])).values()];
+  const cas = distinct([...served.cas, ...wanted]);
   await setTrust({ ...served, cas });
   await untilTrusted(served.release, { cas, wanted, skipped: served.options.skipped });
 }
 
-async function setTrust({ release, secret, cas }: Served): Promise<void> {
-  const bundle = cas.map((ca) => ca.toString()).join("");
-  await release.change(SECRETS, release.named(secret), { data: encoded({ "ca.crt": bundle }) });
+async function setTrust(served: Served): Promise<void> {
+  const { release, secret, cas } = served;
+  await release.change(SECRETS, release.named(secret), { data: encoded({ "ca.crt": cas.join("") }) });
+  await passOn(served);
+}
+
+async function passOn({ release, cas }: Served): Promise<void> {
   const clients = await findClients(release, cas);
-  await updateCopies(release, clients, bundle);
+  await updateCopies(release, clients, cas.join(""));
   for (const { pod, source } of clients)
     if (source.kind === "secret") await release.nudge({ namespace: pod.metadata.namespace, name: pod.metadata.name });
 }
 
 /** Issues a certificate with the present names, and waits until each running server presents it. */
 async function serve(served: Served, issuer: Identity): Promise<void> {
-  const { release, secret, certificate, options } = served;
-  const hosts = (certificate.subjectAltName ?? "").split(", ").map((entry) => entry.replace(/^[^:]+:/, ""));
-  const request = { title: "Strongroom", hosts, validity: validityOf(served, daysOf(served)), issuer };
-  const { cert, key } = createIdentity(request, release.parts.entropy);
+  const { release, secret, certificate } = served;
+  const { cert, key } = issue(release, issuer, { ...termsOf(certificate), days: daysOf(served) });
   await release.change(SECRETS, release.named(secret), { data: encoded({ "tls.crt": cert, "tls.key": key }) });
+  await untilServed(served, cert);
+}
+
+async function untilServed({ release, options }: Served, pem: string): Promise<void> {
   const pods = await release.wantedPods();
   const waiting = new Set(pods.filter((pod) => !options.skipped.includes(keyOf(release.named(pod)))));
   await release.until(async () => {
+    let refusal = "";
     for (const pod of waiting) {
       await release.nudge(release.named(pod));
       // A server that starts later reads the present files.
-      if (whyNotRunning(await release.pod(pod)) !== undefined || (await presents(release, pod, cert)))
-        waiting.delete(pod);
+      const outcome = whyNotRunning(await release.pod(pod)) !== undefined || (await presents(release, pod, pem));
+      if (outcome === true) waiting.delete(pod);
+      else if (outcome !== false) refusal = ` (no tunnel: ${outcome.message})`;
     }
-    return waiting.size === 0 ? undefined : `${[...waiting].join(", ")} to serve the new certificate`;
+    return waiting.size === 0 ? undefined : `${[...waiting].join(", ")} to serve the new certificate${refusal}`;
   }, 2000);
 }
 
-async function presents(release: Release, pod: string, pem: string): Promise<boolean> {
+/** Returns the refusal of the tunnel if the pod could not be asked. */
+async function presents(release: Release, pod: string, pem: string): Promise<boolean | Error> {
   const tunnel = await release.tunnel(pod);
   const server = { host: "127.0.0.1", port: tunnel.port };
-  const shaken = await handshake(server, AbortSignal.timeout(WAIT_LIMIT_MS)).catch(() => undefined);
+  const own = (await handshake(server, AbortSignal.timeout(WAIT_LIMIT_MS)).catch(() => undefined))?.chain[0];
   tunnel.close();
-  const [refusal, own] = [tunnel.refusal(), shaken?.chain[0]];
-  if (refusal !== undefined) throw refusal;
-  return own !== undefined && holds(pem, own);
+  return tunnel.refusal() ?? (own !== undefined && holds(pem, own));
 }
 
-function authorityOf(release: Release): string {
-  return `${release.name}-tls-ca`;
+function distinct(cas: readonly X509Certificate[]): X509Certificate[] {
+  return [...new Map(cas.map((ca) => [ca.fingerprint256, ca])).values()];
 }
 
-function identityIn(texts: TextMap | undefined, name: "tls" | "next"): Identity | undefined {
-  const [cert, key] = [texts?.[`${name}.crt`], texts?.[`${name}.key`]];
-  return cert && key ? { cert, key } : undefined;
-}
-
-function daysOf({ options, certificate: { validFrom, validTo } }: Served): number {
-  return options.days ?? Math.max(1, Math.round((Date.parse(validTo) - Date.parse(validFrom)) / DAY_MS));
-}
-
-function validityOf({ release }: Served, days: number): { readonly notBeforeMs: number; readonly notAfterMs: number } {
-  const nowMs = release.parts.clock.wallMs();
-  return { notBeforeMs: nowMs - BACKDATE_MS, notAfterMs: nowMs + days * DAY_MS };
-}
-
-function encoded(texts: TextMap): TextMap {
-  return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString("base64")]));
+function daysOf({ options, certificate }: Served): number {
+  return options.days ?? termsOf(certificate).days;
 }

@@ -1,14 +1,14 @@
-/** Deletes the data claim of a pod. */
+/** Deletes pods and their data claims. */
 import { statusOf } from "../cluster/errors.ts";
 import { PODS } from "../cluster/objects.ts";
 import type { Release } from "./release.ts";
-import { CLAIMS, type LivePod, whyNotRunning } from "./workloads.ts";
+import { CLAIMS, type LivePod } from "./workloads.ts";
 
 /** A kubelet that has not confirmed the end of a pod this long after its grace period is taken to be gone. */
 const OVERDUE_MS = 15_000;
 
 /**
- * Deletes the claim and the pod. If the StatefulSet still wants the pod, this resolves when a new claim is bound. The caller
+ * Deletes the claim and the pod. If the StatefulSet still wants the pod, this resolves when it has a new claim. The caller
  * must know that the pod is no member, because a pod on a lost machine is removed by force.
  */
 export async function discardClaim(release: Release, pod: string): Promise<void> {
@@ -20,13 +20,25 @@ export async function discardClaim(release: Release, pod: string): Promise<void>
     const live = await release.pod(pod);
     const claim = await release.claim(pod);
     if (claim === undefined && !isWanted) return undefined;
-    if (claim !== undefined && claim.metadata.uid !== old?.uid) {
-      const reason = whyNotRunning(live) ?? claim.status?.phase;
-      return claim.status?.phase === "Bound" ? undefined : `a volume for the new claim of ${pod}: ${reason}`;
-    }
+    if (claim !== undefined && claim.metadata.uid !== old?.uid) return undefined;
     // A pod that was created while the old claim still existed would wait for it forever.
     if (live !== undefined) await deletePod(release, live, { mayForce: true });
     return claim === undefined ? `a new claim of ${pod}` : `the deletion of the claim ${claim.metadata.name}`;
+  });
+}
+
+/** Resolves when the present pod of this name has ended. The StatefulSet then starts another. */
+export async function endPod(
+  release: Release,
+  name: string,
+  { mayForce = false, advice = "" }: { readonly mayForce?: boolean; readonly advice?: string } = {},
+): Promise<void> {
+  const uid = (await release.pod(name))?.metadata.uid;
+  await release.until(async () => {
+    const pod = await release.pod(name);
+    if (pod === undefined || pod.metadata.uid !== uid) return undefined;
+    await deletePod(release, pod, { mayForce });
+    return `${name} to stop${advice}`;
   });
 }
 

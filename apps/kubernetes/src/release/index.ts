@@ -1,9 +1,12 @@
 /** A release of the Helm chart, for the commands that an operator runs on it. */
 export { findAccess } from "../cluster/access.ts";
+export { ensureCertificate } from "./authority.ts";
 export { planRenewal } from "./certificates.ts";
-export { deletePod, discardClaim } from "./claims.ts";
+export { discardClaim, endPod } from "./claims.ts";
 export { DATA_DIRECTORY, OfflinePod } from "./offline-pod.ts";
 export { requirePermissions } from "./permissions.ts";
 export type { Tunnel } from "./pod-streams.ts";
-export { API_PORT, Release } from "./release.ts";
+export { API_PORT, CLAIM_MARKS, Release } from "./release.ts";
+export { fillCopy, trustSecretOf } from "./trust.ts";
+export { ownFilesOf, readRecoveryKey, removeFile } from "./volume-files.ts";
 export { isReady, whyNotRunning } from "./workloads.ts";

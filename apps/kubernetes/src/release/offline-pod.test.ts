@@ -1,48 +1,30 @@
 /** The pod's scripts run in this process, with a temporary folder as the root of its files. */
 import fs from "node:fs";
 import path from "node:path";
-import { PassThrough } from "node:stream";
 import { text } from "node:stream/consumers";
-import { runInNewContext } from "node:vm";
 import { temporaryDirectory } from "@strongroom/network/testing";
 import { describe, expect, it } from "vitest";
 import { PODS } from "../cluster/objects.ts";
 import { objectOf } from "../testing/memory-api.ts";
 import { memoryRelease } from "../testing/memory-release.ts";
-import { type PodStream, servePods } from "../testing/pod-server.ts";
+import { runScript, servePods } from "../testing/pod-server.ts";
 import { OfflinePod } from "./offline-pod.ts";
 
 const VOLUME = "var/lib/strongroom";
 const TEMPLATE = {
-  serviceAccountName: "server",
-  affinity: { apart: true },
   containers: [{ name: "strongroom", image: "strongroom:1", volumeMounts: [{ name: "audit", mountPath: "/audit" }] }],
 };
+const HELD = { initContainerStatuses: [{ name: "gate", state: { running: {} } }] };
+const POD = { namespace: "secrets", name: "vault-0" };
 const RUNNING = { containerStatuses: [{ name: "strongroom", state: { running: {} } }] };
 const AUDIT_CLAIM = objectOf("PersistentVolumeClaim", { namespace: "secrets", name: "audit-vault-0" });
-
-function runScript(root: string, { url, socket, send, exit }: PodStream): void {
-  const [program, flag, script = "", ...args] = url.searchParams.getAll("command");
-  if (program !== "node") {
-    send(1, `${program} ${flag}`);
-    exit(0);
-    return;
-  }
-  const [stdin, stdout] = [new PassThrough(), new PassThrough()];
-  socket.on("message", (message: Buffer) => stdin.write(message.subarray(1)));
-  stdout.on("data", (bytes: Buffer) => send(1, bytes)).on("end", () => exit(0));
-  const argv = ["node", ...args.map((arg) => (arg.startsWith("/") ? root + arg : arg))];
-  const process = { argv, stdin, stdout, exit: (code = 0) => exit(code) };
-  runInNewContext(script, { fs, path, process, console: { log: (value: unknown) => send(1, `${String(value)}\n`) } });
-  if (!script.includes("process.std")) exit(0);
-}
 
 function filesIn(folder: string): Record<string, string> {
   const names = fs.globSync("**", { cwd: folder }).filter((name) => fs.statSync(path.join(folder, name)).isFile());
   return Object.fromEntries(names.map((name) => [name, fs.readFileSync(path.join(folder, name), "utf8")]));
 }
 
-async function start(files: Record<string, string> = {}, status: object = RUNNING) {
+async function start(files: Record<string, string> = {}, status: object = HELD) {
   const root = temporaryDirectory();
   for (const [name, content] of Object.entries(files)) {
     fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true });
@@ -52,44 +34,37 @@ async function start(files: Record<string, string> = {}, status: object = RUNNIN
     access: await servePods((stream) => runScript(root, stream)),
     template: TEMPLATE,
     onPause: ({ objects }) => {
-      for (const object of objects) if (object.kind === "Pod") Object.assign(object, { status });
+      if (!objects.some(({ kind }) => kind === "Pod")) objects.push(objectOf("Pod", POD, { status }));
     },
   });
   return {
     api,
     root,
     pod: new OfflinePod(release, "vault-0"),
-    live: () => api.get(PODS, release.named("vault-0-offline")),
+    live: () => api.get(PODS, POD),
   };
 }
 
 describe("OfflinePod", () => {
-  it("replaces the pod and the work of an interrupted run, and mounts the claims that exist", async () => {
+  it("ends a server that has passed the gate, removes the work of an interrupted run, and resumes only a pod that waits", async () => {
     const { api, root, pod, live } = await start({
       [`${VOLUME}/data.work/state`]: "half",
       [`${VOLUME}/data/wal`]: "log",
     });
-    await pod.start();
-    const first = await live();
-    const data = { name: "data", persistentVolumeClaim: { claimName: "data-vault-0" } };
-    expect(first).toMatchObject({
-      metadata: { labels: { "app.kubernetes.io/name": "strongroom-offline" }, ownerReferences: [{ name: "vault" }] },
-      spec: { serviceAccountName: "server", automountServiceAccountToken: false, volumes: [data, { name: "tmp" }] },
-    });
-    expect(first).not.toHaveProperty("spec.affinity");
+    api.objects.push(objectOf("Pod", POD, { status: RUNNING }));
+    await pod.resume();
+    expect(await live()).toMatchObject({ status: RUNNING });
+    await pod.untilHeld();
+    expect(await live()).toMatchObject({ status: HELD });
     expect(filesIn(root)).toEqual({ [`${VOLUME}/data/wal`]: "log" });
-    api.objects.push(AUDIT_CLAIM);
-    await pod.start();
-    const volumeMounts = [{ mountPath: `/${VOLUME}` }, { name: "audit", mountPath: "/audit" }, { mountPath: "/tmp" }];
-    expect(await live()).toMatchObject({ spec: { containers: [{ image: "strongroom:1", volumeMounts }] } });
     expect(await text(pod.strongroom("version"))).toBe("strongroom version");
-    await pod.stop();
+    await pod.resume();
     expect(await live()).toBeUndefined();
   });
 
   it("names the flag for a lost volume if it cannot be scheduled", async () => {
     const { pod } = await start({}, { conditions: [{ type: "PodScheduled", status: "False", message: "no volume" }] });
-    await expect(pod.start()).rejects.toThrow("no volume\nIf its volume is lost, add -lost=vault-0.");
+    await expect(pod.untilHeld()).rejects.toThrow("no volume\nIf its volume is lost, add -lost=vault-0.");
   });
 
   it("sets the data aside, and lends a file only while it is used", async () => {

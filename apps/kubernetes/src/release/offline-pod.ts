@@ -1,32 +1,20 @@
-/** A pod on the claims of a stopped server, for work on its files. The image has no shell, so Node moves and copies them. */
+/** A pod that waits before the start of its server, for work on its files. The image has no shell, so Node moves and copies them. */
 import { createReadStream, createWriteStream } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { SetupError } from "../cluster/errors.ts";
-import { PODS } from "../cluster/objects.ts";
 import { deletePod } from "./claims.ts";
 import { type Execution, execute } from "./pod-streams.ts";
-import { INSTANCE_LABEL, type Release } from "./release.ts";
-import { whyNotRunning } from "./workloads.ts";
+import { GATE, type Release } from "./release.ts";
+import { type LivePod, whyNotRunning } from "./workloads.ts";
 
-const VOLUME = "/var/lib/strongroom";
+export const VOLUME = "/var/lib/strongroom";
 export const DATA_DIRECTORY: string = `${VOLUME}/data`;
-
-/** The settings of the server's pods that decide where and as whom a pod may run. */
-const INHERITED = [
-  "serviceAccountName",
-  "securityContext",
-  "imagePullSecrets",
-  "nodeSelector",
-  "tolerations",
-  "priorityClassName",
-];
 
 /** Each gets its arguments as `a` and `b`. */
 const SCRIPTS = {
-  idle: `process.on("SIGTERM", () => process.exit()); setInterval(() => {}, 1e6);`,
   remove: `fs.rmSync(a, { recursive: true, force: true });`,
   exists: `console.log(fs.existsSync(a));`,
   rename: `if (fs.existsSync(a)) { fs.renameSync(a, b); fs.fsyncSync(fs.openSync(path.dirname(a))); }`,
@@ -43,21 +31,20 @@ export class OfflinePod {
   /** The name of the server's pod. */
   readonly server: string;
   readonly #release: Release;
-  readonly #name: string;
 
   constructor(release: Release, server: string) {
     this.#release = release;
     this.server = server;
-    this.#name = `${server}-offline`;
   }
 
-  /** Replaces the pod of an interrupted run, whose programs may still be running. */
-  async start(): Promise<void> {
+  /** Resolves when the pod waits. The release's notes must exclude it. */
+  async untilHeld(): Promise<void> {
     const release = this.#release;
-    await this.stop();
-    await release.api.create(PODS, { namespace: release.namespace }, await this.#manifest());
     await release.until(async () => {
-      const reason = whyNotRunning(await release.pod(this.#name));
+      const pod = await release.pod(this.server);
+      // Its kubelet has not yet seen the note, or an earlier chart has made it.
+      if (pod !== undefined && hasPassed(pod)) await deletePod(release, pod, { mayForce: false });
+      const reason = whyNotRunning(pod, GATE);
       return (
         reason && `a pod on the claim of ${this.server}: ${reason}\nIf its volume is lost, add -lost=${this.server}.`
       );
@@ -66,12 +53,10 @@ export class OfflinePod {
     await text(this.#script("remove", [`${DATA_DIRECTORY}.work`]));
   }
 
-  async stop(): Promise<void> {
-    await this.#release.until(async () => {
-      const pod = await this.#release.pod(this.#name);
-      if (pod !== undefined) await deletePod(this.#release, pod, { mayForce: true });
-      return pod && `the end of the pod ${this.#name}`;
-    });
+  /** Replaces the pod if it still waits, because it reads the notes only at its start. */
+  async resume(): Promise<void> {
+    const pod = await this.#release.pod(this.server);
+    if (pod !== undefined && !hasPassed(pod)) await deletePod(this.#release, pod, { mayForce: false });
   }
 
   /** Yields the output of a command of Strongroom. */
@@ -117,7 +102,7 @@ export class OfflinePod {
     const names = JSON.parse(await text(this.#script("list", [folder]))) as readonly string[];
     for (const name of names) {
       const path = join(target, name);
-      if (!path.startsWith(join(target, "/"))) throw new SetupError(`${this.#name} names a file outside ${folder}`);
+      if (!path.startsWith(join(target, "/"))) throw new SetupError(`${this.server} names a file outside ${folder}`);
       await mkdir(dirname(path), { recursive: true, mode: 0o700 });
       await pipeline(this.#script("read", [`${folder}/${name}`]), createWriteStream(path, { mode: 0o600 }));
     }
@@ -129,44 +114,13 @@ export class OfflinePod {
 
   #execute(execution: Omit<Execution, "container">): AsyncIterable<Uint8Array> {
     const release = this.#release;
-    return execute(release.parts.access, release.named(this.#name), { ...execution, container: "strongroom" });
+    return execute(release.parts.access, release.named(this.server), { ...execution, container: GATE });
   }
+}
 
-  /** Neither the Services nor the StatefulSet select the pod. */
-  async #manifest(): Promise<object> {
-    const release = this.#release;
-    const { template } = release;
-    const { image, imagePullPolicy, securityContext, resources } = template.containers[0] ?? { name: "" };
-    const auditFolder = (await release.claim(this.server, "audit")) && release.folderOf("audit");
-    const claims = Object.entries({ data: VOLUME, ...(auditFolder && { audit: auditFolder }) });
-    const { uid } = (await release.statefulSet()).metadata;
-    return {
-      metadata: {
-        name: this.#name,
-        labels: { "app.kubernetes.io/name": "strongroom-offline", [INSTANCE_LABEL]: release.instance },
-        ownerReferences: [{ apiVersion: "apps/v1", kind: "StatefulSet", name: release.name, uid }],
-      },
-      spec: {
-        ...Object.fromEntries(INHERITED.map((setting) => [setting, template[setting]])),
-        automountServiceAccountToken: false,
-        containers: [
-          {
-            name: "strongroom",
-            command: commandOf("idle"),
-            image,
-            imagePullPolicy,
-            securityContext,
-            resources,
-            volumeMounts: [...claims, ["tmp", "/tmp"]].map(([name, mountPath]) => ({ name, mountPath })),
-          },
-        ],
-        volumes: [
-          ...claims.map(([name]) => ({ name, persistentVolumeClaim: { claimName: `${name}-${this.server}` } })),
-          { name: "tmp", emptyDir: {} },
-        ],
-      },
-    };
-  }
+function hasPassed(pod: LivePod): boolean {
+  const gate = pod.status?.initContainerStatuses?.find(({ name }) => name === GATE);
+  return gate?.state?.terminated?.exitCode === 0 || whyNotRunning(pod) === undefined;
 }
 
 function commandOf(script: keyof typeof SCRIPTS): string[] {

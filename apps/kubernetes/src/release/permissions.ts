@@ -7,7 +7,7 @@ import { CLAIMS, STATEFUL_SETS } from "./workloads.ts";
 interface Work {
   /** A role may be limited to names, so the questions name this pod and its claim. Default: pod 0. */
   readonly pod?: string | undefined;
-  /** The command works in pods of its own. */
+  /** The command runs programs in the pods. */
   readonly isOffline?: boolean;
 }
 
@@ -25,10 +25,7 @@ export async function requirePermissions(
   { pod = `${release.name}-0`, isOffline = false }: Work = {},
 ): Promise<void> {
   const { api, namespace } = release;
-  const offline: readonly Permission[] = [
-    ["create", PODS],
-    ["get", PODS, `${pod}-offline`, "exec"],
-  ];
+  const offline: readonly Permission[] = [["get", PODS, pod, "exec"]];
   const needed: readonly Permission[] = [
     ["patch", STATEFUL_SETS, release.name],
     ...["get", "patch"].map((verb) => [verb, BUDGETS, release.name] as const),
@@ -36,6 +33,7 @@ export async function requirePermissions(
     ...["get", "patch", "delete"].map((verb) => [verb, CLAIMS, `data-${pod}`] as const),
     ["create", SECRETS],
     ...["get", "patch", "delete"].map((verb) => [verb, SECRETS, release.secretOf("join")] as const),
+    ...["get", "patch"].map((verb) => [verb, SECRETS, `${release.name}-state`] as const),
     ...(isOffline ? offline : []),
   ];
   const review = async ([verb, { apiVersion, plural }, name, subresource]: Permission): Promise<string> => {
@@ -44,7 +42,7 @@ export async function requirePermissions(
     const { status } = await api.create<{ readonly status: { readonly allowed: boolean } }>(REVIEWS, {}, { spec });
     return status.allowed ? "" : `\n  ${verb} ${plural}${subresource === undefined ? "" : `/${subresource}`}`;
   };
-  const missing = (await Promise.all(needed.map(review))).join("");
+  const missing = [...new Set(await Promise.all(needed.map(review)))].join("");
   if (missing !== "") {
     throw new SetupError(
       `Nothing was changed, because the kubeconfig's user lacks these permissions in the namespace ${namespace}:${missing}`,

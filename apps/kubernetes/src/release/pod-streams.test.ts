@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { connect } from "node:net";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
+import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type PodStream, servePods } from "../testing/pod-server.ts";
 import { execute, forwardPort } from "./pod-streams.ts";
@@ -42,6 +43,29 @@ describe("execute", () => {
     await expect(text(execute(await servePods(program), POD, CAT))).rejects.toThrow(message);
   });
 
+  it("is repeated ten times while the API server asks for a pause", async () => {
+    const access = await servePods(({ exit }) => exit(0));
+    access.throttled = 21;
+    await expect(text(execute(access, POD, CAT))).rejects.toThrow("429");
+    expect(await text(execute(access, POD, CAT))).toBe("");
+  });
+
+  it("pings, and ends only after a minute without an answer", async () => {
+    const access = await servePods(({ socket, send }) => {
+      send(1, "started");
+      socket.on("ping", () => send(1, "pinged"));
+    });
+    const timers = new VirtualTime();
+    const output = execute(access, POD, { ...CAT, timers });
+    await output.next();
+    for (let pings = 0; pings < 20; pings++) {
+      timers.advance(5000);
+      expect(String((await output.next()).value)).toBe("pinged");
+    }
+    timers.advance(65_000);
+    await expect(text(output)).rejects.toThrow("has ended early");
+  });
+
   it("ends when its input fails or its signal is aborted", async () => {
     const access = await servePods(({ send }) => send(1, "started"));
     const input = new Readable({ read: () => void input.destroy(new Error("the file is unreadable")) }) as Readable;
@@ -78,14 +102,20 @@ describe("forwardPort", () => {
   it.each([
     [401, true, 1],
     [403, true, 0],
-    [404, false, 0],
-  ])("notes the status %i as a refusal: %s, until a connection carries data", async (status, isRefusal, forgotten) => {
-    const { access, tunnel, ask } = await start();
-    access.refusal = status;
-    expect([await ask(), tunnel.refusal() !== undefined, access.forgotten]).toEqual(["", isRefusal, forgotten]);
-    access.refusal = undefined;
-    expect([await ask(), tunnel.refusal()]).toEqual(["?ports=8200 0ping", undefined]);
-  });
+    [400, false, 0],
+    [500, false, 0],
+  ])(
+    "keeps a refusal with %i (and throws it: %s) until a connection carries data",
+    async (status, throws, forgotten) => {
+      const { access, tunnel, ask } = await start();
+      access.refusal = status;
+      expect([await ask(), access.forgotten]).toEqual(["", forgotten]);
+      if (throws) expect(() => tunnel.refusal()).toThrow(`${status}: refused`);
+      else expect(tunnel.refusal()?.message).toContain(`${status}: refused`);
+      access.refusal = undefined;
+      expect([await ask(), tunnel.refusal()]).toEqual(["?ports=8200 0ping", undefined]);
+    },
+  );
 
   it("ends its connections when it is closed", async () => {
     const { tunnel } = await start();

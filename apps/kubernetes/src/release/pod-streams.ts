@@ -8,17 +8,18 @@ import { promisify } from "node:util";
 import { apiFailure, apiRequest } from "@strongroom/cloud/kubernetes";
 import { WAIT_LIMIT_MS } from "@strongroom/network";
 import { connect } from "@strongroom/network/tls";
-import { asError, proxyFor } from "@strongroom/runtime";
+import { asError, proxyFor, sleep, type Timers } from "@strongroom/runtime";
+import { nodeTimers } from "@strongroom/runtime/node";
 import type { WebSocket } from "ws";
 import type { Access } from "../cluster/access.ts";
 import { SetupError, statusOf } from "../cluster/errors.ts";
-import { pathOf } from "../cluster/kube-api.ts";
+import { pathOf, THROTTLED_REPEATS } from "../cluster/kube-api.ts";
 import { type ObjectName, PODS } from "../cluster/objects.ts";
 
 export interface Tunnel {
   /** The port on 127.0.0.1. */
   readonly port: number;
-  /** Returns the API server's refusal of the last connection, if the operator lacks the permission. */
+  /** Returns the reason why the last connection got no tunnel. Throws it if the operator lacks the permission. */
   refusal(): Error | undefined;
   close(): void;
 }
@@ -30,6 +31,8 @@ export interface Execution {
   readonly input?: AsyncIterable<Uint8Array>;
   /** Ends the wait for the program, but not the program. */
   readonly signal?: AbortSignal;
+  /** Times the pings. */
+  readonly timers?: Timers;
 }
 
 interface Channels {
@@ -42,6 +45,8 @@ const EXEC = { input: 0, output: 1, error: 2, status: 3 } as const;
 const FORWARDED_DATA = 0;
 const PORT_BYTES = 2;
 const ERROR_TEXT_MAX = 4000;
+const PING_MS = 5000;
+const UNANSWERED_PINGS_MAX = 12;
 
 /** Listens on loopback, and leads each connection to the port of whichever pod has the name then. */
 export async function forwardPort(access: Access, pod: ObjectName, port: number): Promise<Tunnel> {
@@ -56,14 +61,17 @@ export async function forwardPort(access: Access, pod: ObjectName, port: number)
         return relay(local, channels);
       })
       .catch((error: unknown) => {
-        if (statusOf(error) === 401 || statusOf(error) === 403) refusal = asError(error);
+        refusal = asError(error);
         local.destroy();
       });
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return {
     port: (server.address() as AddressInfo).port,
-    refusal: () => refusal,
+    refusal() {
+      if (refusal !== undefined && (statusOf(refusal) === 401 || statusOf(refusal) === 403)) throw refusal;
+      return refusal;
+    },
     close() {
       server.close();
       for (const local of open) local.destroy();
@@ -73,10 +81,10 @@ export async function forwardPort(access: Access, pod: ObjectName, port: number)
 
 /** Yields a program's standard output. Throws `SetupError` with its error output unless it ends with code 0. */
 export async function* execute(access: Access, pod: ObjectName, execution: Execution): AsyncGenerator<Uint8Array> {
-  const { container, command, input, signal } = execution;
+  const { container, command, input, signal, timers } = execution;
   const streams = Object.entries({ container, stdin: `${input !== undefined}`, stdout: "true", stderr: "true" });
   const query = [...streams, ...command.map((word) => ["command", word] as const)];
-  const { socket, messages } = await openChannels(access, { pod, subresource: "exec", query, signal });
+  const { socket, messages } = await openChannels(access, { pod, subresource: "exec", query, signal, timers });
   const texts = { [EXEC.error]: "", [EXEC.status]: "" };
   let unsent: Error | undefined;
   if (input !== undefined) {
@@ -125,7 +133,9 @@ async function openChannels(
     readonly subresource: string;
     readonly query: readonly (readonly [string, string])[];
     readonly signal?: AbortSignal | undefined;
+    readonly timers?: Timers | undefined;
   },
+  repeats = 0,
 ): Promise<Channels> {
   const [{ WebSocket }, server] = await Promise.all([import("ws"), access.server()]);
   const signal = AbortSignal.timeout(WAIT_LIMIT_MS);
@@ -133,21 +143,45 @@ async function openChannels(
   const request = apiRequest(server, { method: "GET", path, accept: "*/*" }, signal);
   const url = new URL(request.url);
   for (const [name, value] of call.query) url.searchParams.append(name, value);
-  const connection = await connect({ url, tls: request.tls ?? {}, proxy: proxyFor(url, process.env) }, signal);
+  const connection = await connect(
+    { url, tls: request.tls ?? {}, proxy: server.proxy ?? proxyFor(url, process.env) },
+    signal,
+  );
   const socket = new WebSocket(url, PROTOCOL, { headers: { ...request.headers }, createConnection: () => connection });
   // Messages may arrive together with the response, so the iterator must exist before it.
   const options = { close: ["close"], highWaterMark: 16, signal: call.signal };
   const messages = on(socket, "message", options) as AsyncIterable<[Buffer]>;
+  let pauseMs = Number.NaN;
   const refused = new Promise<never>((_, reject) => {
     socket.on("error", reject).on("unexpected-response", (_request, response) => {
       const { statusCode = 0 } = response;
+      if (statusCode === 429 || statusCode >= 500) pauseMs = 1000 * Number(response.headers["retry-after"]);
       if (statusCode === 401) access.forget();
       response.toArray().then((body) => reject(apiFailure(server, statusCode, Buffer.concat(body))), reject);
     });
   });
-  await Promise.race([once(socket, "open", { signal }), refused]).catch((error: unknown) => {
+  try {
+    await Promise.race([once(socket, "open", { signal }), refused]);
+  } catch (error) {
     connection.destroy();
-    throw error;
-  });
+    if (!(pauseMs <= WAIT_LIMIT_MS && repeats < THROTTLED_REPEATS)) throw error;
+    await sleep(nodeTimers, pauseMs);
+    return openChannels(access, call, repeats + 1);
+  }
+  keepAlive(socket, call.timers ?? nodeTimers);
   return { socket, messages };
+}
+
+/** A load balancer drops an idle connection, and may tell neither end. */
+function keepAlive(socket: WebSocket, timers: Timers): void {
+  let unanswered = 0;
+  const heard = (): void => {
+    unanswered = 0;
+  };
+  const cancel = timers.every(PING_MS, () => {
+    if (!socket.isPaused && ++unanswered > UNANSWERED_PINGS_MAX) socket.terminate();
+    else socket.ping();
+  });
+  socket.on("pong", heard).on("message", heard).on("close", cancel);
+  if (socket.readyState === socket.CLOSED) cancel();
 }

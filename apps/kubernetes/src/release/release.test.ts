@@ -6,7 +6,7 @@ import { objectOf } from "../testing/memory-api.ts";
 import { memoryRelease, RELEASE_LABELS } from "../testing/memory-release.ts";
 import { deletePod } from "./claims.ts";
 import { BUDGETS, INSTANCE_LABEL, Release } from "./release.ts";
-import type { LivePod } from "./workloads.ts";
+import { type LivePod, STATEFUL_SETS } from "./workloads.ts";
 
 const access = { namespace: "secrets", server: async () => ({ host: "", caCert: "", token: "" }), forget() {} };
 const start = () => memoryRelease({ access, template: { containers: [] } });
@@ -23,12 +23,28 @@ describe("Release", () => {
     await expect(find({ namespace: "shop" })).rejects.toThrow("The namespace shop has no release");
   });
 
-  it("starts its pods at another ordinal and back, and leaves no permission to shrink", async () => {
+  it("leaves no permission to shrink", async () => {
     const { release } = await start();
-    await release.resize(1, 2);
-    expect([await release.wantedPods(), await release.note("shrink-to")]).toEqual([["vault-2"], undefined]);
-    await release.resize(2);
-    expect(await release.wantedPods()).toEqual(["vault-0", "vault-1"]);
+    await release.resize(1);
+    expect([await release.wantedPods(), (await release.statefulSet()).metadata.annotations]).toEqual([["vault-0"], {}]);
+  });
+
+  it("reads the notes of 0.5.0, and keeps its own in a Secret that the StatefulSet and its claims own", async () => {
+    const { api, release } = await start();
+    for (const name of ["data-vault-0", "data-other-0"])
+      api.objects.push(objectOf("PersistentVolumeClaim", { ...NAME, name }));
+    const before = await api.patch(STATEFUL_SETS, NAME, {
+      metadata: { annotations: { "strongroom.io/setup": "begun" } },
+    });
+    expect(await release.note("setup")).toBe("begun");
+    await Promise.all([
+      release.setNotes({ setup: "finished", "only-pod": null }),
+      release.setNotes({ recovery: "{}" }),
+    ]);
+    const { texts, metadata } = (await release.secret("vault-state")) ?? {};
+    expect([await release.note("setup"), texts]).toEqual(["finished", { setup: "finished", recovery: "{}" }]);
+    expect(metadata?.ownerReferences).toMatchObject([{ name: "vault" }, { name: "data-vault-0" }]);
+    expect(await release.statefulSet()).toEqual(before);
   });
 
   it.each([
@@ -67,7 +83,11 @@ describe("Release", () => {
 
   it("waits through an outage of the API server, reports a lasting reason once, and stops at a refusal", async () => {
     const { release, waits } = await start();
-    const failures = [new NetworkError("away", { unsent: true }), new KubernetesError(500, "busy")];
+    const failures = [
+      new NetworkError("away", { unsent: true }),
+      new KubernetesError(500, "busy"),
+      new KubernetesError(429, "later"),
+    ];
     const pending = async () => {
       const failure = failures.shift();
       if (failure) throw failure;

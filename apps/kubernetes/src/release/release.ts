@@ -32,6 +32,13 @@ interface Managed extends KubeObject {
   readonly metadata: KubeObject["metadata"] & { readonly managedFields?: readonly { readonly manager: string }[] };
 }
 
+/** docs/formats/kubernetes.md describes them. */
+type Note = "setup" | "was-ready" | "recovery" | "only-pod" | "key-collected";
+type Texts = Readonly<Record<string, string | null>>;
+
+/** The init container in which a server's pod waits during a recovery. */
+export const GATE = "gate";
+export const CLAIM_MARKS = { wasReady: "strongroom.io/was-ready", leaves: "strongroom.io/leaves" } as const;
 export const API_PORT = 8200;
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
 const CONFIG_MAPS: Resource = { apiVersion: "v1", kind: "ConfigMap", plural: "configmaps" };
@@ -108,8 +115,7 @@ export class Release {
 
   /** Returns the pods that the StatefulSet runs, or tries to. */
   async wantedPods(): Promise<string[]> {
-    const { replicas, ordinals: { start = 0 } = {} } = (await this.statefulSet()).spec;
-    return this.podNames(start + replicas).slice(start);
+    return this.podNames((await this.statefulSet()).spec.replicas);
   }
 
   /** Returns undefined for a name that no pod of this release can have. */
@@ -134,15 +140,28 @@ export class Release {
     return found;
   }
 
-  /** Returns a note of the commands, which is kept in an annotation of the StatefulSet. */
-  async note(name: string): Promise<string | undefined> {
-    return memberOf((await this.statefulSet()).metadata.annotations, `strongroom.io/${name}`);
+  /** False for the charts up to 0.5.0, whose pods neither wait for a recovery nor mount the Secret of trusted CAs. */
+  get hasGate(): boolean {
+    return this.template.initContainers?.some(({ name }) => name === GATE) === true;
   }
 
-  /** Sets a note of the release, or removes it if the value is null. */
-  async setNote(name: string, value: string | null): Promise<void> {
-    const annotations = { [`strongroom.io/${name}`]: value };
-    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations } });
+  /** Returns a note of the commands. Release 0.5.0 kept them in annotations of the StatefulSet. */
+  async note(name: Note): Promise<string | undefined> {
+    const noted = (await this.secret(`${this.name}-state`))?.texts[name];
+    return noted ?? (await this.statefulSet()).metadata.annotations?.[`strongroom.io/${name}`];
+  }
+
+  /** Changes notes in one step; null removes one. Kubernetes deletes their Secret once the StatefulSet and all claims are gone. */
+  async setNotes(notes: Readonly<Partial<Record<Note, string | null>>>): Promise<void> {
+    const owner = ({ apiVersion, kind }: Resource, { metadata: { name, uid } }: KubeObject) => ({
+      apiVersion,
+      kind,
+      name,
+      uid,
+    });
+    const claims = [...(await this.claims()).values()].map((claim) => owner(CLAIMS, claim));
+    const ownerReferences = [owner(STATEFUL_SETS, await this.statefulSet()), ...claims];
+    await this.putSecret(`${this.name}-state`, notes, { ownerReferences });
   }
 
   pod(name: string): Promise<LivePod | undefined> {
@@ -153,23 +172,21 @@ export class Release {
     return this.api.get<Claim>(CLAIMS, this.named(`${volume}-${pod}`));
   }
 
-  /** Marks the claim of a member. The notes end with `helm uninstall`, and the next installation reads this in their place. */
-  async markClaim(pod: string): Promise<void> {
-    const annotations = { "strongroom.io/was-ready": "true" };
+  /** Marks a data claim as that of a member, or as that of one which leaves the cluster of this ID. */
+  async markClaim(pod: string, leaves: string | null = null): Promise<void> {
+    const annotations = { [CLAIM_MARKS.wasReady]: "true", [CLAIM_MARKS.leaves]: leaves };
     await this.api.patch(CLAIMS, this.named(`data-${pod}`), { metadata: { annotations } });
   }
 
-  /** Returns the pods that have a data claim, in their order. */
-  async podsWithClaims(): Promise<string[]> {
-    const claims = await this.api.list(CLAIMS, { namespace: this.namespace, metadataOnly: true });
-    const ordinals = claims.flatMap(({ metadata: { name } }) =>
-      name.startsWith("data-") ? (this.ordinalOf(name.slice("data-".length)) ?? []) : [],
-    );
-    return ordinals.sort((a, b) => a - b).map((ordinal) => `${this.name}-${ordinal}`);
+  /** Returns the data claims by their pods. */
+  async claims(): Promise<Map<string, KubeObject>> {
+    const all = await this.api.list(CLAIMS, { namespace: this.namespace, metadataOnly: true });
+    const pairs = all.map((claim) => [/^data-(.*)/.exec(claim.metadata.name)?.[1] ?? "", claim] as const);
+    return new Map(pairs.filter(([pod]) => this.ordinalOf(pod) !== undefined));
   }
 
-  /** Returns the part of the configuration that says how a pod finds its cluster. Undefined if the chart wrote none. */
-  async podConfig(pod: string): Promise<string | undefined> {
+  /** Returns how a pod finds its cluster, or by default the configuration of all pods. Undefined if the chart wrote none. */
+  async podConfig(pod = "strongroom"): Promise<string | undefined> {
     const found = await this.api.get<{ readonly data?: TextMap }>(CONFIG_MAPS, this.named(`${this.name}-config`));
     return memberOf(found?.data, `${pod}.hcl`);
   }
@@ -184,13 +201,25 @@ export class Release {
     return secret && { ...secret, texts: Object.fromEntries(texts) };
   }
 
-  /** Sets the number of pods, and the ordinal of the first. The members must be ready for that. */
-  async resize(replicas: number, start = 0): Promise<void> {
+  /** Changes keys of a Secret that the chart does not render, and creates it if need be. Null removes a key. */
+  async putSecret(name: string, texts: Texts, metadata: object = {}): Promise<KubeSecret> {
+    const patch = () => this.api.patch<KubeSecret>(SECRETS, this.named(name), { metadata, data: encoded(texts) });
+    if ((await this.secret(name)) !== undefined) return patch();
+    const data = encoded(Object.fromEntries(Object.entries(texts).filter(([, text]) => text !== null)));
+    return this.api
+      .create<KubeSecret>(SECRETS, { namespace: this.namespace }, { metadata: { ...metadata, name }, data })
+      .catch((error: unknown) => {
+        if (statusOf(error) !== 409) throw error;
+        return patch();
+      });
+  }
+
+  /** Sets the number of pods. The members must be ready for that, and the operator must commit the same number. */
+  async resize(replicas: number): Promise<void> {
     // The chart's admission policy lets this annotation through.
-    const annotations = { "strongroom.io/shrink-to": `${replicas}` };
-    const spec = { replicas, ordinals: start === 0 ? null : { start } };
-    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: { annotations }, spec });
-    await this.setNote("shrink-to", null);
+    const allowing = (count: string | null) => ({ annotations: { "strongroom.io/shrink-to": count } });
+    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: allowing(`${replicas}`), spec: { replicas } });
+    await this.change(STATEFUL_SETS, this.named(this.name), { metadata: allowing(null) });
   }
 
   /** Lets evictions take as many pods as a cluster of this size can lose, unless the values name a number. */
@@ -204,12 +233,8 @@ export class Release {
   /** Puts a pod's join token into the Secret that the pods mount, or with null takes it out. An empty Secret is deleted. */
   async setJoinToken(pod: string, token: string | null): Promise<void> {
     const name = this.secretOf("join") ?? "";
-    const data = { [pod]: token && Buffer.from(token).toString("base64") };
-    if ((await this.secret(name)) === undefined) {
-      if (token !== null) await this.api.create(SECRETS, { namespace: this.namespace }, { metadata: { name }, data });
-      return;
-    }
-    const { data: left = {}, metadata } = await this.api.patch<KubeSecret>(SECRETS, this.named(name), { data });
+    if (token === null && (await this.secret(name)) === undefined) return;
+    const { data: left = {}, metadata } = await this.putSecret(name, { [pod]: token });
     if (Object.keys(left).length === 0) await this.api.delete(SECRETS, { ...this.named(name), uid: metadata.uid });
   }
 
@@ -244,14 +269,14 @@ export class Release {
     return forwardPort(this.parts.access, this.named(pod), API_PORT);
   }
 
-  /** Polls `pending` until it returns no reason to wait. An API server that is away counts as such a reason. */
+  /** Polls `pending` until it returns no reason to wait. An API server that is away or busy counts as such a reason. */
   async until(pending: () => Promise<string | undefined>, pollMs: number = POLL_MS): Promise<void> {
     const { clock, timers, timeoutMs, onWait } = this.parts;
     const startMs = clock.monotonicMs();
     let [reported, reportedMs] = ["", startMs];
     for (;;) {
       const reason = await pending().catch((error: unknown) => {
-        if (!(error instanceof NetworkError || (statusOf(error) ?? 0) >= 500)) throw error;
+        if (!(error instanceof NetworkError || statusOf(error) === 429 || (statusOf(error) ?? 0) >= 500)) throw error;
         return `the API server: ${asError(error).message}`;
       });
       if (reason === undefined) return;
@@ -265,4 +290,11 @@ export class Release {
       await sleep(timers, pollMs);
     }
   }
+}
+
+/** Returns texts as the data of a Secret, or of its patch. */
+export function encoded(texts: Texts): Texts {
+  return Object.fromEntries(
+    Object.entries(texts).map(([key, text]) => [key, text && Buffer.from(text).toString("base64")]),
+  );
 }

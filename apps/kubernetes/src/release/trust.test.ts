@@ -63,6 +63,12 @@ describe("clientIn", () => {
     expect(sourceOf(old(OTHER))).toBeUndefined();
   });
 
+  it("finds a part whose volume joins two Secrets", () => {
+    const { metadata, spec } = part("secrets", ADDRESS);
+    const volumes = [{ name: "ca", projected: { sources: [{ secret: { name: "vault-tls" } }] } }];
+    expect(sourceOf({ metadata, spec: { ...spec, volumes } })).toMatchObject({ secret: { name: "vault-tls" } });
+  });
+
   it("tells a part in another namespace from that of a release with the same name", () => {
     expect(sourceOf(part("kube-system", ADDRESS))).toMatchObject({
       secret: { namespace: "kube-system", name: "copy" },

@@ -3,7 +3,9 @@ import type { X509Certificate } from "node:crypto";
 import { text } from "node:stream/consumers";
 import { WAIT_LIMIT_MS } from "@strongroom/network";
 import { asError } from "@strongroom/runtime";
-import { keyOf, type ObjectName, PODS, SECRETS } from "../cluster/objects.ts";
+import { SetupError } from "../cluster/errors.ts";
+import type { KubeApi } from "../cluster/kube-api.ts";
+import { type KubeSecret, keyOf, type ObjectName, PODS, SECRETS } from "../cluster/objects.ts";
 import { CA_ANNOTATION } from "../injector/agent-trust.ts";
 import { ANNOTATION_PREFIX } from "../injector/annotations.ts";
 import { execute } from "./pod-streams.ts";
@@ -67,6 +69,26 @@ export function clientIn(pod: LivePod, release: ReleaseNames, cas: readonly X509
   return own && isOurs ? { ...client, source: { kind: "own", file: own } } : undefined;
 }
 
+/** Returns the name of the Secret that holds the trusted CAs while the certificate moves to another source. */
+export function trustSecretOf({ name }: Pick<Release, "name">): string {
+  return `${name}-trust`;
+}
+
+/** Fills the copy in the namespace `to` with the CAs that the release `name` trusts: by default those of the Secret `from`. */
+export async function fillCopy(
+  api: KubeApi,
+  { name, namespace, from, to }: Readonly<Record<"name" | "namespace" | "from" | "to", string>>,
+): Promise<void> {
+  const copy = { namespace: to, name: `${name}-csi-ca` };
+  // It is read first, so that newer CAs from a command are never replaced.
+  const resourceVersion = (await api.get(SECRETS, copy))?.metadata.resourceVersion;
+  const read = async (source: string) =>
+    (await api.get<KubeSecret>(SECRETS, { namespace, name: source }))?.data?.["ca.crt"];
+  const cas = (await read(trustSecretOf({ name }))) ?? (await read(from));
+  if (!cas) throw new SetupError(`The secret ${from} has no ca.crt yet, which the CSI provider needs.`);
+  await api.patch(SECRETS, copy, { metadata: { resourceVersion }, data: { "ca.crt": cas } });
+}
+
 /** Writes the CAs to the copies of the release's Secret, which parts in other namespaces mount. */
 export async function updateCopies(release: Release, clients: readonly Client[], bundle: string): Promise<void> {
   const secrets = clients.flatMap(({ source }) => (source.kind === "secret" ? source.secret : []));
@@ -106,7 +128,8 @@ function partIn(pod: LivePod, release: ReleaseNames): Client | undefined {
   const { labels, namespace } = pod.metadata;
   const [container] = pod.spec.containers;
   const mount = container?.volumeMounts?.find(({ mountPath }) => CA_FOLDERS.includes(mountPath));
-  const name = pod.spec.volumes?.find((volume) => volume.name === mount?.name)?.secret?.secretName;
+  const { secret, projected } = pod.spec.volumes?.find((volume) => volume.name === mount?.name) ?? {};
+  const name = secret?.secretName ?? projected?.sources?.[0]?.secret?.name;
   if (labels?.[INSTANCE_LABEL] !== release.instance || !container || !mount || !name) return undefined;
   // A release of the same name may exist in another namespace.
   if (namespace !== release.namespace && !container.args?.some((arg) => arg.includes(`//${release.host}:`)))

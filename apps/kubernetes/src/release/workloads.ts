@@ -8,7 +8,10 @@ export const CLAIMS: Resource = { apiVersion: "v1", kind: "PersistentVolumeClaim
 export interface PodSpec {
   readonly containers: readonly PodContainer[];
   readonly initContainers?: readonly PodContainer[];
-  readonly volumes?: readonly (Volume & { readonly secret?: { readonly secretName: string } })[];
+  readonly volumes?: readonly (Volume & {
+    readonly secret?: { readonly secretName: string };
+    readonly projected?: { readonly sources?: readonly { readonly secret?: { readonly name: string } }[] };
+  })[];
   readonly nodeName?: string;
   readonly [setting: string]: unknown;
 }
@@ -30,7 +33,11 @@ export interface LivePod extends KubeObject {
 
 interface ContainerStatus {
   readonly name: string;
-  readonly state?: { readonly running?: object; readonly waiting?: { readonly reason?: string } };
+  readonly state?: {
+    readonly running?: object;
+    readonly terminated?: { readonly exitCode: number };
+    readonly waiting?: { readonly reason?: string };
+  };
 }
 
 export interface Claim extends KubeObject {
@@ -40,11 +47,14 @@ export interface Claim extends KubeObject {
 export interface StatefulSet extends KubeObject {
   readonly spec: {
     readonly replicas: number;
-    readonly ordinals?: { readonly start?: number };
     readonly updateStrategy: { readonly type: string };
     readonly template: { readonly spec: PodSpec };
   };
-  readonly status: { readonly observedGeneration?: number; readonly updatedReplicas?: number };
+  readonly status: {
+    readonly observedGeneration?: number;
+    readonly updatedReplicas?: number;
+    readonly readyReplicas?: number;
+  };
 }
 
 export function isReady(pod: LivePod | undefined): boolean {

@@ -3,6 +3,6 @@ export { findAccess } from "../cluster/access.ts";
 export { KubeApi } from "../cluster/kube-api.ts";
 export { type Adopted, adopt } from "./adopt.ts";
 export { check, type Report } from "./check.ts";
-export { installableDefinitions } from "./installed-definitions.ts";
+export { createDefinition, installableDefinitions } from "./installed-definitions.ts";
 export { readCluster } from "./read-cluster.ts";
 export { readManifests } from "./read-manifests.ts";

@@ -1,5 +1,5 @@
 /** The CustomResourceDefinitions that a cluster has, which may be those of other tools. */
-import { statusOf } from "../cluster/errors.ts";
+import { SetupError, statusOf } from "../cluster/errors.ts";
 import type { KubeApi } from "../cluster/kube-api.ts";
 import type { Resource } from "../cluster/objects.ts";
 import { customResourceDefinitions } from "../controller/definitions.ts";
@@ -26,6 +26,15 @@ export async function installableDefinitions(api: KubeApi): Promise<{ installabl
     else result.foreign.push(name);
   }
   return result;
+}
+
+/** Creates our definition of this name. Returns false if the cluster has one, which stays as it is. */
+export async function createDefinition(api: KubeApi, name: string): Promise<boolean> {
+  const ours = customResourceDefinitions().find((one) => memberAt(one, "metadata", "name") === name);
+  if (ours === undefined) throw new SetupError(`The controller has no definition ${name}.`);
+  if ((await api.get(DEFINITIONS, { name })) !== undefined) return false;
+  await api.create(DEFINITIONS, {}, ours);
+  return true;
 }
 
 /** Older releases of external-secrets lack this policy. A client that may not read definitions assumes ours. */

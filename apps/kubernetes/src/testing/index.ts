@@ -4,4 +4,5 @@ export { type KubeSecret, SECRETS } from "../cluster/objects.ts";
 export { ControlPlane } from "./control-plane.ts";
 export { CONTROLLER_ACCOUNT, ControllerProcess, installController } from "./controller-process.ts";
 export { MemoryApi, objectOf } from "./memory-api.ts";
+export { runScript, servePods } from "./pod-server.ts";
 export { Tenant, trustCluster, type Vault, vaultOf } from "./tenant.ts";

@@ -1,4 +1,4 @@
-/** Ranks the pages for a query, and picks the best section of each. A page need not have all words of a question. */
+/** Ranks the pages for a query, and picks a section whose heading answers it. A page need not have all words of a question. */
 import MiniSearch, { type SearchOptions, type SearchResult } from "minisearch";
 import type { Entry } from "./entry.ts";
 import { namesIn, stem, termsOf, topicOf, wordsOf } from "./terms.ts";
@@ -12,6 +12,7 @@ export interface Hit {
 /** A guide as a whole, because the words of a question are often spread over its sections. */
 type Guide = Readonly<Record<"id" | "title" | "keywords" | "task" | "headings" | "text", string>>;
 
+const GUIDE = /^(?:start|guides)\//;
 const TASK_CHARACTERS = 400;
 const GUIDE_BOOST = { title: 1.2, keywords: 6, task: 0.8, headings: 0.8 };
 /** A name in a question, such as Python or AWS, says more about the guide than the other words do. */
@@ -79,8 +80,27 @@ export class SearchIndex {
       const score = (guideScores.get(page) ?? 0) + SCORE.bestSection * share + (isNamed ? SCORE.namedSection : 0);
       if (score > (best.get(page)?.score ?? 0)) best.set(page, { entry, terms, score });
     }
-    return [...best.values()].sort((one, other) => other.score - one.score);
+    const asked = new Set(topicOf(query).flatMap(termsOf));
+    const hits = [...best].sort(([, one], [, other]) => other.score - one.score);
+    const byPage = Map.groupBy(sections, ({ id }) => pageOf(id));
+    return hits.map(([page, hit]) => {
+      // A page of the reference is a list, in which the section with a name is the answer.
+      if (!GUIDE.test(page)) return hit;
+      const candidates = [
+        hit,
+        ...(byPage.get(page) ?? []).map(({ id, terms }) => ({ entry: this.#entries.get(id) ?? hit.entry, terms })),
+      ];
+      return (
+        candidates.find(({ entry }) => answers(entry, asked)) ?? { ...hit, entry: this.#entries.get(page) ?? hit.entry }
+      );
+    });
   }
+}
+
+/** True if the question has all telling words of the heading, or the heading all those of the question. */
+function answers({ heading }: Entry, asked: ReadonlySet<string>): boolean {
+  const own = new Set(topicOf(heading).flatMap(termsOf));
+  return own.size > 0 && ([...own].every((term) => asked.has(term)) || [...asked].every((term) => own.has(term)));
 }
 
 function relativeToBest(results: readonly SearchResult[]): { id: string; terms: string[]; score: number }[] {
@@ -90,7 +110,7 @@ function relativeToBest(results: readonly SearchResult[]): { id: string; terms: 
 /** A page of the reference counts as a guide if it has keywords. */
 function guidesOf(entries: readonly Entry[]): Guide[] {
   const pages = [...Map.groupBy(entries, ({ id }) => pageOf(id))];
-  const guides = pages.filter(([id, [top]]) => /^(?:start|guides)\//.test(id) || top?.keywords !== undefined);
+  const guides = pages.filter(([id, [top]]) => GUIDE.test(id) || top?.keywords !== undefined);
   return guides.map(([id, all]) => ({
     id,
     title: all[0]?.title ?? "",

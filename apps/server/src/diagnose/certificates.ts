@@ -31,7 +31,7 @@ export function nameFindings({ listeners }: ServerConfig, apiAddress: string): r
   return [finding("certificate-name", "warning", text, "issue a certificate with that name, or correct api_addr")];
 }
 
-function listenerFinding(listener: ListenerConfig, { storage }: ServerConfig, nowMs: number): Finding {
+function listenerFinding(listener: ListenerConfig, { storage, listeners }: ServerConfig, nowMs: number): Finding {
   const name = formatHostPort(listener);
   const { tls } = listener;
   if (tls === "disabled")
@@ -53,7 +53,7 @@ function listenerFinding(listener: ListenerConfig, { storage }: ServerConfig, no
     }
     const file = join(storage.path, "https.crt");
     if (!existsSync(file)) return finding("certificate", "ok", `The first start creates the certificate of ${name}`);
-    const advice = "unseal a node: unsealed members renew the certificates of all";
+    const advice = `unseal a node, which renews the certificates of all. On this machine: strongroom operator unseal -address=https://127.0.0.1:${listeners[0]?.port} -tls-skip-verify`;
     return expiryFinding(name, new X509Certificate(readFileSync(file)), { nowMs, advice });
   } catch (error) {
     return finding(

@@ -5,7 +5,9 @@ import {
   constants,
   existsSync,
   fdatasyncSync,
+  lstatSync,
   openSync,
+  readdirSync,
   rmSync,
   statSync,
   writeSync,
@@ -17,7 +19,7 @@ import { nodeClock } from "@strongroom/runtime/node";
 import { diskLevel, spareBytes } from "@strongroom/storage";
 import type { ServerConfig } from "../config/index.ts";
 import { auditSettings } from "../settings/audit-settings.ts";
-import { storedStatuses } from "../wiring/audit-directory.ts";
+import { dataOwner } from "../settings/data-owner.ts";
 import { describeDisk } from "../wiring/disk-usage.ts";
 import { type Finding, finding } from "./finding.ts";
 
@@ -44,9 +46,8 @@ export async function directoryFindings(config: ServerConfig): Promise<readonly 
   const access = accessFinding(directory);
   return [
     access,
-    stateFinding(directory),
+    access.status === "failure" ? finding("node-state", "skipped", "the data cannot be used") : stateFinding(directory),
     spaceFinding(directory, minFreeBytes, await describeDisk({ dataDirectory: directory, audit })),
-    ...sharedDiskFindings(audit.directory),
     access.status === "failure"
       ? finding("disk-sync", "skipped", "the data directory is not writable")
       : syncFinding(directory),
@@ -61,11 +62,38 @@ function accessFinding(directory: string): Finding {
       "data-directory",
       "failure",
       `${directory} belongs to user ${uid} and is not writable for user ${owner}`,
-      `run this as the server's user, or: sudo chown -R ${owner} ${directory}`,
+      uid === 0
+        ? `give it to the server's user, unless that is root: sudo chown -R strongroom ${directory}`
+        : "run this command with sudo, or as the server's user",
+    );
+  const user = owner || dataOwner(directory);
+  const foreign = user === 0 ? [] : foreignFiles(directory, user);
+  if (foreign.length > 0)
+    return finding(
+      "data-directory",
+      "failure",
+      `User ${user} cannot open ${foreign.length} files of other users, such as ${foreign.slice(0, 3).join(", ")}`,
+      `stop the server, and run: sudo chown -R ${user} ${directory}`,
     );
   if ((mode & 0o077) !== 0)
     return finding("data-directory", "warning", `Other users can read ${directory}`, `chmod 700 ${directory}`);
   return finding("data-directory", "ok", `${directory} is writable and private`);
+}
+
+/** Kubernetes shares a volume through its group, so files that their group can write do not count. */
+function foreignFiles(folder: string, user: number): readonly string[] {
+  let names: readonly string[] = [];
+  try {
+    names = readdirSync(folder).filter((name) => name !== "lost+found");
+  } catch {
+    // A running server has just removed the folder.
+  }
+  return names.flatMap((name) => {
+    const path = join(folder, name);
+    const stats = lstatSync(path, { throwIfNoEntry: false });
+    if (stats !== undefined && stats.uid !== user && (stats.mode & 0o020) === 0) return [path];
+    return stats?.isDirectory() ? foreignFiles(path, user) : [];
+  });
 }
 
 function stateFinding(directory: string): Finding {
@@ -92,19 +120,6 @@ function spaceFinding(directory: string, minFreeBytes: number, text: string): Fi
   if (spareBytes(level, "copies") < 0)
     return finding("disk-space", "warning", `Only ${text}: writes are refused soon`, advice);
   return finding("disk-space", "ok", text);
-}
-
-function sharedDiskFindings(auditDirectory: string): readonly Finding[] {
-  return storedStatuses(auditDirectory)
-    .filter(({ sharedFile }) => sharedFile !== undefined)
-    .map(({ path, sharedFile }) =>
-      finding(
-        "disk-shared",
-        "warning",
-        `The audit device ${path} writes ${sharedFile} to the node's own disk, and pauses when little of it is free`,
-        "put the file on another file system, or rotate it in time",
-      ),
-    );
 }
 
 /** Each write of a client waits for a sync. */

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { makeServerCertificates } from "@strongroom/cluster";
 import { nodeEntropy } from "@strongroom/runtime/node";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { examineNode } from "./index.ts";
 
 const NONE = { apiAddress: undefined, clusterAddress: undefined, raftPath: undefined, raftNodeId: undefined };
@@ -93,11 +93,29 @@ describe("the examination of a node", () => {
     });
   });
 
-  it("finds an audit device on the disk of the data", async () => {
+  it("names the files of other users, unless a group shares them", async () => {
+    mkdirSync(join(data, "wal"), { recursive: true, mode: 0o700 });
+    chmodSync(join(data, "wal"), 0o770);
+    const user = vi.spyOn(process as { getuid(): number }, "getuid").mockReturnValue(4711);
+    onTestFinished(() => user.mockRestore());
+    expect(await problems()).toEqual({});
+    writeFileSync(join(data, "wal/segment"), "", { mode: 0o600 });
+    const { findings } = await examineNode([join(directory, "node.hcl")], NONE);
+    expect(findings.slice(1, 3)).toMatchObject([
+      {
+        status: "failure",
+        message: expect.stringContaining("wal/segment"),
+        advice: expect.stringContaining("chown -R 4711"),
+      },
+      { check: "node-state", status: "skipped" },
+    ]);
+  });
+
+  it("leaves an audit device on the disk of the data to the node's conditions", async () => {
     mkdirSync(join(data, "audit"), { recursive: true, mode: 0o700 });
     const statuses = [{ path: "here/", sharedFile: join(directory, "audit.log") }, { path: "elsewhere/" }];
     writeFileSync(join(data, "audit", "devices.json"), JSON.stringify(statuses));
-    expect(await problems()).toEqual({ "disk-shared: warning": expect.stringContaining("device here/") });
+    expect(await problems()).toEqual({});
   });
 
   it("finds an address that another program uses, and plain HTTP", async () => {

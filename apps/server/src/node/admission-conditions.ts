@@ -7,7 +7,7 @@ export const NOT_ADMITTED: ConditionKind = defineCondition({
   scope: "node",
   summary: "This node must join an existing cluster, and has not been admitted yet.",
   remedy:
-    "Write a join token into the node's join_file; a member creates one with `strongroom operator raft join-token -field=token`. With retry_join, give the node the seal of the cluster and the CA of its listeners, and restart it. Do not initialise it.",
+    "If its disk is not mounted, mount it and restart the node. On a machine from setup, run `sudo strongroom setup -join` with a line from `strongroom setup join-line`. Elsewhere, write a join token into the node's join_file; a member creates one with `strongroom operator raft join-token -field=token`. With retry_join, give the node the seal of the cluster and the CA of its listeners, and restart it. Do not initialise it.",
   isPublic: true,
   supersedes: ["not_initialized", "sealed"],
 });

@@ -111,7 +111,7 @@ export class Admission {
     if (restore === undefined) return;
     if (!this.#isFounder) {
       return logger.info(
-        "not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it",
+        "not restoring: only the node whose api_addr is the first of retry_join restores, and the others join it; without retry_join, remove join_file to restore here",
       );
     }
     const restoring = metrics.condition(RESTORING_BACKUP, clock);

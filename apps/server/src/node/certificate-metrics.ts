@@ -22,7 +22,8 @@ export function certificateMetrics(
       )
       .set(new X509Certificate(tls.certPem).validToDate.getTime() / 1000);
   }
-  return { ...metrics.snapshot(), conditions: [certificateCondition(settings, nowMs)] };
+  const certificatePems = settings.listeners.flatMap(({ tls }) => tls?.certPem ?? []);
+  return { ...metrics.snapshot(), certificatePems, conditions: [certificateCondition(settings, nowMs)] };
 }
 
 /** Reads the values of `certificateMetrics` from the metrics of all threads. */

@@ -14,10 +14,13 @@ interface SurveyParts {
 const TIMEOUT_MS = 2_000;
 
 /** Answers the other members, and returns the functions that ask them. */
-export function serveSurveys(parts: SurveyParts): Required<Pick<ProcessView, "listenerCertificates" | "vitalsOf">> {
+export function serveSurveys(
+  parts: SurveyParts,
+): Required<Pick<ProcessView, "listenerCertificates" | "vitalsOf" | "survey">> {
   const { cluster, allMetrics } = parts;
   const certificatesOf = serve(cluster, "member.listener-certificates", async () => certificatesIn(await allMetrics()));
   return {
+    survey: (name, own) => serve(cluster, `member.${name}`, own),
     vitalsOf: serve(cluster, "member.vitals", () => vitalsOf({ ...parts, version: VERSION })),
     listenerCertificates: async () => {
       const { members } = await cluster.status();

@@ -31,7 +31,7 @@ import { NodeClusterView } from "../wiring/node-cluster-view.ts";
 import { nodeWorkerCalls } from "../wiring/node-worker-calls.ts";
 import { RequestCensus } from "../wiring/request-census.ts";
 import { sanitizedSettings } from "../wiring/sanitized-settings.ts";
-import { initializeItself } from "../wiring/self-initialization.ts";
+import { initializeItself, watchRecoveryKey } from "../wiring/self-initialization.ts";
 import { signOfCluster } from "./initialised-peer.ts";
 import { tlsOptions } from "./listener-options.ts";
 import { serveSurveys } from "./member-surveys.ts";
@@ -187,6 +187,7 @@ export class WorkerHost {
       () => store.close(),
       () => port.close(),
     );
+    if (parts.index === 0) closers.push(watchRecoveryKey(settings, parts));
     if (parts.index === 0 && settings.joinToken === undefined && settings.initialRequests?.length) {
       const requests = settings.initialRequests;
       const { dataDirectory } = settings;

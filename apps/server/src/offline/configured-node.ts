@@ -23,6 +23,10 @@ export interface ConfiguredNode {
   readonly caFile: string | undefined;
   readonly keyService: KeyServiceConfig | undefined;
   readonly joinFile: string | undefined;
+  /** True if a `restore` block fills an empty node from a backup. */
+  readonly restoresAtStart: boolean;
+  /** The addresses of `retry_join`. */
+  readonly peers: readonly string[];
   /** The server that runs with this configuration or on its data, if the system tells. */
   readonly pid: number | undefined;
   /** Throws if a program listens on the cluster port, which a new server opens only once it is initialized. */
@@ -49,6 +53,8 @@ export function configuredNode(path: string): ConfiguredNode {
     caFile: tls === "generated" ? join(dataDirectory, "https-ca.crt") : undefined,
     keyService: config.seal.keyServices.find(({ disabled }) => !disabled),
     joinFile: config.joinFile || undefined,
+    restoresAtStart: config.storage.restore !== undefined,
+    peers: config.storage.retryJoin.map(({ leaderApiAddress }) => leaderApiAddress.replace(/\/$/, "")),
     pid: serverPid(dataDirectory) ?? waitingServerPid([path]),
     requireFreeClusterPort: () => requireFreeAddresses([clusterListen]),
   };

@@ -32,6 +32,8 @@ export interface RestoreArguments {
   /** Is called twice. */
   readonly open: () => AsyncIterable<Uint8Array>;
   readonly acceptUnsigned: boolean;
+  /** See `beginRestore`. */
+  readonly replacesEmptyNode?: boolean;
   /** The new cluster holds its work in other systems until an operator releases it. Default: false. */
   readonly hold?: boolean;
 }
@@ -56,6 +58,7 @@ export async function restoreDataDirectory({
   dataDirectory,
   open,
   acceptUnsigned,
+  replacesEmptyNode = false,
   hold = false,
 }: RestoreArguments): Promise<RestoredDirectory> {
   // LevelDB creates files with mode 0644 unless the umask prevents it.
@@ -64,7 +67,7 @@ export async function restoreDataDirectory({
   const { trailer } = await inspectSnapshot(open());
   if (!acceptUnsigned) requireSignature(trailer, "-accept-unsigned");
   const owner = ownerOf(directory);
-  beginRestore(directory);
+  beginRestore(directory, { replacesEmptyNode });
   try {
     return await buildDataDirectory(directory, open(), { hold });
   } finally {
@@ -127,11 +130,13 @@ export async function buildDataDirectory(
   const clusterId = nodeEntropy.bytes(CLUSTER_ID_BYTES);
   const nodeId = toNodeId(drawNodeId(nodeEntropy));
   const { publicKeySpki } = NodeIdentity.open(directory);
+  const restoredMs = Math.floor(nodeClock.wallMs());
   const restored = await restoreSnapshot(
     snapshot,
     {
       approve,
-      holdSinceMs: hold ? Math.floor(nodeClock.wallMs()) : undefined,
+      restoredMs,
+      holdSinceMs: hold ? restoredMs : undefined,
       nodeId,
       // The first unsealing records the node's addresses.
       node: { name: "", clusterAddress: "", apiAddress: "", grpcAddress: "", identityPublicKey: publicKeySpki },

@@ -34,7 +34,7 @@ export interface AutoUnsealParts {
 const SNAPSHOT_TIMEOUT_MS = 60_000;
 const BACKOFF = { minMs: 500, maxMs: 30_000 } as const;
 
-/** For clients without a token: the log has the service's own words. */
+/** For clients without a token, if the error has no summary. The log has the service's own words. */
 const PROBLEMS: Readonly<Record<KeyServiceProblem, string>> = {
   unreachable: "the key service does not answer",
   denied: "the key service rejects this node's credentials",
@@ -78,7 +78,7 @@ export class AutoUnseal {
         await this.#open(record);
       } catch (thrown) {
         const error = asError(thrown);
-        this.#problem = error instanceof KeyServiceError ? PROBLEMS[error.problem] : error.message;
+        this.#problem = error instanceof KeyServiceError ? error.summary || PROBLEMS[error.problem] : error.message;
         this.#waiting.set(1);
         const pauseMs = backoffMs(this.#parts, { ...BACKOFF, failures: failures++ });
         logger.warn("this node is sealed and cannot unseal itself; trying again", {

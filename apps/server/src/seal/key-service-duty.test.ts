@@ -1,5 +1,5 @@
 import { createKeyWrap } from "@strongroom/barrier";
-import { MetricsRegistry, silentLogger } from "@strongroom/runtime";
+import { MetricsRegistry, present, silentLogger } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
 import { createSeal, KEY_SERVICE_KINDS, type KeyService, KeyServiceSettings, KeyServices } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";
@@ -79,6 +79,19 @@ describe("an unsealed node", () => {
     await checking.look();
     expect(healthy()?.value).toBe(1);
     expect(condition()).toMatchObject({ subjects: [], doubt: undefined });
+  });
+
+  it("reports a key that only decrypts", async () => {
+    const { time, metrics, services, duty, healthy } = await setUp();
+    const configured = present(services().enabled[0], "there is a key");
+    const service = await configured.connect();
+    service.encrypt = () => Promise.reject(new Error("the key has expired"));
+    const keyWrap = createKeyWrap({ entropy: new SeededRandom(6) });
+    await duty(new KeyServices([{ ...configured, connect: async () => service }], { keyWrap, timers: time })).look();
+    expect(healthy()?.value).toBe(0);
+    expect(metrics.snapshot().conditions?.[0]?.subjects).toMatchObject([
+      { detail: expect.stringContaining("expired") },
+    ]);
   });
 
   it("serves every request while its key services are silent for an hour", async () => {

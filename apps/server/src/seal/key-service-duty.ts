@@ -1,5 +1,5 @@
 /**
- * Checks on an unsealed node that each key service could unseal it: every ten minutes, and every minute while one cannot.
+ * Checks on an unsealed node that each key service decrypts and encrypts: every ten minutes, and every minute while one cannot.
  * So a lost key is an alert before the next start makes it an outage. On the leader, it also has new versions of keys
  * encrypt the unseal key. `StaticKeyDuty` does that for static keys. Another key than the seal's waits for custodians.
  */
@@ -110,13 +110,19 @@ export class KeyServiceDuty extends PeriodicDuty {
   async #check(record: SealRecord, sealed: SealedUnsealKey): Promise<readonly ConditionSubject[]> {
     const { keyServices, logger, metrics } = this.#parts;
     const { name } = sealed;
-    const error = await keyServices.check(record, sealed).then(() => undefined, asError);
+    const error = await keyServices
+      .check(record, sealed)
+      .then(() => keyServices.checkEncryption(sealed))
+      .then(() => undefined, asError);
     sealHealthy(metrics, name).set(error === undefined ? 1 : 0);
     if (error !== undefined)
-      logger.error("a key service could not unseal this node; repair it before the node restarts", {
-        seal: name,
-        reason: error.message,
-      });
+      logger.error(
+        "a key service could not unseal this node, or does not encrypt; repair it before the node restarts",
+        {
+          seal: name,
+          reason: error.message,
+        },
+      );
     else if (this.#healthy.get(name) === false) logger.info("a key service works again", { seal: name });
     this.#healthy.set(name, error === undefined);
     return error === undefined ? [] : [{ name, detail: error.message }];

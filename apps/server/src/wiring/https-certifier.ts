@@ -65,7 +65,7 @@ interface CertificateRequest {
 
 const METHOD = "https.certify";
 const INTERVAL_MS = 500;
-/** How long a certificate counts as good that was. A sealed node may be unsealed soon, and then signs for more names. */
+/** How long a certificate counts as good that was. */
 const REST_MS = { sealed: 30_000, unsealed: 3_600_000 };
 const TIMEOUT_MS = 5_000;
 const LOOPBACK: readonly string[] = ["localhost", "127.0.0.1", "::1"];
@@ -131,6 +131,7 @@ export class HttpsCertifier extends PeriodicDuty {
   /** True if the cluster has an authority, by what this node has read while it was unsealed. */
   #isSettled = false;
   #restsUntilMs = 0;
+  #wasSealed = true;
 
   constructor(parts: HttpsCertifierParts) {
     super({ intervalMs: INTERVAL_MS, timers: parts.timers });
@@ -139,6 +140,9 @@ export class HttpsCertifier extends PeriodicDuty {
 
   protected async pass(): Promise<void> {
     const { directory, hosts, barrier, clock, onCertificate, logger } = this.#parts;
+    // An unsealed node signs for more names.
+    if (this.#wasSealed && !barrier.sealed) this.#restsUntilMs = 0;
+    this.#wasSealed = barrier.sealed;
     if (clock.monotonicMs() < this.#restsUntilMs) return;
     const source = certificateSource(directory);
     // Other members certify only the names that they know.

@@ -3,7 +3,7 @@
  * afterwards, and the recovery key is left in a file for the operator. A cluster whose set-up failed or was interrupted
  * has no administrator, so no server starts on it again.
  */
-import { existsSync, rmSync } from "node:fs";
+import { existsSync, globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { type Core, type CoreRequest, envelopeJson, InitRefusedError, randomUuid } from "@strongroom/core";
@@ -14,6 +14,7 @@ import {
   type Entropy,
   fromUtf8,
   type Logger,
+  type Metrics,
   StrongroomError,
   sleep,
   type Timers,
@@ -21,6 +22,7 @@ import {
 } from "@strongroom/runtime";
 import type { InitialRequest, InitialValue } from "../config/index.ts";
 import { evaluate, requireSources, textOf, type ValueWorld } from "./initial-value.ts";
+import { RECOVERY_KEY_UNCOLLECTED } from "./self-initialization-conditions.ts";
 
 export interface SelfInitializationParts {
   readonly core: Pick<Core, "handle">;
@@ -43,6 +45,23 @@ const RECOVERY_KEY = "recovery-key";
 const REQUEST_TIMEOUT_MS = 30_000;
 const UNSEAL_TIMEOUT_MS = 120_000;
 const POLL_MS = 100;
+const KEY_POLL_MS = 2000;
+
+/** Raises a condition while the key's file exists, also where a recovery has set it aside. Returns the function that ends this. */
+export function watchRecoveryKey(
+  {
+    dataDirectory: cwd,
+    initialRequests,
+  }: { readonly dataDirectory: string; readonly initialRequests?: readonly unknown[] | undefined },
+  { metrics, clock, timers }: { readonly metrics: Metrics; readonly clock: Clock; readonly timers: Timers },
+): () => void {
+  const files = [RECOVERY_KEY, ...globSync(`*/${RECOVERY_KEY}`, { cwd })].map((name) => join(cwd, name));
+  const found = () => files.filter((name) => existsSync(name)).map((name) => ({ name }));
+  if (!initialRequests?.length && found().length === 0) return () => {};
+  const condition = metrics.condition(RECOVERY_KEY_UNCOLLECTED, clock);
+  condition.set(found());
+  return timers.every(KEY_POLL_MS, () => condition.set(found()));
+}
 
 /** Does nothing if the cluster is initialised. Throws `SelfInitializationError`. */
 export async function initializeItself(parts: SelfInitializationParts): Promise<void> {

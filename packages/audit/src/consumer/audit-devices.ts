@@ -180,6 +180,7 @@ export class AuditDevices {
         timers,
         random: this.#parts.random,
         logger,
+        onTried: () => this.#report(),
       });
       consumer.start();
       const converts = elideListResponses || !hmacAccessor || Number.isFinite(device.maxLineBytes);
@@ -192,7 +193,8 @@ export class AuditDevices {
 
   #report(): void {
     const statuses = this.statuses();
-    this.#watch?.judge(statuses);
+    const untried = [...this.#running.values()].find(({ consumer }) => consumer?.isTried === false);
+    this.#watch?.judge(statuses, untried?.config.path);
     this.#metrics.devices.set(statuses.length);
     this.#metrics.failing.set(statuses.filter(({ error }) => error !== "").length);
     this.#metrics.lagBytes.set(statuses.reduce((sum, { lagBytes }) => sum + lagBytes, 0));

@@ -56,6 +56,45 @@ describe("DeviceConsumer", () => {
     await expect.poll(() => got.join(""), { timeout: 10_000 }).toContain('"type":"request"');
   });
 
+  it("does not take skipped records for a sign that a dead device works", async () => {
+    const [disk, time] = [new MemoryAuditDisk(), new VirtualTime()];
+    for (const worker of ["a", "b"]) {
+      time.advance(1000);
+      const stream = new StreamWriter(
+        { node: "n", worker, segmentBytes: 1e9, segmentAgeMs: 1e9 },
+        { disk, clock: time, entropy: new SeededRandom(1) },
+      );
+      stream.add(`{"time":"${stream.time()}","type":"request"`);
+      stream.flush();
+    }
+    const seen: string[] = [];
+    const write = (): Promise<void> => {
+      seen.push(`${consumer.isTried} ${consumer.status().error}`);
+      return Promise.reject(new Error("refused"));
+    };
+    const consumer: DeviceConsumer = new DeviceConsumer({
+      config: {
+        path: "d/",
+        type: "socket",
+        description: "",
+        options: {},
+        local: false,
+        uuid: "u",
+        enabledMs: time.wallMs(),
+      },
+      device: { maxLineBytes: 1e9, settleMs: 1e9, write, reopen: () => undefined, close: async () => undefined },
+      rewriter: new Rewriter({ elideListResponses: false, hmacAccessor: true, maxLineBytes: 1e9 }, testSalt().salt),
+      disk,
+      clock: nodeClock,
+      timers: nodeTimers,
+      random: new SeededRandom(1),
+      logger: silentLogger,
+    });
+    onTestFinished(() => consumer.stop());
+    consumer.start();
+    await expect.poll(() => seen.slice(0, 2), { timeout: 10_000 }).toEqual(["false ", "true refused"]);
+  });
+
   it("can be stopped while the device hangs in a write or on close, and sends the records again later", async () => {
     const disk = new MemoryAuditDisk();
     const stream = new StreamWriter(

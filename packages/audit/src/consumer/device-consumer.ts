@@ -45,6 +45,8 @@ export interface DeviceConsumerParts {
   readonly timers: Timers;
   readonly random: Random;
   readonly logger: Logger;
+  /** Is called when `isTried` becomes true. */
+  readonly onTried?: () => void;
 }
 
 /** One turn through all streams. Each stream with undelivered records has a batch in it. */
@@ -92,6 +94,8 @@ export class DeviceConsumer {
   #dirty = false;
   #saving: Promise<void> | undefined;
   #error: Error | undefined;
+  #failures = 0;
+  #isTried = false;
   #delivered = 0;
   #wake: Cancel = () => {};
   #wakeNow: () => void = () => {};
@@ -122,6 +126,11 @@ export class DeviceConsumer {
   /** True if the device was given a record in another form. */
   get hasAltered(): boolean {
     return this.#hasAltered;
+  }
+
+  /** False until the device has taken or refused a record, or none waits for it. */
+  get isTried(): boolean {
+    return this.#isTried;
   }
 
   start(): void {
@@ -188,18 +197,17 @@ export class DeviceConsumer {
 
   async #run(): Promise<void> {
     const { signal } = this.#abort;
-    let failures = 0;
     let wasEmpty = true;
     while (!signal.aborted) {
       try {
         const more = await this.#step();
-        if (more) failures = 0;
-        else await (wasEmpty ? this.#awaitRecords() : this.#sleep(PAUSE_MS));
+        if (!more && wasEmpty) this.#tried();
+        if (!more) await (wasEmpty ? this.#awaitRecords() : this.#sleep(PAUSE_MS));
         wasEmpty = !more;
       } catch (error) {
         if (signal.aborted) break;
         this.#failed(asError(error));
-        await this.#sleep(backoffMs(this.#parts, { ...BACKOFF, failures: failures++ }));
+        await this.#sleep(backoffMs(this.#parts, { ...BACKOFF, failures: this.#failures++ }));
       }
     }
   }
@@ -230,8 +238,12 @@ export class DeviceConsumer {
     const seq = (last && linkOf(last))?.seq ?? batch.position.seq;
     const time = lines[0] && timeOf(lines[0]);
     if (time !== undefined && time <= (this.#round.oldest ?? time)) this.#round.oldest = time;
-    if (lines.length > 0) await this.#deliver(lines);
-    if (this.#error !== undefined) this.#recovered();
+    // A batch whose records were all skipped says nothing about the device.
+    if (lines.length > 0) {
+      await this.#deliver(lines);
+      if (this.#error !== undefined) this.#recovered();
+      this.#tried();
+    }
     this.#delivered += lines.length;
     this.#given(batch.stream, { ...batch.position, seq }, markOf(lines.at(-1), this.#round));
     return true;
@@ -295,10 +307,18 @@ export class DeviceConsumer {
     // Records of earlier rounds may be delivered again.
     this.#round.oldest = EPOCH;
     this.#positions = new Map(this.#settled);
+    this.#tried();
+  }
+
+  #tried(): void {
+    if (this.#isTried) return;
+    this.#isTried = true;
+    this.#parts.onTried?.();
   }
 
   #recovered(): void {
     this.#error = undefined;
+    this.#failures = 0;
     this.#parts.logger.info("an audit device accepts records again", { device: this.#parts.config.path });
   }
 

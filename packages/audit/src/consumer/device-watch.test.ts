@@ -14,8 +14,8 @@ function open() {
   const metrics = new MetricsRegistry();
   const created = vi.spyOn(metrics, "condition");
   const watch = new DeviceWatch(MIB, { metrics, clock: new VirtualTime() });
-  const judge = (status: Partial<DeviceStatus>): string[] => {
-    watch.judge([{ path: "file/", type: "file", error: "", lagBytes: 0, delivered: 0, ...status }]);
+  const judge = (status: Partial<DeviceStatus>, untried?: string): string[] => {
+    watch.judge([{ path: "file/", type: "file", error: "", lagBytes: 0, delivered: 0, ...status }], untried);
     return created.mock.results.flatMap((result) => {
       if (result.type !== "return") return [];
       const { kind, subjects, doubt } = result.value.state();
@@ -26,8 +26,12 @@ function open() {
 }
 
 describe("the conditions of a device", () => {
-  it("tell a failure from a pause, and end with them", () => {
+  it("are unknown after a start, tell a failure from a pause, and end with them", () => {
     const { judge } = open();
+    const lost = "a device may have lost records before the node's start";
+    expect(judge({}, "file/")).toEqual([...Array(3).fill("file/ has not taken a record yet"), lost]);
+    expect(judge({ error: "broken" })).toContain(lost);
+    expect(judge({})).toEqual([]);
     expect(judge({ error: "broken" })).toEqual(["audit_device_failing file/: broken"]);
     expect(judge({ error: "full", isPaused: true })).toEqual(["audit_device_paused file/: full"]);
     expect(judge({})).toEqual([]);

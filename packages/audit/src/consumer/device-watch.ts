@@ -21,6 +21,7 @@ export class DeviceWatch {
   readonly #dropped: NodeCondition;
   /** The records that each device has lost since it was last up to date. */
   readonly #lost = new Map<string, number>();
+  #haveAllWorked = false;
 
   constructor(minFreeBytes: number, { metrics, clock }: { readonly metrics: Metrics; readonly clock: Clock }) {
     this.#minFreeBytes = minFreeBytes;
@@ -36,8 +37,8 @@ export class DeviceWatch {
     this.#dropped.raise({ name: device, detail: `it has lost ${total} records` });
   }
 
-  /** Takes the statuses of all devices. */
-  judge(statuses: readonly DeviceStatus[]): void {
+  /** Takes the statuses of all devices, and the path of one that has had no result yet. */
+  judge(statuses: readonly DeviceStatus[], untried?: string): void {
     const errorsOf = (arePaused: boolean) =>
       statuses
         .filter(({ error, isPaused = false }) => error !== "" && isPaused === arePaused)
@@ -52,6 +53,11 @@ export class DeviceWatch {
       this.#dropped.clear(device);
     }
     if (this.#lost.size === 0) this.#dropped.set([]);
+    this.#haveAllWorked ||= untried === undefined && statuses.every(({ error }) => error === "");
+    if (!this.#haveAllWorked) this.#dropped.doubt("a device may have lost records before the node's start");
+    if (untried === undefined) return;
+    for (const each of [this.#failing, this.#paused, this.#sharing])
+      each.doubt(`${untried} has not taken a record yet`);
   }
 
   #tightlyShared({ path, sharedFile, error }: DeviceStatus): readonly { name: string; detail: string }[] {

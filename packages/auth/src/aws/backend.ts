@@ -1,5 +1,5 @@
 /** The aws auth method: IAM users and roles log in with a signed request, which STS verifies. */
-import { rootAccessKey, rotationRecovery } from "@strongroom/cloud/engines";
+import { awsRootRotation } from "@strongroom/cloud/engines";
 import {
   type Backend,
   type BackendFactory,
@@ -10,7 +10,7 @@ import {
 } from "@strongroom/logical";
 import { roleHooks } from "../common/login-roles.ts";
 import { pathRoleId } from "../common/path-role-id.ts";
-import { CONNECTION_ROWS } from "./client-row.ts";
+import { CLIENT } from "./client-row.ts";
 import { pathConfigClient } from "./path-config-client.ts";
 import { pathConfigIdentity } from "./path-config-identity.ts";
 import { pathConfigSts, pathConfigStsList } from "./path-config-sts.ts";
@@ -18,7 +18,8 @@ import { movedLogin, pathLogin, prepareRenewal, renewLogin } from "./path-login.
 import { pathRole, pathRoleLists } from "./path-role.ts";
 import { ROLES } from "./role-row.ts";
 
-const root = scheduledRoot(pathConfigClient, rootAccessKey(CONNECTION_ROWS, pathConfigClient.pattern));
+const rotation = awsRootRotation(CLIENT);
+const root = scheduledRoot(pathConfigClient, rotation);
 
 const aws: Backend = defineBackend({
   type: "aws",
@@ -56,7 +57,7 @@ const aws: Backend = defineBackend({
   prepareRenewal,
   renewLogin,
   roleOfLogin: (_storage, body) => body.get("role")?.asString()?.toLowerCase(),
-  jobs: [rotationRecovery(CONNECTION_ROWS, "config/client"), root.job],
+  jobs: [rotation.job, root.job],
 });
 
 export const awsAuthFactory: BackendFactory = { type: "aws", category: "auth", create: () => aws };

@@ -1,6 +1,5 @@
 /** The stored connection to AWS, the rules for signed requests, and the roles that give access to other accounts. */
 import { type AwsConnection, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
-import type { ConnectionRows } from "@strongroom/cloud/engines";
 import { NamedRows, SingleRow } from "@strongroom/logical";
 
 /** `config/client`. */
@@ -31,10 +30,4 @@ export const DEFAULT_CLIENT: ClientRow = {
   serverId: "",
   allowedHeaders: [],
   regionFromClient: false,
-};
-
-export const CONNECTION_ROWS: ConnectionRows = {
-  path: CLIENT.path,
-  read: (storage) => (CLIENT.read(storage) ?? DEFAULT_CLIENT).connection,
-  write: (storage, connection) => CLIENT.write(storage, { ...(CLIENT.read(storage) ?? DEFAULT_CLIENT), connection }),
 };

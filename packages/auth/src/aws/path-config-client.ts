@@ -1,5 +1,11 @@
 /** `config/client`: the addresses of AWS, the credentials for look-ups in IAM, and the rules for signed requests. */
-import { AWS_FEDERATION_FIELDS, CONNECTION_FIELDS, changedConnection, connectionBody } from "@strongroom/cloud/engines";
+import {
+  AWS_FEDERATION_FIELDS,
+  CONNECTION_FIELDS,
+  changedConnection,
+  connectionBody,
+  connectionWarnings,
+} from "@strongroom/cloud/engines";
 import {
   definePath,
   type FieldSchemas,
@@ -33,14 +39,15 @@ const write: OperationDefinition<typeof FIELDS> = {
   summary: "Configure the connection to AWS; omitted settings are kept.",
   handler: ({ storage }, _request, fields) => {
     const before = CLIENT.read(storage) ?? DEFAULT_CLIENT;
+    const connection = changedConnection(before.connection, fields);
     CLIENT.write(storage, {
-      connection: changedConnection(before.connection, fields),
+      connection,
       ec2Endpoint: fields.get("endpoint") ?? before.ec2Endpoint ?? "",
       serverId: fields.get("iam_server_id_header_value") ?? before.serverId,
       allowedHeaders: fields.get("allowed_sts_header_values") ?? before.allowedHeaders,
       regionFromClient: fields.get("use_sts_region_from_client") ?? before.regionFromClient,
     });
-    return { kind: "empty" };
+    return { kind: "empty", warnings: connectionWarnings(connection) };
   },
 };
 

@@ -1,5 +1,5 @@
 /** `config/identity`: the names of aliases, and the metadata of aliases and tokens. */
-import { definePath, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { definePath, invalidField, type PathDefinition } from "@strongroom/logical";
 import { DEFAULT_METADATA, IAM_ALIASES, IDENTITY, readIdentity } from "./identity-row.ts";
 
 const IAM_METADATA = [
@@ -67,7 +67,7 @@ export const pathConfigIdentity: PathDefinition = definePath({
 
 function aliasAmong<T extends string>(known: readonly T[], given: string): T {
   const alias = known.find((name) => name === given);
-  if (alias === undefined) throw new LogicalError("invalid_field", `the alias must be one of ${known.join(", ")}`);
+  if (alias === undefined) throw invalidField(`the alias must be one of ${known.join(", ")}`);
   return alias;
 }
 
@@ -75,8 +75,5 @@ function metadataOf({ given, optional }: Record<"given" | "optional", readonly s
   if (given.length === 1 && given[0] === "default") return DEFAULT_METADATA;
   const known = [...DEFAULT_METADATA, ...optional];
   if (given.every((name) => known.includes(name))) return given;
-  throw new LogicalError(
-    "invalid_field",
-    `the metadata contains an unavailable field, please select from ${known.join(", ")}`,
-  );
+  throw invalidField(`the metadata contains an unavailable field, please select from ${known.join(", ")}`);
 }

@@ -22,7 +22,8 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (!roleArn) throw new LogicalError("invalid_field", "missing sts_role");
     const externalId = fields.get("external_id") ?? ACCOUNTS.read(storage, accountOf(fields))?.externalId ?? "";
     ACCOUNTS.write(storage, accountOf(fields), { roleArn, externalId });
-    return { kind: "empty" };
+    const isTooLong = accountOf(fields).length > 12;
+    return { kind: "empty", warnings: isTooLong ? ["No login will use this role: an account_id has 12 digits"] : [] };
   },
 };
 
@@ -49,6 +50,6 @@ export const pathConfigStsList: PathDefinition = ACCOUNTS.listPath("config/sts",
 
 function accountOf(fields: Fields<typeof FIELDS>): string {
   const id = fields.get("account_id") ?? "";
-  if (/^\d{1,12}$/.test(id)) return id;
-  throw new LogicalError("invalid_field", "an account ID consists of up to 12 digits");
+  if (/^\d+$/.test(id)) return id;
+  throw new LogicalError("invalid_field", "an account ID consists of digits");
 }

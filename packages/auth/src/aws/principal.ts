@@ -2,7 +2,7 @@
 import { type AwsConnection, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
 import { connectionFor } from "@strongroom/cloud/engines";
 import { LogicalError, type PrepareContext } from "@strongroom/logical";
-import { ACCOUNTS, type AccountRow, CONNECTION_ROWS } from "./client-row.ts";
+import { ACCOUNTS, type AccountRow, CLIENT, DEFAULT_CLIENT } from "./client-row.ts";
 
 export type Principal = {
   readonly accountId: string;
@@ -46,7 +46,8 @@ export async function findPrincipal(
   { accountId, type, name }: Principal,
   signal: AbortSignal,
 ): Promise<KnownPrincipal | undefined> {
-  const [own, account] = [connectionFor(mount, CONNECTION_ROWS.read(storage)), ACCOUNTS.read(storage, accountId)];
+  const own = connectionFor(mount, (CLIENT.read(storage) ?? DEFAULT_CLIENT).connection);
+  const account = ACCOUNTS.read(storage, accountId);
   const connection = account === undefined ? own : await assumeRole(own, account, signal);
   const found = await withIam(connection, signal, (iam) =>
     ignoreMissing(

@@ -10,7 +10,7 @@ import {
   updatedSettings,
 } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
-import { plainPem } from "@strongroom/x509/pem";
+import { plainPem, toPem } from "@strongroom/x509/pem";
 import { nameOf } from "../common/names.ts";
 import {
   changedSettings,
@@ -92,10 +92,11 @@ function roleName(fields: Fields<typeof FIELDS>): string {
   return nameOf(fields.get("name"), "role name");
 }
 
-/** The form that Terraform's provider asks for. Undefined for any other text. */
+/** Decodes PEM or DER in base64, which Terraform's provider asks for. Undefined for any other text. */
 function pemInBase64(text: string): string | undefined {
-  const decoded = /^[\s\w+/=]+$/.test(text) ? Buffer.from(text, "base64").toString() : "";
-  return decoded.includes("-----BEGIN") ? decoded : undefined;
+  const bytes = Buffer.from(/^[\s\w+/=]+$/.test(text) ? text : "", "base64");
+  if (bytes.includes("-----BEGIN")) return bytes.toString();
+  return bytes[0] === 0x30 ? toPem("CERTIFICATE", bytes) : undefined;
 }
 
 /** A read returns the text as it was written, unless a member of an earlier release would miss some of its certificates. */
@@ -111,7 +112,7 @@ function checkRole(role: CertRole): void {
     throw refused("each of 'required_extensions' must be oid:value or hex:oid:value");
   }
   if (role.ocsp_ca_certificates !== "" && storedCertificates(role.ocsp_ca_certificates).length === 0) {
-    throw refused("failed to parse 'ocsp_ca_certificates'");
+    throw refused("failed to parse 'ocsp_ca_certificates': give PEM, or PEM or DER in base64");
   }
   if (role.ocsp_servers_override.some((url) => parseHttpUrl(url) === undefined))
     throw refused("'ocsp_servers_override' must be http or https URLs");

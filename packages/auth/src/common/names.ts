@@ -1,5 +1,5 @@
 /** Names of users and roles: lower case, without look-alike characters. */
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 
 const NAME = /^[a-z0-9_](?:[a-z0-9_.@+-]*[a-z0-9_])?$/;
 const MAX_LENGTH = 256;
@@ -8,8 +8,7 @@ const MAX_LENGTH = 256;
 export function nameOf(given: string | undefined, what: string): string {
   const name = (given ?? "").toLowerCase();
   if (name.length > MAX_LENGTH || !NAME.test(name)) {
-    throw new LogicalError(
-      "invalid_field",
+    throw invalidField(
       `a ${what} consists of letters, digits and _ . @ + -, begins with a letter, a digit or _ and ends with one`,
     );
   }

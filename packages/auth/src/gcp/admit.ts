@@ -51,8 +51,8 @@ async function checkInstance(
 ): Promise<void> {
   const { project_id: project, zone, instance_name: name } = claimed;
   const region = regionOf(zone);
-  checkBound(role.bound_zones, [zone], "zone");
-  checkBound(role.bound_regions, [region], "region");
+  checkBound(role.bound_zones, [zone], "bound_zones: zone");
+  checkBound(role.bound_regions, [region], "bound_regions: region");
   const found = await google.instance([project, "zones", zone, "instances", name], signal);
   // Another instance may have taken over the name.
   if (found?.["id"] !== claimed.instance_id || !RUNNING.includes(textOf(found["status"])))
@@ -73,5 +73,5 @@ async function checkInstance(
       if (members.some((link) => link.endsWith(`/zones/${zone}/instances/${name}`))) return;
     }
   }
-  throw refused("the instance is in no instance group of the role");
+  throw refused("the instance is in no instance group of the role's bound_instance_groups");
 }

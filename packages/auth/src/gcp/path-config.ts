@@ -1,6 +1,6 @@
 /** `config`: the credentials for look-ups at Google, and the identities of logins. */
 import { GOOGLE_FEDERATION_FIELDS } from "@strongroom/cloud/engines";
-import { changedGoogleAccess, GOOGLE_FIELDS, serviceAccountOf } from "@strongroom/cloud/providers";
+import { changedGoogleAccess, GOOGLE_FIELDS, googleWarnings, keyFileOf } from "@strongroom/cloud/providers";
 import {
   checkChoice,
   definePath,
@@ -32,19 +32,20 @@ export const pathConfig: PathDefinition = definePath({
     },
     update: {
       summary: "Configure the method; omitted settings are kept.",
-      handler: ({ storage }, _request, fields) => {
-        const before = configOf(storage);
+      handler: (context, _request, fields) => {
+        const before = configOf(context.storage);
+        const access = changedGoogleAccess(context, before, fields);
         const identity = updatedSettings(IDENTITY_FIELDS, before, fields);
         checkChoice(identity, "iam_alias", IDENTITY_FIELDS.iam_alias.choices);
         checkChoice(identity, "gce_alias", IDENTITY_FIELDS.gce_alias.choices);
-        CONFIG.write(storage, {
+        CONFIG.write(context.storage, {
           ...before,
-          ...changedGoogleAccess(before, fields),
+          ...access,
           ...identity,
           iam_metadata: chosenFacts("iam_metadata", { given: identity.iam_metadata, known: IAM_FACTS }),
           gce_metadata: chosenFacts("gce_metadata", { given: identity.gce_metadata, known: GCE_FACTS }),
         });
-        return { kind: "empty" };
+        return { kind: "empty", warnings: googleWarnings(access) };
       },
     },
   },
@@ -62,8 +63,9 @@ function bodyOf({
   // Terraform fails on a service that the method does not call, and takes an empty map for a change.
   const shown = Object.entries(endpoints).filter(([service]) => service !== "iamcredentials");
   const settings = { ...identity, ...(shown.length > 0 && { custom_endpoint: Object.fromEntries(shown) }) };
-  if (credentials === "") return settings;
-  const { client_email, client_id, private_key_id, project_id } = serviceAccountOf(credentials);
+  const file = keyFileOf(credentials);
+  if (file === undefined) return settings;
+  const { client_email, client_id, private_key_id, project_id } = file;
   return { ...settings, client_email, client_id, private_key_id, project_id };
 }
 

@@ -175,7 +175,7 @@ function store(storage: LogicalStorage, name: string, role: GcpRole): LogicalRes
   const { bound_projects: projects, bound_service_accounts: accounts } = role;
   const isOpen = projects.length === 0 && (accounts.length === 0 || accounts.includes("*"));
   const warning = "The role admits every project that lets this mount read it, also of strangers. Set bound_projects.";
-  return isOpen ? withWarnings({ kind: "empty" }, [warning]) : { kind: "empty" };
+  return withWarnings({ kind: "empty" }, [isOpen ? warning : [], unmatchedBound(role) ?? []].flat());
 }
 
 function problemOf(role: GcpRole): string | undefined {
@@ -192,8 +192,6 @@ function problemOf(role: GcpRole): string | undefined {
   }
   if (bound_instance_groups.length > 0 && bound_zones.length + bound_regions.length === 0)
     return "bound_instance_groups needs bound_zones or bound_regions";
-  const unmatched = unmatchedBound(role);
-  if (unmatched !== undefined) return unmatched;
   const keys = new Set(bound_labels.map((label) => labelOf(label)[0]));
   return keys.has("") || keys.size < bound_labels.length
     ? "bound_labels must be entries such as KEY:VALUE, with different keys"
@@ -202,13 +200,13 @@ function problemOf(role: GcpRole): string | undefined {
 
 /** Describes a bound that no instance can meet. */
 function unmatchedBound(role: GcpRole): string | undefined {
-  const zones = role.bound_zones.map((zone) => zone.toLowerCase());
-  const regions = role.bound_regions.map((region) => region.toLowerCase());
-  if (!zones.every((zone) => /^[a-z-]+\d+-[a-z\d]+$/.test(zone)))
+  const zones = role.bound_zones;
+  if (!zones.every((zone) => /^[a-z-]+\d+-[a-z\d]+$/i.test(zone)))
     return "bound_zones must be zones such as europe-west1-b";
-  if (!regions.every((region) => /^[a-z-]+\d+$/.test(region)))
+  if (!role.bound_regions.every((region) => /^[a-z-]+\d+$/i.test(region)))
     return "bound_regions must be regions such as europe-west1";
-  if (regions.length > 0 && !zones.every((zone) => regions.includes(regionOf(zone))))
+  const regions = role.bound_regions.map((region) => region.toLowerCase());
+  if (regions.length > 0 && !zones.every((zone) => regions.includes(regionOf(zone.toLowerCase()))))
     return "an instance must meet both bound_zones and bound_regions, but a zone is in none of the regions: remove one of the bounds";
   return role.bound_instance_groups.some((group) => group.includes("/"))
     ? "bound_instance_groups must be names, not links"

@@ -1,7 +1,7 @@
 /** The provider `kubernetes`: the cluster that this node runs in, whose API server refuses strangers. */
 import { isIPv6 } from "node:net";
 import { apiServerOf } from "@strongroom/cloud/engines";
-import { type MountInfo, type RequestContext, refused } from "@strongroom/logical";
+import { hasClusterVersion, type MountInfo, type RequestContext, refused } from "@strongroom/logical";
 import type { Claims } from "../common/signed-jwt.ts";
 import type { JwtConfig } from "./config-row.ts";
 import { fetchDocument } from "./provider-http.ts";
@@ -12,16 +12,13 @@ export interface Pod {
   readonly folder?: string;
 }
 
-/** The cluster version from which all members know this provider. */
-const SUPPORTED_FROM = 7;
-
 export function isOwnCluster(config: JwtConfig): boolean {
   return config.provider_config["provider"] === "kubernetes";
 }
 
 /** Throws `LogicalError` while a member could not find the keys of `config`. */
-export function checkMembers({ clusterVersion }: RequestContext, config: JwtConfig): void {
-  if (!isOwnCluster(config) || (clusterVersion?.() ?? SUPPORTED_FROM) >= SUPPORTED_FROM) return;
+export function checkMembers(context: RequestContext, config: JwtConfig): void {
+  if (!isOwnCluster(config) || hasClusterVersion(context, 7)) return;
   throw refused("a member runs an older version without the provider kubernetes: upgrade all members first");
 }
 

@@ -1,5 +1,5 @@
 /** Reads the keys of a service from a keytab in MIT's format 0x502, which ktutil, kadmin and ktpass write. */
-import { LogicalError } from "@strongroom/logical";
+import { invalidField, LogicalError } from "@strongroom/logical";
 import { isSupported, type Key } from "./encryption.ts";
 import type { KerberosSettings } from "./rows.ts";
 
@@ -22,10 +22,7 @@ export function serviceKeys(settings: KerberosSettings): readonly ServiceKey[] {
   });
   if (keys.some(isSupported)) return keys.filter(isSupported);
   const reason = keys.length === 0 ? "no key" : "no AES key (RC4 and DES are not supported)";
-  throw new LogicalError(
-    "invalid_field",
-    `invalid keytab: it has ${reason} for service_account ${JSON.stringify(account)}`,
-  );
+  throw invalidField(`invalid keytab: it has ${reason} for service_account ${JSON.stringify(account)}`);
 }
 
 function parseKeytab(bytes: Buffer): readonly ServiceKey[] {

@@ -5,7 +5,7 @@ import { hostUrl } from "@strongroom/cloud/kubernetes";
 import {
   definePath,
   type FieldSchemas,
-  LogicalError,
+  invalidField,
   type PathDefinition,
   publicAddress,
   type SettingsOf,
@@ -82,7 +82,7 @@ export const pathConfig: PathDefinition = definePath({
         const config = configOf(updatedSettings(FIELDS, kept, fields));
         const isMoved = config.connection.host !== before.connection.host;
         if (isMoved && kept.token_reviewer_jwt !== "" && !fields.has("token_reviewer_jwt")) {
-          throw new LogicalError("invalid_field", "another kubernetes_host needs token_reviewer_jwt again");
+          throw invalidField("another kubernetes_host needs token_reviewer_jwt again");
         }
         const warnings = checkCaCert(config.connection.caCert);
         CONFIG.write(storage, config);
@@ -125,16 +125,13 @@ function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
     token: settings.token_reviewer_jwt.trim(),
     ignoresPod: settings.disable_local_ca_jwt,
   };
-  if (connection.host === "") throw new LogicalError("invalid_field", "no host provided: give kubernetes_host");
+  if (connection.host === "") throw invalidField("no host provided: give kubernetes_host");
   if (hostUrl(connection.host).protocol === "https:" && connection.ignoresPod && connection.caCert === "") {
-    throw new LogicalError(
-      "invalid_field",
-      "kubernetes_ca_cert must be given, since disable_local_ca_jwt rules out the pod's",
-    );
+    throw invalidField("kubernetes_ca_cert must be given, since disable_local_ca_jwt rules out the pod's");
   }
   const pemKeys = settings.pem_keys;
   if (!arePublicKeys("pem_keys", pemKeys)) {
-    throw new LogicalError("invalid_field", "pem_keys must be public keys or certificates in PEM");
+    throw invalidField("pem_keys must be public keys or certificates in PEM");
   }
   return {
     connection,

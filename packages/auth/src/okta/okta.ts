@@ -1,7 +1,7 @@
 /** A login at Okta's Authentication API, with its second factor, and the groups of the user. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { checkedAddress } from "@strongroom/cloud/providers";
-import { boundedWait, LogicalError } from "@strongroom/logical";
+import { boundedWait, LogicalError, refused } from "@strongroom/logical";
 import {
   allPages,
   type Json,
@@ -174,9 +174,14 @@ export function oktaAddress({ orgName, baseUrl, production }: OktaConfig): strin
   return checkedAddress(baseUrl.includes("://") ? baseUrl : `${orgName}.${domain}`, "base_url");
 }
 
+export function apiTokenOf({ apiToken }: OktaConfig): string {
+  if (/^[!-~]*$/.test(apiToken)) return apiToken;
+  throw refused("the mount's api_token has a blank or an invalid character");
+}
+
 function userCall(config: OktaConfig, userId: string, rest: string): ProviderCall {
   const url = `${oktaAddress(config)}/api/v1/users/${encodeURIComponent(userId)}${rest}`;
-  return { method: "GET", url, headers: { authorization: `SSWS ${config.apiToken}` } };
+  return { method: "GET", url, headers: { authorization: `SSWS ${apiTokenOf(config)}` } };
 }
 
 function userOf(transaction: Json): { readonly id: string; readonly login: string } {

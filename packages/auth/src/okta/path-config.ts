@@ -2,15 +2,15 @@
 import { addressChanged } from "@strongroom/cloud/providers";
 import {
   definePath,
-  invalidField,
   type OperationDefinition,
   type PathDefinition,
   publicAddress,
   refusedField,
+  warningsOf,
   withWarnings,
 } from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
-import { oktaAddress } from "./okta.ts";
+import { apiTokenOf, oktaAddress } from "./okta.ts";
 import { CONFIG, type OktaConfig } from "./rows.ts";
 
 const FIELDS = {
@@ -63,16 +63,14 @@ const write: OperationDefinition<typeof FIELDS> = {
       token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
     };
     if (!/^[\w-]+$/.test(config.orgName)) throw refusedField("org_name is required, as the first label of the host");
-    if (!/^[!-~]*$/.test(config.apiToken)) throw invalidField("api_token has a blank or an invalid character");
     const address = oktaAddress(config);
     if (apiToken === undefined && before?.apiToken && address !== oktaAddress(before))
       throw addressChanged("api_token");
     CONFIG.write(storage, config);
     const warning =
       "Okta hides an expired password until the second factor. Set api_token, so that logins can check it.";
-    return config.bypassesMfa && config.apiToken === ""
-      ? withWarnings({ kind: "empty" }, [warning])
-      : { kind: "empty" };
+    const warnings = warningsOf("Logins", () => apiTokenOf(config));
+    return withWarnings({ kind: "empty" }, config.bypassesMfa && config.apiToken === "" ? [warning] : warnings);
   },
 };
 

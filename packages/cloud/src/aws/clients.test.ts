@@ -21,7 +21,7 @@ describe("a call to AWS", () => {
   it("is repeated after a reset connection, as often as max_retries allows", async () => {
     let calls = 0;
     const { url } = await serve((_request, response) => (++calls < 4 ? response.destroy() : response.end(IDENTITY)));
-    await expect(identify({ ...KEYS, stsEndpoint: url, maxRetries: 0 })).rejects.toMatchObject({ unchanged: false });
+    await expect(identify({ ...KEYS, stsEndpoint: url, maxRetries: 0 })).rejects.toMatchObject({ outcome: "unknown" });
     expect(calls).toBe(1);
     expect(await identify({ ...KEYS, stsEndpoint: url, maxRetries: 3 })).toMatchObject({ UserId: "ada" });
   });
@@ -31,7 +31,18 @@ describe("a call to AWS", () => {
     vi.stubEnv("HTTPS_PROXY", url).stubEnv("NO_PROXY", "other.test");
     // A server that is no proxy resets each request for a tunnel.
     await expect(identify({ ...KEYS, stsEndpoint: "sts.test", maxRetries: 1 })).rejects.toMatchObject({
-      unchanged: true,
+      outcome: "not-done",
+    });
+  });
+
+  it("tells the client to try again if the key is unknown during its rotation", async () => {
+    const unknown = "<ErrorResponse><Error><Code>InvalidClientTokenId</Code></Error></ErrorResponse>";
+    const { url: stsEndpoint } = await serve((_request, response) => response.writeHead(403).end(unknown));
+    await expect(identify({ ...KEYS, stsEndpoint })).rejects.toMatchObject({ status: 400 });
+    await expect(identify({ ...KEYS, stsEndpoint, rotation: { busyUntilMs: 1 } })).rejects.toMatchObject({
+      subcode: "provider_busy",
+      retryAfterMs: 2000,
+      outcome: "not-done",
     });
   });
 

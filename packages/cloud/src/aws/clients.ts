@@ -5,7 +5,8 @@ import { awsRequestHandler, NetworkError } from "@strongroom/network";
 import { HttpClient, type HttpRequest } from "@strongroom/network/http";
 import type { ProviderCredentials } from "@strongroom/network/provider";
 import { asError, LogicalError } from "@strongroom/runtime";
-import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl, isRegion } from "./connection.ts";
+import { KeyServiceError } from "../tokens/errors.ts";
+import { type AwsConnection, DEFAULT_CONNECTION, endpointUrl, isRegion, SAFE_MESSAGES } from "./connection.ts";
 import type { AwsCredentials, IAM, SignatureV4, STS } from "./sdk.ts";
 
 export type Iam = IAM;
@@ -16,26 +17,23 @@ interface ClientSettings {
   readonly credentials: AwsCredentials;
   readonly endpoint?: string;
   readonly maxAttempts?: number;
+  readonly isRotating: boolean;
 }
 
 /** The message never contains a credential. */
 export class AwsError extends LogicalError {
-  /** Whether the last call certainly has not changed anything. */
-  readonly unchanged: boolean;
+  /** That of the last call. */
+  readonly outcome: "not-done" | "unknown";
 
   /** `refused`: the request or the configuration is at fault, not AWS or the network. */
-  constructor(
-    message: string,
-    { refused = false, unchanged = refused }: { readonly refused?: boolean; readonly unchanged?: boolean } = {},
-  ) {
-    super(refused ? "invalid_request" : "external_error", message);
-    this.unchanged = unchanged;
+  constructor(message: string, { refused = false, unchanged = refused, ...options }: AwsErrorOptions = {}) {
+    super(refused ? "invalid_request" : "external_error", message, options);
+    this.outcome = unchanged ? "not-done" : "unknown";
   }
 }
 
-/** The messages of other errors may repeat the signed request, with its session token. */
-const SAFE_MESSAGES =
-  /^(?:AccessDenied|NoSuchEntity|EntityAlreadyExists|LimitExceeded|DeleteConflict|MalformedPolicyDocument|PackedPolicyTooLarge|InvalidInput|ValidationError|InvalidClientTokenId)/;
+type AwsErrorOptions = ConstructorParameters<typeof LogicalError>[2] & { refused?: boolean; unchanged?: boolean };
+
 const MAX_MESSAGE_LENGTH = 500;
 
 /** An address of STS that is silent must leave time for the next. */
@@ -80,12 +78,12 @@ export async function withSts<T>(
   }
 }
 
-/** Undefined if the subject of a call to IAM does not exist. */
-export async function ignoreMissing<T>(call: Promise<T>): Promise<T | undefined> {
+/** Undefined if the subject of a call to IAM does not exist, or after another error of these `names`. */
+export async function ignoreMissing<T>(call: Promise<T>, names: RegExp = /^NoSuchEntity/): Promise<T | undefined> {
   try {
     return await call;
   } catch (error) {
-    if (asError(error).name.startsWith("NoSuchEntity")) return undefined;
+    if (names.test(asError(error).name)) return undefined;
     throw error;
   }
 }
@@ -99,6 +97,11 @@ export function keysOf(
   return { accessKey, secretKey, ...(sessionToken && { sessionToken }) };
 }
 
+/** Throws `AwsError` for an access key without its secret. */
+export function checkKeyPair({ accessKey, secretKey }: AwsConnection): void {
+  if (accessKey && !secretKey) throw new AwsError("access_key is configured without secret_key", { refused: true });
+}
+
 /** The region, credentials and endpoint of a client. Throws `AwsError` if the connection may use no credentials. */
 async function clientSettings(connection: AwsConnection, endpoint: string): Promise<ClientSettings> {
   const { awsCredentials } = await import("./sdk.ts");
@@ -110,6 +113,7 @@ async function clientSettings(connection: AwsConnection, endpoint: string): Prom
       { refused: true },
     );
   }
+  checkKeyPair(connection);
   const keys = { accessKeyId: accessKey, secretAccessKey: secretKey, ...(sessionToken && { sessionToken }) };
   // The node's own token goes to Amazon's STS, in whose host name a freely named region has no place.
   const transport = { region: isRegion(region) ? region : "us-east-1", requestHandler };
@@ -121,6 +125,7 @@ async function clientSettings(connection: AwsConnection, endpoint: string): Prom
   if (accessKey === "") nodeCredentials.set(id, ofNode);
   return {
     region,
+    isRotating: connection.rotation !== undefined,
     credentials: accessKey === "" ? ofNode : awsCredentials(() => ({ keys }), transport),
     ...(endpoint !== "" && { endpoint: endpointUrl(endpoint).href }),
     ...(maxRetries >= 0 && { maxAttempts: maxRetries + 1 }),
@@ -144,11 +149,7 @@ export function awsSigner(service: string, connection: Partial<AwsConnection>): 
       });
       const { protocol, host, hostname, pathname: path, searchParams } = new URL(url);
       const request = { method, protocol, hostname, path, query: Object.fromEntries(searchParams), body };
-      const signed = await signer.sign({ ...request, headers: { ...headers, host } }).catch((error: unknown) => {
-        // The messages of the SDK's providers may quote files with credentials.
-        throw new Error(`no access key is configured, and the AWS SDK finds no credentials (${asError(error).name})`);
-      });
-      return signed.headers;
+      return (await signer.sign({ ...request, headers: { ...headers, host } })).headers;
     },
     forget: () => settings?.credentials.forget(),
   };
@@ -156,7 +157,7 @@ export function awsSigner(service: string, connection: Partial<AwsConnection>): 
 
 async function explained<T>(
   service: "IAM" | "STS",
-  { credentials, ...settings }: ClientSettings,
+  { credentials, isRotating, ...settings }: ClientSettings,
   signal: AbortSignal,
   calls: (config: object) => Promise<T>,
 ): Promise<T> {
@@ -189,9 +190,12 @@ async function explained<T>(
   } catch (thrown) {
     if (thrown instanceof AwsError) throw thrown;
     const error: Error & { $metadata?: { httpStatusCode?: number; attempts?: number } } = asError(thrown);
-    if (error.name === "CredentialsProviderError") {
-      throw new AwsError("no access key is configured, and the AWS SDK finds no credentials", { refused: true });
-    }
+    if (error instanceof KeyServiceError)
+      throw new AwsError(error.message, {
+        refused: error.problem === "denied",
+        unchanged: true,
+        summary: error.summary,
+      });
     const { httpStatusCode: status = 0, attempts = 1 } = error.$metadata ?? {};
     if (status === 403 || error.name.includes("Token")) credentials.forget();
     if (error instanceof NetworkError) {
@@ -203,7 +207,10 @@ async function explained<T>(
     // An earlier attempt may have succeeded in spite of its error, and so have caused this one.
     const earlier = attempts > 1 ? ` (the attempt before: ${ends.at(-2)})` : "";
     const refused = status >= 400 && status < 500 && attempts === 1;
-    throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused });
+    // During a rotation the key may be too young or just deleted, and the client's next attempt works.
+    const passes = isRotating && error.name === "InvalidClientTokenId";
+    const busy = passes && { refused: false, subcode: "provider_busy", retryAfterMs: 2000 };
+    throw new AwsError(`AWS ${service}: ${reason}${earlier}`, { refused, unchanged: refused, ...busy });
   } finally {
     listener?.[Symbol.dispose]();
   }

@@ -20,19 +20,19 @@ export interface AwsConnection {
   readonly stsFallback?: { readonly endpoints: readonly string[]; readonly regions: readonly string[] } | undefined;
   /** -1 for the SDK's default. */
   readonly maxRetries: number;
-  readonly rotation?: KeyRotation | undefined;
+  /** A rotation of the access key that has not ended. Its row also has the members of `SurplusKey`. Times are the log's. */
+  readonly rotation?: { readonly busyUntilMs: number } | undefined;
 }
 
-/** A rotation of the access key that has begun and not ended. Times are the log's. */
-export interface KeyRotation {
-  readonly userName: string;
+/** The key that a rotation has to delete if it ends now. */
+export interface SurplusKey {
+  /** Absent until AWS has named the user. No key is created before. */
+  readonly userName?: string;
   /** The user's other keys at the start, which are never deleted. */
   readonly otherKeys: readonly string[];
-  /** The ID of the replaced key, from the switch on. */
+  /** The ID of the new key once it is known, and of the replaced key from the switch on. */
   readonly oldKey?: string;
   readonly startedMs: number;
-  /** The end of the claim of the node that works on the rotation. */
-  readonly busyUntilMs: number;
 }
 
 export const DEFAULT_CONNECTION: AwsConnection = {
@@ -44,6 +44,10 @@ export const DEFAULT_CONNECTION: AwsConnection = {
   stsRegion: "",
   maxRetries: -1,
 };
+
+/** Names of errors. The messages of others may repeat the signed request, with its session token. */
+export const SAFE_MESSAGES: RegExp =
+  /^(?:AccessDenied|NoSuchEntity|EntityAlreadyExists|LimitExceeded|DeleteConflict|MalformedPolicyDocument|PackedPolicyTooLarge|InvalidInput|ValidationError|InvalidClientTokenId|InvalidIdentityToken|ExpiredToken|IDP)/;
 
 /** Strict, because a region becomes part of a host name: with `s3-eu-west-1` it would name a bucket. */
 export function isRegion(text: string): boolean {

@@ -1,23 +1,16 @@
 /** The connection to AWS as a mount declares, stores and shows it. */
+
 import {
   type Fields,
+  invalidField,
   type JsonValue,
-  LogicalError,
-  type LogicalStorage,
   type MountInfo,
   type PublicPart,
   publicAddress,
-  type RowReader,
+  warningsOf,
 } from "@strongroom/logical";
+import { checkKeyPair } from "../aws/clients.ts";
 import { type AwsConnection, endpointUrl, isRegionOf } from "../aws/connection.ts";
-
-/** The place of the connection in a mount. */
-export interface ConnectionRows {
-  /** The row that has the connection. */
-  readonly path: string;
-  read(storage: RowReader): AwsConnection;
-  write(storage: LogicalStorage, connection: AwsConnection): void;
-}
 
 const MAX_FALLBACKS = 32;
 
@@ -70,17 +63,16 @@ export function changedConnection(before: AwsConnection, fields: Fields<typeof C
     maxRetries: fields.get("max_retries") ?? before.maxRetries,
     rotation: keepsKey ? before.rotation : undefined,
   };
-  if ((accessKey === "") !== (connection.secretKey === "")) {
-    throw new LogicalError("invalid_field", "access_key and secret_key must be given together");
-  }
+  // A lone secret would let the mount use the node's credentials, and a lone ID would drop the stored secret.
+  if (accessKey === "" ? connection.secretKey !== "" : connection.secretKey === "" && before.secretKey !== "")
+    throw invalidField("access_key and secret_key must be given together");
   const { region, stsRegion, iamEndpoint, stsEndpoint } = connection;
   if (
     (region && !isRegionOf(iamEndpoint && stsEndpoint, region)) ||
     (stsRegion && !isRegionOf(stsEndpoint, stsRegion))
   ) {
-    throw new LogicalError("invalid_field", "a region is a name such as eu-west-1, unless its services have endpoints");
+    throw invalidField("a region is a name such as eu-west-1, unless its services have endpoints");
   }
-  if (connection.maxRetries < -1) throw new LogicalError("invalid_field", "max_retries must be -1 or more");
   for (const endpoint of [iamEndpoint, stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
   return connection;
 }
@@ -102,11 +94,15 @@ export function changedFallback(
   const endpoints = fields.get("sts_fallback_endpoints") ?? before.stsFallback?.endpoints ?? [];
   const regions = fields.get("sts_fallback_regions") ?? before.stsFallback?.regions ?? [];
   if (endpoints.length > MAX_FALLBACKS)
-    throw new LogicalError("invalid_field", `sts_fallback_endpoints has at most ${MAX_FALLBACKS} addresses`);
+    throw invalidField(`sts_fallback_endpoints has at most ${MAX_FALLBACKS} addresses`);
   for (const endpoint of endpoints) endpointUrl(endpoint);
   if (endpoints.length !== regions.length || !regions.every((region, i) => isRegionOf(endpoints[i] ?? "", region)))
-    throw new LogicalError("invalid_field", "sts_fallback_regions needs one region for each of sts_fallback_endpoints");
+    throw invalidField("sts_fallback_regions needs one region for each of sts_fallback_endpoints");
   return endpoints.length === 0 ? undefined : { endpoints, regions };
+}
+
+export function connectionWarnings(connection: AwsConnection): readonly string[] {
+  return warningsOf("Calls to AWS", () => checkKeyPair(connection));
 }
 
 /** The settings without the secret key. */

@@ -2,7 +2,10 @@
  * Applications, their passwords and groups in Microsoft Graph. An object is deleted by its ID. If that was never stored, the
  * object is found by its name, which is a mark.
  */
+
 import { LogicalError, OutsideChange, refused, type SingleRow } from "@strongroom/logical";
+import { isLinkLocal } from "@strongroom/network";
+import { HttpClient } from "@strongroom/network/http";
 import {
   allPages,
   type Json,
@@ -13,7 +16,7 @@ import {
   textOf,
 } from "@strongroom/network/provider";
 import { accepted, isMark, ProviderCalls, requiredText, searched, type Work } from "./provider-calls.ts";
-import { type AzureAccess, azureApi, azureEndpoint } from "./providers/azure-access.ts";
+import { type AzureAccess, azureApi, azureEndpoint, azureToken } from "./providers/azure-access.ts";
 import { RootRotation, type RotationState } from "./root-rotation.ts";
 
 export type AzureApplication = { readonly objectId: string; readonly clientId: string };
@@ -212,7 +215,7 @@ export function azureRootRotation<Config extends AzureAccess & RotationState & {
       const [password, other] = objectsOf((await own(work, config)).application["passwordCredentials"]).filter(
         ({ hint }) => textOf(hint) !== "" && config.client_secret.startsWith(textOf(hint)),
       );
-      if (password !== undefined && other === undefined) return requiredText(password, "keyId");
+      if (password !== undefined && other === undefined) return { id: requiredText(password, "keyId") };
       const problem =
         password === undefined
           ? "is no password of the application, but perhaps of its service principal"
@@ -235,6 +238,12 @@ export function azureRootRotation<Config extends AzureAccess & RotationState & {
         return directory.removePassword(id, selector).orRepeated();
       }),
   });
+}
+
+/** Resolves when Entra ID issues a token for a new password, whose application may be new too. */
+export function awaitPassword(work: Work, access: AzureAccess): Promise<unknown> {
+  const http = new HttpClient({ keepsConnections: false, forbids: isLinkLocal });
+  return accepted(work, () => azureToken(access, "graph")(work.signal, http), /(?:invalid|unauthorized)_client/);
 }
 
 export function applicationOf(json: Json): AzureApplication {

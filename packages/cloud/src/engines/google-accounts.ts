@@ -20,7 +20,7 @@ import { toPem } from "@strongroom/x509/pem";
 import { googleTokenFrom } from "../tokens/google-credentials.ts";
 import { accepted, isMark, ProviderCalls, requiredText, searched, type Work } from "./provider-calls.ts";
 import { type GoogleAccess, googleApi, googleEndpoint } from "./providers/google-access.ts";
-import { serviceAccountOf } from "./providers/service-account.ts";
+import { keyFileOf, serviceAccountOf } from "./providers/service-account.ts";
 import { RootRotation, type RotationState } from "./root-rotation.ts";
 
 export type GoogleAccount = { readonly email: string; readonly project: string; readonly uniqueId: string };
@@ -106,7 +106,7 @@ export class GoogleAccounts {
   }
 
   /** Resolves when Google accepts a new key. */
-  async awaitKey(file: string, scopes: readonly string[]): Promise<void> {
+  async awaitKey(file: string, scopes: readonly string[] = ALL_SCOPES): Promise<void> {
     await accepted(this.#work, () => this.tokenOfKey(file, scopes), /invalid_grant/);
   }
 
@@ -177,12 +177,12 @@ export function googleRootRotation<Config extends GoogleAccess & RotationState>(
     pattern: "config/rotate-root",
     field: "credentials",
     secretOf: ({ credentials }) => credentials,
-    identityOf: (config) => config.credentials && ownAccount(config).email,
+    identityOf: (config) => keyFileOf(config.credentials)?.client_email ?? "",
     async find(work, config) {
       const { private_key_id: given } = serviceAccountOf(config.credentials);
       const id = await accounts(work, config).findKey(ownAccount(config), given);
       if (id === undefined) throw refused("the account has no key with the private_key_id of the credentials");
-      return id;
+      return { id };
     },
     create: (work, config, { mark }) =>
       new OutsideChange(async () => {
@@ -191,7 +191,7 @@ export function googleRootRotation<Config extends GoogleAccess & RotationState>(
         const change = { credentials } as Partial<Config>;
         return { id, change, response: { kind: "data", data: { private_key_id: id } } };
       }),
-    verify: (work, config) => accounts(work, config).awaitKey(config.credentials, ALL_SCOPES),
+    verify: (work, config) => accounts(work, config).awaitKey(config.credentials),
     remove: (work, config, selector) => accounts(work, config).deleteKey(ownAccount(config), selector),
   });
 }

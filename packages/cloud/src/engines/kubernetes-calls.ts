@@ -1,8 +1,7 @@
 /** The calls that a mount makes to an API server, through the HTTP client of engines. */
-import { X509Certificate } from "node:crypto";
-import { type JsonNode, LogicalError, OutsideChange, readPemField } from "@strongroom/logical";
+import { type JsonNode, OutsideChange, readPemField } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
-import { plainPem, usablePem } from "@strongroom/x509/pem";
+import { usablePem } from "@strongroom/x509/pem";
 import {
   type ApiCall,
   type ApiServer,
@@ -15,30 +14,28 @@ import { holds, type LabelSelector } from "../kubernetes/label-selector.ts";
 
 /** The frame of a certificate around too little to be the remains of one, such as dots. */
 const PLACEHOLDER = /^\s*-----BEGIN CERTIFICATE-----[^-]{0,32}-----END CERTIFICATE-----\s*$/;
+const NO_CERTIFICATE = "kubernetes_ca_cert holds no certificate in PEM: give a file as @ca.crt, and not in base64";
 
 /**
- * Accepts an empty text, certificates, or a placeholder, and returns the warnings. A placeholder still replaces the system's
- * authorities, so no server is trusted. Throws `LogicalError`.
+ * Returns the warnings. A text without a certificate still replaces the system's authorities, so no server is trusted. Throws
+ * `LogicalError` for other PEM blocks, which may be a private key that a read would show.
  */
 export function checkCaCert(pem: string): readonly string[] {
-  if (PLACEHOLDER.test(pem)) {
-    return ["kubernetes_ca_cert holds no certificate: connections over HTTPS fail until it is replaced"];
-  }
-  readPemField("kubernetes_ca_cert", pem, ["certificate"]);
-  try {
-    if (pem !== "") void new X509Certificate(plainPem(usablePem(pem, ["certificate"])));
-    return [];
-  } catch {
-    throw new LogicalError(
-      "invalid_field",
-      "kubernetes_ca_cert must be a certificate in PEM, not base64 or the name of a file: give a file as @ca.crt",
-    );
-  }
+  if (!PLACEHOLDER.test(pem)) readPemField("kubernetes_ca_cert", pem, ["certificate"]);
+  return lacksCertificate(pem) ? [`Connections over HTTPS will fail: ${NO_CERTIFICATE}`] : [];
+}
+
+function lacksCertificate(pem: string): boolean {
+  return pem !== "" && usablePem(pem, ["certificate"]).length === 0;
 }
 
 /** Returns the object of a successful answer. Throws `KubernetesError`, and the errors of `sendHttp`. */
 export async function callApi(server: ApiServer, call: ApiCall, signal: AbortSignal): Promise<JsonNode> {
-  const { status, body } = await sendHttp(apiRequest(server, call, signal));
+  const { status, body } = await sendHttp(apiRequest(server, call, signal)).catch((error: Error) => {
+    throw lacksCertificate(server.caCert)
+      ? Object.assign(error, { message: `${error.message}; ${NO_CERTIFICATE}` })
+      : error;
+  });
   const answer = status >= 200 && status < 300 ? objectOf(body) : undefined;
   if (answer === undefined) throw apiFailure(server, status, body);
   return answer;

@@ -1,7 +1,7 @@
 /** Calls that change a cloud, whose objects become visible only some time after their creation. */
-import { boundedWait, type EngineTransactions, LogicalError } from "@strongroom/logical";
+import { boundedWait, type EffectResult, type EngineTransactions, LogicalError } from "@strongroom/logical";
 import type { Json, ProviderAnswer, ProviderApi, ProviderCall } from "@strongroom/network/provider";
-import { backoffMs, type Entropy, randomUuid, sleep } from "@strongroom/runtime";
+import { asError, backoffMs, type Entropy, randomUuid, sleep } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 
 /** An object that is not visible this long after the call that may have created it does not exist. */
@@ -12,6 +12,8 @@ export const WORK_MS = 80_000;
 export const CLAIM_MS: number = WORK_MS + SETTLE_MS;
 
 const LOOKS = 3;
+/** Some clients wait only 15 seconds for a response. */
+const LEASED_WAIT_MS = 12_000;
 
 export type Work = Pick<EngineTransactions, "mount" | "signal" | "timers">;
 
@@ -43,7 +45,7 @@ export async function settled<T>(work: Work, attempt: () => Promise<T>, isEarly:
   for (let failures = 0; ; failures++) {
     const result = await attempt();
     if (!isEarly(result)) return result;
-    await sleep(work.timers, backoffMs({ random: nodeRandom }, { failures, minMs: 20, maxMs: 4000 }), work.signal);
+    await sleep(work.timers, backoffMs({ random: nodeRandom }, { failures, minMs: 20, maxMs: 2000 }), work.signal);
     if (work.signal.aborted) return result;
   }
 }
@@ -57,6 +59,18 @@ export async function accepted<T>(work: Work, attempt: () => Promise<T>, early: 
   );
   if (outcome.status === "rejected") throw outcome.reason;
   return outcome.value;
+}
+
+/** Returns the response with a leased credential when `tryOut` has succeeded with it, or else with a warning. */
+export function whenAccepted(
+  { mount, timers, signal }: Work,
+  data: Readonly<Record<string, string | null>>,
+  tryOut: (work: Work) => Promise<unknown>,
+): Promise<EffectResult> {
+  return tryOut({ mount, timers, ...boundedWait(signal, LEASED_WAIT_MS) }).then(
+    () => ({ kind: "data", data }),
+    (error) => ({ kind: "data", data, warnings: [`The credential may not work yet: ${asError(error).message}`] }),
+  );
 }
 
 /** Searches for an object whose ID is not stored. One empty answer may be stale, so it asks several times. */

@@ -1,5 +1,5 @@
 /**
- * Replaces the credential with which a mount calls Google or Azure. The configuration names the surplus credential: the
+ * Replaces the credential with which a mount calls a cloud. The configuration names the surplus credential: the
  * new one, by its mark or ID, until the switch, and the old one after it. Wherever the node dies, the stored credential works
  * and a job deletes the other.
  */
@@ -36,7 +36,7 @@ interface Rotation {
   readonly surplus: string;
   /** After the switch, the digest of the old credential. An operator may configure that one again. */
   readonly oldDigest?: string;
-  /** The job has taken over from the request. */
+  /** The job of a release up to 0.5.0 has taken over from the request. */
   readonly isAbandoned?: true;
   /** The reason why the request has left the surplus credential to the job. */
   readonly error?: string;
@@ -46,11 +46,13 @@ interface ProviderCredential<Config> {
   readonly pattern: string;
   /** The field that holds the credential. */
   readonly field: string;
+  /** The fields that a rotation needs, if they are more. */
+  readonly needs?: string;
   secretOf(config: Config): string;
   /** Names the account or application that the credential belongs to. */
   identityOf(config: Config): string;
-  /** Returns the provider's ID of the configured credential. */
-  find(work: Work, config: Config): Promise<string>;
+  /** Returns the provider's ID of the configured credential, and a `mark` for the new one if it cannot carry a random one. */
+  find(work: Work, config: Config, nowMs: number): Promise<{ readonly id: string; readonly mark?: string }>;
   create(work: Work, config: Config, made: { mark: string; nowMs: number }): OutsideChange<NewCredential<Config>>;
   /** Resolves when the provider accepts the credential of `config`. */
   verify(work: Work, config: Config): Promise<void>;
@@ -67,6 +69,8 @@ interface NewCredential<Config> {
 }
 
 const DAY_MS = 86_400_000;
+const RETRY_MS = 50_000;
+const CHANGED = "the configuration was changed during the rotation";
 const OLD_NOT_DELETED = "the provider has not confirmed that the old credential is deleted: the leader tries again";
 
 export class RootRotation<Config extends RotationState> implements RootCredential {
@@ -75,17 +79,17 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
   readonly limitMs: number = WORK_MS + 10_000;
   /** Ends an interrupted rotation, and reports it and the credential's end to `sys/expiring`. */
   readonly job: JobKind;
-  readonly #row: SingleRow<Config>;
+  readonly #row: Pick<SingleRow<Config>, "path" | "read" | "write">;
   readonly #credential: ProviderCredential<Config>;
 
-  constructor(row: SingleRow<Config>, credential: ProviderCredential<Config>) {
+  constructor(row: Pick<SingleRow<Config>, "path" | "read" | "write">, credential: ProviderCredential<Config>) {
     this.#row = row;
     this.#credential = credential;
     const { pattern, field } = credential;
     this.field = field;
     this.path = definePath({
       pattern,
-      effect: { class: "root-rotation", also: "config" },
+      effect: { class: "root-rotation", also: row.path },
       fields: {},
       operations: {
         update: {
@@ -111,7 +115,7 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
         const config = row.read(storage);
         const dueMs = config?.rotation === undefined ? this.#endOf(config) : undefined;
         return {
-          paths: ["config"],
+          paths: [row.path],
           error: config?.rotation?.error,
           ...(dueMs !== undefined && { dueMs, detail: `${field} expires: write ${pattern}` }),
         };
@@ -123,7 +127,7 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
   check(storage: RowReader): Config {
     const config = this.#row.read(storage);
     if (config !== undefined && this.#credential.secretOf(config) !== "") return config;
-    throw refused(`there is nothing to rotate: configure ${this.#credential.field}`);
+    throw refused(`there is nothing to rotate: configure ${this.#credential.needs ?? this.field}`);
   }
 
   async rotate(context: EngineTransactions, isDue: (storage: RowReader) => boolean): Promise<void> {
@@ -150,39 +154,32 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
 
   async #complete(context: EngineTransactions, before: Config, rotation: Rotation): Promise<EffectResult> {
     const report = (error: string) =>
-      this.#advance(
-        context,
-        rotation,
-        (stored) => stored.rotation && { ...stored, rotation: { ...stored.rotation, error } },
-      );
-    const { response, isOldDeleted } = await this.#replace(context, before, rotation).catch(async (error: unknown) => {
+      this.#advance(context, rotation, (stored, held) => ({ ...stored, rotation: { ...held, error } }));
+    const response = await this.#replace(context, before, rotation).catch(async (error: unknown) => {
       // The job ends the rotation, whether or not this write succeeds.
       if (error instanceof LogicalError) await report(error.message).catch(() => undefined);
       throw error;
     });
-    if (isOldDeleted) return response;
-    await report(OLD_NOT_DELETED);
-    return { ...response, warnings: [OLD_NOT_DELETED] };
+    for (const warning of response.warnings ?? []) await report(warning);
+    return response;
   }
 
-  async #replace(
-    context: EngineTransactions,
-    before: Config,
-    rotation: Rotation,
-  ): Promise<{ readonly response: EffectResult; readonly isOldDeleted: boolean }> {
+  async #replace(context: EngineTransactions, before: Config, rotation: Rotation): Promise<EffectResult> {
     const credential = this.#credential;
     const work = boundedWork(context);
     const end = () => this.#advance(context, rotation, (stored) => ({ ...stored, rotation: undefined }));
-    const oldId = await credential.find(work, before).catch(async (error: unknown) => {
+    const record = (surplus: string) =>
+      this.#advance(context, rotation, (stored) => ({ ...stored, rotation: { ...rotation, surplus } }));
+    const { id: oldId, mark } = await credential.find(work, before, context.nowMs()).catch(async (error: unknown) => {
       await end();
       throw error;
     });
+    if (mark !== undefined && !(await record(mark))) throw refused(CHANGED);
     const { id, change, endMs, response } = await credential
-      .create(work, before, { mark: rotation.surplus, nowMs: context.nowMs() })
+      .create(work, before, { mark: mark ?? rotation.surplus, nowMs: context.nowMs() })
       .orUndone(end);
-    await this.#advance(context, rotation, (stored) => ({ ...stored, rotation: { ...rotation, surplus: id } }));
     const after = { ...before, ...change };
-    await credential.verify(work, after);
+    if (await record(id)) await credential.verify(work, after);
     const oldDigest = this.#digestOf(before);
     const expiry = endMs === undefined ? undefined : { timeMs: endMs, digest: this.#digestOf(after) };
     const hasSwitched = await this.#advance(context, rotation, (stored) =>
@@ -192,12 +189,12 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
     );
     if (!hasSwitched) {
       if (await credential.remove(work, before, id).orRepeated()) await end();
-      throw refused("the configuration was changed during the rotation");
+      throw refused(CHANGED);
     }
     // The client of the old credential has a token, and a server that does not know the new one yet would refuse that.
     const isOldDeleted = await credential.remove(work, before, oldId).orRepeated();
     if (isOldDeleted) await end();
-    return { response, isOldDeleted };
+    return isOldDeleted ? response : { ...response, warnings: [OLD_NOT_DELETED] };
   }
 
   async #recover(context: JobContext): Promise<number | undefined> {
@@ -205,13 +202,11 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
     const abandoned = config?.rotation;
     if (config === undefined || abandoned === undefined) return context.nowMs() + DAY_MS;
     if (abandoned.busyUntilMs > context.nowMs()) return undefined;
-    // The flag keeps a slow node from storing the credential that is about to be deleted.
-    const rotation = { ...abandoned, isAbandoned: true } as const;
-    const isFenced =
-      abandoned.isAbandoned ??
-      (await this.#advance(context, abandoned, (stored) =>
-        stored.rotation?.surplus === abandoned.surplus ? { ...stored, rotation } : undefined,
-      ));
+    // The new claim keeps a slow node from storing the credential that is about to be deleted.
+    const rotation = { ...abandoned, busyUntilMs: context.nowMs() + RETRY_MS };
+    const isFenced = await this.#advance(context, abandoned, (stored) =>
+      stored.rotation?.surplus === abandoned.surplus ? { ...stored, rotation } : undefined,
+    );
     if (!isFenced) return undefined;
     if (this.#credential.identityOf(config) !== rotation.identity)
       context.warn(`the mount has other credentials now: delete ${rotation.surplus} of ${rotation.identity} by hand`);
@@ -225,14 +220,13 @@ export class RootRotation<Config extends RotationState> implements RootCredentia
   #advance(
     context: EngineTransactions,
     held: Rotation,
-    change: (stored: Config) => Config | undefined,
+    change: (stored: Config, rotation: Rotation) => Config | undefined,
   ): Promise<boolean> {
     return context.write((storage) => {
       const stored = this.#row.read(storage);
-      const holds =
-        stored?.rotation?.busyUntilMs === held.busyUntilMs && stored.rotation.isAbandoned === held.isAbandoned;
-      const changed = holds ? change(stored) : undefined;
-      if (stored === undefined || changed === undefined) return false;
+      if (stored?.rotation?.busyUntilMs !== held.busyUntilMs) return false;
+      const changed = stored.rotation.isAbandoned === held.isAbandoned ? change(stored, stored.rotation) : undefined;
+      if (changed === undefined) return false;
       this.#row.write(storage, changed);
       if (this.#digestOf(changed) !== this.#digestOf(stored))
         rootRotated(storage, { nowMs: context.nowMs(), oldSecret: this.#credential.secretOf(stored) });

@@ -17,6 +17,8 @@ export interface ApiServer {
   readonly token: string;
   /** A client certificate, and other settings of TLS besides the authority. */
   readonly tls?: ClientTls;
+  /** The `proxy-url` of a kubeconfig. It replaces the proxy of the environment. */
+  readonly proxy?: URL | undefined;
 }
 
 export interface ApiCall {

@@ -10,10 +10,13 @@ export type KeyServiceProblem = "unreachable" | "denied" | "wrong_key" | "miscon
 export class KeyServiceError extends StrongroomError {
   readonly code = "key_service";
   readonly problem: KeyServiceProblem;
+  /** What a client without a token may learn of the reason, or "". By default it is that of the cause. */
+  readonly summary: string;
 
-  constructor(problem: KeyServiceProblem, message: string, options?: { readonly cause?: unknown }) {
+  constructor(problem: KeyServiceProblem, message: string, options?: { cause?: unknown; summary?: string }) {
     super(message, options);
     this.problem = problem;
+    this.summary = options?.summary ?? (options?.cause as { summary?: string } | undefined)?.summary ?? "";
   }
 }
 

@@ -32,7 +32,10 @@ function member(nodeId: number, parts: Partial<ClusterMember> = {}): ClusterMemb
 }
 
 /** A manager over one store that applies each membership change as the command that belongs to it. */
-function managerOf(members: readonly ClusterMember[]): { manager: MembershipManager; log: string[] } {
+function managerOf(
+  members: readonly ClusterMember[],
+  tenure: Partial<ClusterStatus> = { leadsSinceIndex: 0 },
+): { manager: MembershipManager; log: string[] } {
   const time = new VirtualTime();
   const memory = new MemoryStore({ clock: time, timers: time });
   const log: string[] = [];
@@ -51,6 +54,7 @@ function managerOf(members: readonly ClusterMember[]): { manager: MembershipMana
     diskLow: false,
     refusesGrowth: false,
     members,
+    ...tenure,
   };
   // Waiting advances the time.
   const timers: Pick<Timers, "after"> = {
@@ -137,9 +141,19 @@ describe("MembershipManager", () => {
       member(5, { ...learner, match: 1 }),
       member(6, learner),
     ]);
+    for (const id of [2, 3, 4, 5, 6]) await manager.addLearner(id, RECORD, NOTHING, OPTIONS);
     for (const id of [2, 3, 4, 5, 6, 7]) await manager.removeUnreached(id, NOTHING, OPTIONS);
-    expect(log).toEqual(["ConfChangeRemoveNode 6"]);
+    expect(log.slice(5)).toEqual(["ConfChangeRemoveNode 6"]);
   });
+
+  it.each([{ leadsSinceIndex: 5_000 }, {}])(
+    "keeps a learner that an earlier leader may have reached: %o",
+    async (tenure) => {
+      const { manager, log } = managerOf([member(1), member(2, { voter: false, online: false, match: 0 })], tenure);
+      await manager.addLearner(2, RECORD, NOTHING, OPTIONS);
+      expect([await manager.removeUnreached(2, NOTHING, OPTIONS), log.slice(1)]).toEqual([false, []]);
+    },
+  );
 
   it("refuses, with the reason, changes that would leave the voters without a majority online", async () => {
     const { manager, log } = managerOf([member(1), member(2), member(3, { online: false })]);

@@ -115,13 +115,16 @@ export class MembershipManager {
 
   /**
    * Removes a learner that has never acknowledged anything, and applies `draft` in the same entry. Returns false, and changes
-   * nothing, for any other node. A new leader does not know what was acknowledged before its term, so this never removes a
-   * permanent non-voter: unlike other learners, it gets no vote that would show its finished join.
+   * nothing, for any other node. A new leader does not know what was acknowledged before its term, so this removes
+   * only a learner that the present leader has added.
    */
   async removeUnreached(nodeId: number, draft: CommandDraft, options: WaitOptions): Promise<boolean> {
-    const member = (await this.#parts.client.leaderStatus()).members.find((each) => each.nodeId === nodeId);
+    const { members, leadsSinceIndex } = await this.#parts.client.leaderStatus();
+    const member = members.find((each) => each.nodeId === nodeId);
     // The status of a node that does not lead has no match.
     if (member?.match !== 0 || member.voter || member.permanentNonVoter === true) return false;
+    const { index } = await this.#read(nodeId, options);
+    if (leadsSinceIndex === undefined || index <= leadsSinceIndex) return false;
     await this.#remove(nodeId, draft, options);
     return true;
   }
@@ -222,13 +225,17 @@ export class MembershipManager {
     }
   }
 
-  async #read(nodeId: number, options: WaitOptions): Promise<{ removed: boolean; record: NodeRecord | undefined }> {
+  async #read(
+    nodeId: number,
+    options: WaitOptions,
+  ): Promise<{ removed: boolean; record: NodeRecord | undefined; index: number }> {
     const snapshot = await this.#parts.store.linearizableSnapshot(options);
     try {
       const row = snapshot.get(nodeKey(nodeId));
       return {
         removed: snapshot.get(removedNodeKey(nodeId)) !== undefined,
         record: row === undefined ? undefined : decodeNodeRecord(row.value),
+        index: row?.revision.index ?? 0,
       };
     } finally {
       snapshot.release();

@@ -47,10 +47,21 @@ export async function holdsData(directory: string): Promise<boolean> {
   // Opening a missing identity would create one.
   if (existsSync(join(directory, KEY_FILE)) && NodeIdentity.open(directory).membership !== undefined) return true;
   if (!existsSync(join(directory, "wal"))) return readdirSync(directory).some((name) => STATE.test(name));
-  const read = () => recoverWal(new NodeWalDisk(join(directory, "wal")));
-  const log = await whileNodeStands(directory, read, { optional: true });
+  const log = await readLog(directory);
   if (log.status !== "empty") return log.status === "damaged" || !wasNeverInitialised(log);
   return readdirSync(directory).some((name) => name !== "wal" && STATE.test(name));
+}
+
+/** False if the node has never stored an entry or a snapshot. Throws `DirectoryInUseError` while its server runs. */
+export async function holdsEntries(directory: string): Promise<boolean> {
+  if (hasSnapshotState(directory)) return true;
+  if (!existsSync(join(directory, "wal"))) return false;
+  const log = await readLog(directory);
+  return log.status === "ok" ? log.base.index + log.entries.length > 0 : log.status === "damaged";
+}
+
+function readLog(directory: string): Promise<ReturnType<typeof recoverWal>> {
+  return whileNodeStands(directory, () => recoverWal(new NodeWalDisk(join(directory, "wal"))), { optional: true });
 }
 
 /**

@@ -6,6 +6,7 @@ import { utf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
   decodeHold,
+  decodeRestores,
   decodeRow,
   EPOCH_KEY,
   encodeRow,
@@ -14,6 +15,7 @@ import {
   KEYRING_KEY,
   MemoryTable,
   makeKey,
+  RESTORES_KEY,
   SEAL_RECORD_KEY,
   type Table,
   type TableOp,
@@ -131,6 +133,14 @@ describe("a restored state", () => {
       expect((await restored(streamOf(old))).table.getSync(HOLD_KEY)).toBeUndefined();
     },
   );
+
+  it("records each restore, also without a hold", async () => {
+    const first = await restored(streamOf(await clusterState()), { restoredMs: 1 });
+    const { table } = await restored(streamOf(first.table), { restoredMs: 2 });
+    const restores = decodeRestores(decodeRow(table.getSync(RESTORES_KEY) ?? new Uint8Array(0)).value);
+    expect(restores).toEqual([1, 2].map((restoredMs) => ({ snapshotMs: 1_700_000_000_000, restoredMs })));
+    expect(table.getSync(HOLD_KEY)).toBeUndefined();
+  });
 
   it("belongs to one node and starts above the snapshot's index, without members, tokens, proposers and checkpoint", async () => {
     const { table, walDisk } = await restored(streamOf(await clusterState()));

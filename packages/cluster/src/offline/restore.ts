@@ -16,6 +16,7 @@ import {
   HOLD_VERSION,
   KEY_KIND,
   KEYRING_KEY,
+  RESTORES_KEY,
   SEAL_RECORD_KEY,
   type TableOp,
 } from "@strongroom/storage";
@@ -49,6 +50,8 @@ export interface RestoreOptions {
   readonly renewCluster: (clusterRecord: Uint8Array) => Uint8Array;
   /** If set, the new cluster starts on hold, and records this time of the restore. A snapshot's own hold always stays. */
   readonly holdSinceMs?: number | undefined;
+  /** The time of the restore, which the new cluster records for its reconciliation (default: `holdSinceMs`). */
+  readonly restoredMs?: number;
   /** Called when the whole snapshot was verified, before it takes effect. An error cancels the restore. */
   readonly approve?:
     | ((found: { readonly trailer: SnapshotTrailer; readonly sealRecord: Uint8Array }) => Promise<void>)
@@ -103,6 +106,7 @@ class Restore {
   #state: Uint8Array | undefined;
   #cluster: Uint8Array | undefined;
   #sealRecord: Uint8Array | undefined;
+  #restores: Uint8Array = new Uint8Array(0);
   #hasKeyring = false;
   #isHeld = false;
   #knowsHolds = false;
@@ -157,6 +161,7 @@ class Restore {
     }
     if (equalBytes(key, HOLD_KEY) && this.#options.holdSinceMs !== undefined) return;
     if (equalBytes(key, CLUSTER_KEY)) this.#cluster = decodeRow(value).value;
+    else if (equalBytes(key, RESTORES_KEY)) this.#restores = decodeRow(value).value;
     else this.#keep(key, value);
   }
 
@@ -179,10 +184,13 @@ class Restore {
         "The snapshot comes from a cluster that was never initialised: there is nothing to restore.",
       );
     }
-    const { nodeId, node, renewCluster, holdSinceMs } = this.#options;
+    const { nodeId, node, renewCluster, holdSinceMs, restoredMs = holdSinceMs } = this.#options;
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
+    const own = restoredMs === undefined ? [] : encodeHold({ snapshotMs: logTimeMs, restoredMs });
+    const restores = Uint8Array.from([...this.#restores, ...own]);
+    if (restores.length > 0) this.#keep(RESTORES_KEY, row(restores));
     if (holdSinceMs !== undefined) {
       this.#keep(HOLD_KEY, row(encodeHold({ snapshotMs: logTimeMs, restoredMs: holdSinceMs })));
       // A member of an earlier release would ignore the hold, so none may join.

@@ -71,6 +71,8 @@ export interface ClusterStatus {
   readonly wrongClock?: { readonly offsetMs: number; readonly sinceMs: number } | undefined;
   /** Wall clock at which this node became leader in its present term; undefined on others. */
   readonly leadsSinceMs?: number;
+  /** The last index of its log at that time. Absent from the status of a leader before version 11. */
+  readonly leadsSinceIndex?: number;
   readonly term: number;
   readonly state: "leader" | "follower" | "candidate" | "pre-candidate";
   readonly commitIndex: number;

@@ -114,7 +114,7 @@ export class Control {
   status(view: ControlView): ClusterStatus {
     const { options, raft, peers, disk, clock, leadership } = this.#parts;
     const { id } = options;
-    const { leaderId, contact, leadsSinceMs } = leadership;
+    const { leaderId, contact, tenure } = leadership;
     const clusterId = options.clusterId();
     const status = raft.status();
     const before = this.#faultsSinceMs;
@@ -132,7 +132,7 @@ export class Control {
       contact,
       ...(contact === "ok" ? {} : { contactSinceMs: startOf(contact) }),
       ...(offsetMs === undefined ? {} : { wrongClock: { offsetMs, sinceMs: startOf("clock") } }),
-      ...(leadsSinceMs === undefined ? {} : { leadsSinceMs }),
+      ...tenure,
       term: status.term,
       state: STATE_NAMES[status.state],
       commitIndex: status.commit,

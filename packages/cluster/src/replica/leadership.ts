@@ -6,7 +6,7 @@
  */
 import type { BasicStatus, Message, NodeId, RawNode } from "@strongroom/raft";
 import type { LogFields } from "@strongroom/runtime";
-import type { LeaderContact } from "../port/cluster-status.ts";
+import type { ClusterStatus, LeaderContact } from "../port/cluster-status.ts";
 import type { ReplicaToWorker } from "../port/messages.ts";
 
 export interface LeadershipParts {
@@ -21,6 +21,8 @@ export interface LeadershipParts {
   readonly log: (level: "info" | "warn" | "error", text: string, fields: LogFields) => void;
 }
 
+type Tenure = Pick<ClusterStatus, "leadsSinceMs" | "leadsSinceIndex">;
+
 const REMOVED =
   "this node was removed from the cluster and no longer serves requests; to join again it needs an empty data directory and a new join token";
 
@@ -31,7 +33,7 @@ export class Leadership {
   readonly #patienceTicks: number;
   readonly #parts: LeadershipParts;
   #seen: BasicStatus;
-  #leadsSinceMs: number | undefined;
+  #tenure: Tenure | undefined;
   #contact: LeaderContact = "ok";
   #silentTicks = 0;
   #unansweredTicks = 0;
@@ -68,9 +70,9 @@ export class Leadership {
     return this.#contact === "ok" || lead === id ? lead : 0;
   }
 
-  /** Wall clock at which this node became leader; undefined while it does not lead. */
-  get leadsSinceMs(): number | undefined {
-    return this.#leadsSinceMs;
+  /** When this node became leader; undefined while it does not lead. */
+  get tenure(): Tenure | undefined {
+    return this.#tenure;
   }
 
   message(): ReplicaToWorker {
@@ -84,8 +86,9 @@ export class Leadership {
     this.#seen = now;
     const isNewTerm = now.lead !== before.lead || now.term !== before.term;
     if (!isNewTerm && now.state === before.state) return false;
-    if (now.state !== "StateLeader") this.#leadsSinceMs = undefined;
-    else if (isNewTerm || this.#leadsSinceMs === undefined) this.#leadsSinceMs = wallMs;
+    if (now.state !== "StateLeader") this.#tenure = undefined;
+    else if (isNewTerm || this.#tenure === undefined)
+      this.#tenure = { leadsSinceMs: wallMs, leadsSinceIndex: now.lastIndex };
     if (!isNewTerm) return true;
     this.#parts.broadcast(this.message());
     if (now.lead !== before.lead && now.lead !== 0)

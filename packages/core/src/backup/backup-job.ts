@@ -12,11 +12,13 @@ import {
   removeOldBackups,
 } from "@strongroom/backup";
 import { asError, type Clock, type Logger, sleep, type Timers } from "@strongroom/runtime";
+import { clusterVersionOf } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 import type { BackupHost } from "../node/backup-host.ts";
 import type { ClusterView } from "../node/cluster-view.ts";
-import { BACKUP_JOBS, type Run, type Schedule, type Schedules, storeAt } from "./schedules.ts";
+import { PLANS } from "../node/plan.ts";
+import { BACKUP_JOBS, type Run, type Schedule, type Schedules, sealIndexOf, storeAt } from "./schedules.ts";
 
 const LIMIT_MS = 12 * 3_600_000;
 const SNAPSHOT_WAIT_MS = 30_000;
@@ -30,7 +32,7 @@ const LONGEST_REST_MS = 100;
 
 export interface BackupJobParts {
   readonly schedules: Schedules;
-  readonly cluster: Pick<ClusterView, "snapshot">;
+  readonly cluster: Pick<ClusterView, "snapshot" | "status">;
   readonly backups: BackupHost;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -89,6 +91,9 @@ class BackupRun {
     const ended = (error: string) => ({ ...this.#run, endMs: Math.floor(store.nowMs()), error });
     try {
       await this.#begin();
+      const { nodeId: writerId } = await this.#parts.cluster.status();
+      // The seal is read before the snapshot, so a rekey in between costs a backup too many and never one too few.
+      const basis = await store.read((tx) => clusterVersionOf(tx) >= PLANS && { writerId, sealIndex: sealIndexOf(tx) });
       const bytes = await this.#writeAndVerify();
       const { type, pathPrefix } = schedule.destination;
       const sharesDisk = type === "local" && Number.isFinite(await this.#parts.backups.roomIn(pathPrefix));
@@ -96,11 +101,14 @@ class BackupRun {
         running: undefined,
         errors: 0,
         last: ended(""),
-        verified: { ...this.#run, bytes, sharesDisk },
+        verified: { ...this.#run, bytes, sharesDisk, ...basis },
         dueMs: this.#nextDueMs(now),
       }));
       this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
-      if (isKept) await this.#removeOld(this.#run.startMs);
+      // An upgrade makes this run due early, and going back to the earlier release needs the backup before it.
+      const followsUpgrade =
+        basis !== false && schedule.verified !== undefined && schedule.verified.sealIndex === undefined;
+      if (isKept && !(followsUpgrade && schedule.retain === 1)) await this.#removeOld(this.#run.startMs);
     } catch (thrown) {
       const error = asError(thrown).message.slice(0, MAX_ERROR_LENGTH);
       if (store.isCurrent()) await this.#change(() => ({ errors: schedule.errors + 1, last: ended(error) }));
@@ -125,8 +133,9 @@ class BackupRun {
     }
     await this.#change(() => ({ running: this.#run }));
     await this.#files.removeUnfinished((file) => this.#isOurs(file), signal).catch(warn);
-    // The operator may have lowered `retain` to make room.
-    if (schedule.errors > 0 && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
+    // The operator may have lowered `retain` to make room, and a folder has no room for the extra backup of an upgrade.
+    const needsRoom = schedule.errors > 0 || (schedule.retain === 1 && schedule.destination.type === "local");
+    if (needsRoom && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
   }
 
   async #writeAndVerify(): Promise<number> {

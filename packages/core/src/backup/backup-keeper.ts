@@ -1,23 +1,17 @@
-/** The duties of every node, leading or not: it reports the age of backups, and removes snapshots that were unloaded. */
-import type { Barrier } from "@strongroom/barrier";
-import type { Metrics } from "@strongroom/runtime";
-import type { ReplicatedStore, Transaction } from "@strongroom/storage";
+/** The duties of every node, leading or not: it watches the backups, and removes snapshots that were unloaded. */
+import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
+import type { LeaderStore } from "../background/leader-store.ts";
 import { readLocally } from "../common/read-locally.ts";
-import type { BackupHost } from "../node/backup-host.ts";
 import { type BackupMetrics, backupMetrics } from "./backup-metrics.ts";
+import { BackupWatch, type BackupWatchParts } from "./backup-watch.ts";
 import type { LoadedSnapshots } from "./loaded-snapshots.ts";
-import { ageSeconds, type Schedules } from "./schedules.ts";
+import { ageSeconds, type Schedule } from "./schedules.ts";
 
 const SWEEP_EVERY_MS = 60_000;
 
-interface BackupKeeperParts {
-  readonly store: ReplicatedStore;
-  readonly barrier: Pick<Barrier, "sealed">;
-  readonly backups: BackupHost;
-  readonly schedules: Schedules;
+interface BackupKeeperParts extends BackupWatchParts {
   readonly loaded: LoadedSnapshots;
-  readonly metrics: Metrics;
 }
 
 export class BackupKeeper implements BackgroundTask {
@@ -25,35 +19,40 @@ export class BackupKeeper implements BackgroundTask {
   readonly everyMs = 1000;
   readonly #parts: BackupKeeperParts;
   readonly #reported = new Map<string, BackupMetrics>();
+  readonly #watch: BackupWatch;
   #sweepAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: BackupKeeperParts) {
     this.#parts = parts;
+    this.#watch = new BackupWatch(parts);
   }
 
-  async run(): Promise<void> {
-    this.standBy();
+  async run(leader: LeaderStore): Promise<void> {
+    this.standBy(leader);
   }
 
-  standBy(): void {
+  standBy(leader?: LeaderStore): void {
     const { store, barrier } = this.#parts;
     if (barrier.sealed) {
       this.#reportOnly([]);
       return;
     }
     readLocally(store, (tx) => {
-      this.#report(tx);
+      this.#watch.tick(tx, this.#report(tx), leader);
       this.#sweep(tx);
     });
   }
 
-  #report(tx: Transaction): void {
+  /** Returns the schedules by name. */
+  #report(tx: Transaction): ReadonlyMap<string, Schedule> {
     const { store, schedules, metrics } = this.#parts;
     const names = schedules.names(tx);
     this.#reportOnly(names);
+    const all = new Map<string, Schedule>();
     for (const name of names) {
       const schedule = schedules.get(tx, name);
       if (schedule === undefined) continue;
+      all.set(name, schedule);
       const gauges = this.#reported.get(name) ?? backupMetrics(metrics, name);
       this.#reported.set(name, gauges);
       gauges.age.set(ageSeconds(schedule, store.logTimeMs()));
@@ -62,6 +61,7 @@ export class BackupKeeper implements BackgroundTask {
       gauges.removalFails.set(schedule.removalError ? 1 : 0);
       gauges.bytes.set(schedule.verified?.bytes ?? 0);
     }
+    return all;
   }
 
   #reportOnly(names: readonly string[]): void {

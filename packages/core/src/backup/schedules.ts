@@ -1,14 +1,14 @@
 /** The schedules of backups, each with the outcome of its runs (docs/formats/backups.md). */
 import { createHash } from "node:crypto";
-import { type BackupStore, type BucketLocation, BucketStore, FolderStore } from "@strongroom/backup";
+import { type BackupStore, type BucketLocation, BucketStore, FolderStore, parseBackupName } from "@strongroom/backup";
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { type JobRule, JsonRow, NamedRows, refused } from "@strongroom/logical";
-import { clusterVersionOf, type Transaction } from "@strongroom/storage";
+import { clusterVersionOf, SEAL_RECORD_KEY, type Transaction } from "@strongroom/storage";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import type { JobPlanner } from "../jobs/job-planner.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import type { BackupHost } from "../node/backup-host.ts";
-import { BACKUPS } from "../node/cluster-view.ts";
+import { BACKUPS, type ClusterMember } from "../node/cluster-view.ts";
 
 export type Destination =
   | { readonly type: "local"; readonly pathPrefix: string; readonly maxBytes: number }
@@ -28,6 +28,15 @@ export interface Run {
   readonly url: string;
 }
 
+export interface VerifiedRun extends Run {
+  readonly bytes: number;
+  /** The file is on the file system of its node's data. */
+  readonly sharesDisk?: boolean;
+  /** The node that wrote the file, and `sealIndexOf` at its start. Both are absent before cluster version 11. */
+  readonly writerId?: number;
+  readonly sealIndex?: number;
+}
+
 export interface Schedule extends ScheduleSettings {
   readonly createdMs: number;
   readonly dueMs: number;
@@ -36,8 +45,7 @@ export interface Schedule extends ScheduleSettings {
   /** A run that has begun and not ended. Its file is not verified. */
   readonly running?: Run | undefined;
   readonly last?: Run & { readonly endMs: number; readonly error: string };
-  /** `sharesDisk`: the file is on the file system of its node's data. */
-  readonly verified?: Run & { readonly bytes: number; readonly sharesDisk?: boolean };
+  readonly verified?: VerifiedRun;
   /** The reason why the last attempt has left old backups in the store. */
   readonly removalError?: string;
 }
@@ -102,10 +110,25 @@ export class Schedules {
     return createHash("sha256").update(this.#parts.barrier.clusterId).update(name).digest("hex").slice(0, 16);
   }
 
+  /** Says why a schedule's newest backup no longer protects this cluster. Returns undefined if it does, or if there is none. */
+  whyOutdated(tx: Transaction, name: string, members: readonly ClusterMember[]): string | undefined {
+    const verified = this.get(tx, name)?.verified;
+    if (verified === undefined) return undefined;
+    if (parseBackupName(verified.file)?.owner !== this.ownerOf(name)) return "it is from before the restore";
+    if (verified.sealIndex === undefined) return undefined;
+    if (verified.sealIndex !== sealIndexOf(tx)) return "it needs the earlier shares, or the earlier key of the seal";
+    return members.some(({ nodeId }) => nodeId === verified.writerId) ? undefined : "its writer was removed";
+  }
+
   view(tx: Transaction): BarrierView {
     const { barrier, planner } = this.#parts;
     return barrier.view(tx, SYSTEM_SCOPE, { onWrite: planner.watcher(tx, SYSTEM_SCOPE, [BACKUP_JOBS]) });
   }
+}
+
+/** Changes with each rekey, and with each change of the seal's key. */
+export function sealIndexOf(tx: Transaction): number {
+  return tx.peek(SEAL_RECORD_KEY)?.revision.index ?? 0;
 }
 
 /** Contacts nothing. Throws a `StrongroomError` for settings that give no address. */

@@ -1,5 +1,5 @@
 /** The conditions of the cluster follow from rows. An endpoint that shows or mends such rows declares their source. */
-import type { ConditionKind, ConditionSubject } from "@strongroom/runtime";
+import type { ConditionKind, ConditionState, ConditionSubject, MetricsSnapshot } from "@strongroom/runtime";
 import type { Survey } from "../expiring/entry.ts";
 
 /** A search of this node's copy of the rows. It only reads. */
@@ -18,5 +18,7 @@ export interface ConditionSource {
    */
   readonly namespaced?: true;
   /** Runs for each list and each scrape, so it must read few rows while nothing is wrong. If it throws, its kinds are unknown. */
-  search(survey: ConditionSurvey): void | Promise<void>;
+  search?(survey: ConditionSurvey): void | Promise<void>;
+  /** Compares an unsealed node's own state with what the rows ask of it, and returns states of the scope `node`. */
+  ofNode?(tx: Survey["tx"], threads: readonly MetricsSnapshot[]): readonly ConditionState[];
 }

@@ -35,6 +35,8 @@ export interface Viewer {
   may(operation: "read" | "list", path: string): boolean;
   /** False if nothing below the mount is allowed, so that its rows need not be read. */
   reaches(mountPath: string): boolean;
+  /** Set for a count that includes locked namespaces. No client may get the names that it finds. */
+  readonly passesLocks?: true;
 }
 
 /** The viewer of the metrics, which count everything. */
@@ -60,8 +62,12 @@ export interface Source {
 }
 
 /** The path from the survey's namespace to `inner`. Undefined if a request from there cannot reach it. */
-export function pathTo({ namespace }: Pick<Survey, "namespace">, inner: Namespace | undefined): string | undefined {
-  if (inner === undefined || inner.closing || !isWithin(inner, namespace) || lockedBy(inner)) return undefined;
+export function pathTo(
+  { namespace, viewer }: Pick<Survey, "namespace"> & { readonly viewer?: Viewer },
+  inner: Namespace | undefined,
+): string | undefined {
+  if (inner === undefined || inner.closing || !isWithin(inner, namespace)) return undefined;
+  if (lockedBy(inner) && !viewer?.passesLocks) return undefined;
   return inner.path.slice(namespace.path.length);
 }
 

@@ -20,6 +20,8 @@ interface Reached {
 export function jobSource(rows: JobRows, owners: JobOwners): Source {
   const reach = (survey: Survey, id: JobId): Reached | undefined => {
     const owner = owners.find(survey.tx, mountOfJob(id));
+    if (owner === "waits" && survey.viewer.passesLocks && survey.namespace.parent === undefined)
+      survey.warn("Scheduled jobs wait in a sealed or locked namespace, and were not examined.");
     if (typeof owner === "string" || !owner.kinds.some((kind) => kind.subject !== undefined)) return undefined;
     const prefix = pathTo(survey, owner.namespace);
     return prefix !== undefined && survey.viewer.reaches(prefix + owner.path)

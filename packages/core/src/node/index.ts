@@ -44,6 +44,7 @@ export {
   writeMemberUnsealSettings,
 } from "./member-unseal-settings.ts";
 export type { NodeLogs } from "./node-logs.ts";
+export { PLANS, readPlan, writePlan } from "./plan.ts";
 export { SUBSYSTEMS } from "./process-view.ts";
 export { replaceSeal } from "./replace-seal.ts";
 export type { InitializeOptions, SealGate, SealStatus, StaticKeyStatus } from "./seal-gate.ts";

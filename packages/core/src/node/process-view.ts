@@ -25,6 +25,8 @@ export interface ProcessView {
   listenerCertificates?(): Promise<readonly ListenerReport[]>;
   /** Asks one member, and gives undefined if it does not answer. Absent in a development server. */
   readonly vitalsOf?: (nodeId: number) => Promise<JsonMembers | undefined>;
+  /** Answers the members' question of that name with `own`, as JSON. The result asks one member, as `vitalsOf` does. */
+  readonly survey?: <T>(name: string, own: () => Promise<T>) => (nodeId: number) => Promise<T | undefined>;
   /** False if new settings cannot be used. The node then keeps the old ones and logs the reason. */
   reload(subsystem: Subsystem): Promise<boolean>;
 }

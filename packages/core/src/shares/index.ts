@@ -10,5 +10,6 @@ export {
   ROLE_SEGMENT,
   type SharedFolder,
   sectionsOf,
+  valuesRoute,
   whyUnshareable,
 } from "./shared-folder.ts";

@@ -10,6 +10,7 @@ export interface HeldShares {
   readonly approvers: readonly Share[];
 }
 
+const SETTINGS = "config";
 const APPROVAL_TTL_SECONDS = 86_400;
 /** Shows only the names that the token may open. */
 const FILTER = new ListFilter("{{ .path }}{{ .key }}", "");
@@ -36,7 +37,11 @@ export function rulesOfShares({ mount, shares, approvers }: HeldShares): readonl
       .map(({ path }) => ({ ...ruleOf(mount, share, path, ["list", "scan"]), listFilter: FILTER })),
   );
   const approving = shares.filter(({ role }) => role === "approver");
+  // The engine's settings tell an editor which versions a write erases, and whether it needs a check-and-set.
+  const hasSettings = mount.backend.paths.some(({ pattern }) => pattern === SETTINGS);
+  const editor = hasSettings && shares.find(({ role }) => role === "editor");
   return [
+    ...(editor ? [ruleOf(mount, editor, mount.entry.path + SETTINGS, ["read"])] : []),
     ...inside,
     ...above,
     ...approving.map((share) => ruleOf(mount, share, "sys/control-group/authorize", ["update"])),

@@ -72,7 +72,8 @@ export function lineageOf(folder: string): readonly string[] {
   return ["", ...[...folder.matchAll(/\//g)].map(({ index }) => folder.slice(0, index + 1))];
 }
 
-function valuesRoute({ mount: { backend } }: SharedFolder): PathDefinition | undefined {
+/** Returns the route of the secrets' values, or undefined for an engine that has no folders. */
+export function valuesRoute({ mount: { backend } }: SharedFolder): PathDefinition | undefined {
   const { watchable, paths } = backend;
   return watchable && paths.find(({ pattern, object }) => object && pattern === watchable.dataPrefix + REST);
 }

@@ -128,6 +128,35 @@ export class KeyServices {
     return Promise.all(this.enabled.map((configured) => this.#encryptBy(configured, unsealKey)));
   }
 
+  /** Like `encrypt`, but leaves out the services that fail, or that lag behind the first. Throws only if all fail. */
+  async encryptByAny(secret: Uint8Array): Promise<readonly SealedUnsealKey[]> {
+    const late = Promise.withResolvers<undefined>();
+    const errors: KeyServiceError[] = [];
+    let cancel: Cancel | undefined;
+    const attempt = async (configured: ConfiguredKeyService): Promise<SealedUnsealKey | undefined> => {
+      try {
+        const sealed = await this.#encryptBy(configured, secret);
+        cancel ??= this.#parts.timers.after(HEAD_START_MS, () => late.resolve(undefined));
+        return sealed;
+      } catch (error) {
+        if (!(error instanceof KeyServiceError)) throw error;
+        errors.push(error);
+        return undefined;
+      }
+    };
+    const results = await Promise.all(this.enabled.map((each) => Promise.race([attempt(each), late.promise])));
+    cancel?.();
+    if (errors.length > 0 && errors.length === results.length) throw allFailed(errors);
+    return results.filter((sealed) => sealed !== undefined);
+  }
+
+  /** Throws `KeyServiceError` if the enabled service of `sealed` does not encrypt. An expired key may still decrypt. */
+  async checkEncryption(sealed: SealedUnsealKey): Promise<void> {
+    const configured = this.#enabledFor(sealed);
+    if (configured !== undefined)
+      await this.#call(configured, (service, signal) => service.encrypt(new Uint8Array(UNSEAL_KEY_BYTES), signal));
+  }
+
   /** Decrypts what another node encrypted, with the first service that can. Throws `KeyServiceError`. */
   async decrypt(sealed: readonly SealedUnsealKey[]): Promise<SecretBytes> {
     const errors: KeyServiceError[] = [];

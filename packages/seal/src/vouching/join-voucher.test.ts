@@ -1,8 +1,9 @@
 import { createHmac } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { startApi, type TestResponse } from "@strongroom/cloud/testing";
 import { SecretBytes, utf8 } from "@strongroom/runtime";
 import { SeededRandom, VirtualTime } from "@strongroom/runtime/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, vi } from "vitest";
 import { CeremonyRefusedError, KeyServiceError } from "../errors.ts";
 import { KeyServices } from "../key-services/key-services.ts";
 import { testKeyServices } from "../testing/test-key-services.ts";
@@ -91,6 +92,31 @@ describe("a join that key services vouch for", () => {
     expect(second).toBe(first);
     time.advance(600_000);
     expect((await voucher.challenge()).period).toBe(first.period + 1);
+  });
+
+  it.each([
+    ["refuses", () => Promise.reject(new Error("503"))],
+    ["is silent", () => new Promise<never>(() => {})],
+  ])("works while one of two key services %s, and uses both when it is back", async (_, fault) => {
+    const both = testKeyServices(entropy, time, ["east", "west"]);
+    const [east, west] = await Promise.all(
+      both.enabled.map(async ({ connect }) => vi.spyOn(await connect(), "encrypt")),
+    );
+    const voucher = voucherOf(both);
+    const challenge = async () => {
+      const asked = voucher.challenge();
+      await setImmediate();
+      time.advance(2000);
+      return (await asked).sealedSecrets;
+    };
+    east?.mockImplementationOnce(fault);
+    const sealed = await challenge();
+    expect(sealed).toMatchObject([{ name: "west" }]);
+    expect((await both.decrypt(sealed)).expose()).toHaveLength(32);
+    time.advance(10_000);
+    expect(await challenge()).toMatchObject([{ name: "east" }, { name: "west" }]);
+    for (const service of [east, west]) service?.mockRejectedValue(new Error("503"));
+    await expect(voucherOf(both).challenge()).rejects.toThrow(/east.*west/s);
   });
 
   it("does not exist in a cluster with a Shamir seal", async () => {

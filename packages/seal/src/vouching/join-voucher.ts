@@ -1,7 +1,7 @@
 /**
  * The cluster's side of a join that the key services vouch for. It keeps no state: all nodes derive the same secret for
  * ten minutes, so the two requests of a node may reach different members. Clients without credentials cause at most one
- * encryption in that time.
+ * encryption in that time, unless a key service fails.
  */
 import { timingSafeEqual } from "node:crypto";
 import { type Entropy, type SecretBytes, utf8 } from "@strongroom/runtime";
@@ -20,7 +20,7 @@ import {
 } from "./join-messages.ts";
 
 const PERIOD_MS = 600_000;
-/** After a failure of the key services. */
+/** After a failure of a key service, which may be the only one that the joining node can use. */
 const RETRY_MS = 10_000;
 
 export interface JoinVoucherParts {
@@ -43,7 +43,7 @@ export class JoinVoucher {
 
   /**
    * Returns the challenge for a joining node. Throws `CeremonyRefusedError` without key services, and `KeyServiceError`
-   * if they fail.
+   * if all fail.
    */
   challenge(): Promise<JoinChallenge> {
     const nowMs = this.#parts.logTimeMs();
@@ -52,9 +52,12 @@ export class JoinVoucher {
     const known = this.#challenge;
     if (known !== undefined && known.period === period && nowMs < known.untilMs) return known.value;
     const made = { value: this.#encrypt(period, secret), period, untilMs: (period + 1) * PERIOD_MS };
-    made.value.catch(() => {
+    const retrySoon = (): void => {
       made.untilMs = nowMs + RETRY_MS;
-    });
+    };
+    made.value.then(({ sealedSecrets }) => {
+      if (sealedSecrets.length < this.#parts.keyServices.enabled.length) retrySoon();
+    }, retrySoon);
     this.#challenge = made;
     return made.value;
   }
@@ -85,7 +88,7 @@ export class JoinVoucher {
   }
 
   async #encrypt(period: number, secret: Uint8Array): Promise<JoinChallenge> {
-    const sealedSecrets = await this.#parts.keyServices.encrypt(secret);
+    const sealedSecrets = await this.#parts.keyServices.encryptByAny(secret);
     if (sealedSecrets.length > 0) return { period, sealedSecrets };
     throw new CeremonyRefusedError(
       "this cluster has no key service that could vouch for a node; create a join token for it",

@@ -1,13 +1,14 @@
 import { keysOf } from "@strongroom/cloud/aws";
+import { CLAIM_MS } from "@strongroom/cloud/engines";
 import { present } from "@strongroom/runtime";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { EffectMount } from "../testing/effect-mount.ts";
+import { EffectMount, WITHOUT_PAUSES } from "../testing/effect-mount.ts";
 import { EngineTrials } from "../testing/faults/engine-trials.ts";
 import { faultContract } from "../testing/faults/fault-contract.ts";
 import { HttpProxy } from "../testing/faults/http-proxy.ts";
 import { MortalNode } from "../testing/mortal-node.ts";
 import { awsFactory } from "./backend.ts";
-import { CONNECTION_ROWS } from "./config-rows.ts";
+import { ROOT, storedConnection } from "./config-rows.ts";
 import { ROLES } from "./role-row.ts";
 import { sessionPolicies } from "./session-policies.ts";
 import { EXPOSED_KEY } from "./static/path-creds.ts";
@@ -20,6 +21,7 @@ const mount = new EffectMount(awsFactory);
 mount.beforeCommit = node.step;
 mount.nowMs = Date.now();
 mount.clusterVersion = 10;
+mount.timers = WITHOUT_PAUSES;
 
 const PERMISSIONS = {
   policy_document: policyAllowing("iam:ListUsers"),
@@ -68,7 +70,7 @@ beforeAll(async () => {
 
 describe("IAM users", () => {
   it("are deleted in their own account after the key was replaced by that of another", async () => {
-    const own = CONNECTION_ROWS.read(mount.storage);
+    const own = storedConnection(mount.storage);
     await creds("GET creds/app");
     const role = { RoleArn: "arn:aws:iam::210987654321:role/other", RoleSessionName: "other" };
     const session = keysOf((await moto.sts((sts) => sts.assumeRole(role))).Credentials);
@@ -126,7 +128,7 @@ describe("IAM users", () => {
       await mount.revoke();
       expect(await users()).toEqual([]);
     });
-    expect(steps).toBe(29);
+    expect(steps).toBe(31);
   }, 300_000);
 });
 
@@ -149,7 +151,7 @@ describe("credentials of STS", () => {
 
   it("are limited by the policies of the role and of its groups", async () => {
     const role = present(ROLES.read(mount.storage, "app"), "the role exists");
-    expect(await sessionPolicies(CONNECTION_ROWS.read(mount.storage), role, AbortSignal.timeout(50_000))).toEqual({
+    expect(await sessionPolicies(storedConnection(mount.storage), role, AbortSignal.timeout(50_000))).toEqual({
       Policy: expect.stringMatching(/iam:ListUsers.*iam:ListGroups/),
       PolicyArns: [{ arn: PERMISSIONS.policy_arns }],
     });
@@ -171,7 +173,7 @@ describe("credentials of STS", () => {
 });
 
 describe("the engine's access key", () => {
-  const stored = () => CONNECTION_ROWS.read(mount.storage);
+  const stored = () => storedConnection(mount.storage);
   const keyIds = async () =>
     (await moto.iam((iam) => iam.listAccessKeys({ UserName: "engine" }))).AccessKeyMetadata?.map(
       ({ AccessKeyId }) => AccessKeyId,
@@ -182,15 +184,45 @@ describe("the engine's access key", () => {
     const steps = await dieAtEachStep(
       () => mount.ask("POST config/rotate-root"),
       async () => {
-        mount.nowMs += 60_000;
+        mount.nowMs += CLAIM_MS;
         await moto.strictly(() => mount.tick());
         expect([await keyIds(), stored().rotation]).toEqual([[stored().accessKey], undefined]);
       },
     );
-    expect(steps).toBe(11);
+    expect(steps).toBe(15);
     expect(stored().accessKey).not.toBe(first);
     expect((await mount.ask("GET config/root")).text).not.toContain(stored().secretKey);
   }, 300_000);
+
+  it.each(["before", "after"])(
+    "is the only one if release 0.5.0 has stopped a rotation %s the switch",
+    async (when) => {
+      const old = stored();
+      const created = keysOf((await moto.iam((iam) => iam.createAccessKey({ UserName: "engine" }))).AccessKey);
+      const begun = { userName: "engine", otherKeys: [], startedMs: mount.nowMs, busyUntilMs: mount.nowMs + 50_000 };
+      const switched = { ...old, ...created, rotation: { ...begun, oldKey: old.accessKey } };
+      const left = when === "before" ? { ...old, rotation: begun } : switched;
+      ROOT.write(mount.storage, { connection: left, usernameTemplate: "" });
+      mount.nowMs += 50_000;
+      await moto.strictly(() => mount.tick());
+      expect([await keyIds(), stored()]).toEqual([[left.accessKey], { ...left, rotation: undefined }]);
+    },
+  );
+
+  it("stays valid for a margin on both sides of the switch, in rows that release 0.5.0 can finish", async () => {
+    const old = stored().accessKey;
+    const seen: unknown[] = [];
+    const look = async () => seen.push([stored().accessKey, stored().rotation, await keyIds()]);
+    mount.timers = { after: (_delayMs, callback) => WITHOUT_PAUSES.after(0, () => void look().then(callback)) };
+    await mount.ask("POST config/rotate-root");
+    mount.timers = WITHOUT_PAUSES;
+    const next = stored().accessKey;
+    const row = { userName: "engine", otherKeys: [], startedMs: mount.nowMs, busyUntilMs: mount.nowMs + CLAIM_MS };
+    expect(seen).toEqual([
+      [old, { ...row, oldKey: next }, [old, next]],
+      [next, { ...row, oldKey: old }, [old, next]],
+    ]);
+  });
 
   it("is rotated once when its period has passed, even by two leaders", async () => {
     await write("config/root", { rotation_period: "1h" });
@@ -237,7 +269,7 @@ describe("a static role", () => {
   beforeEach(async () => {
     own = await moto.createUser("batch");
     return async () => {
-      await after(60_000);
+      await after(CLAIM_MS);
       expect(await mount.ask("DELETE static-roles/batch")).toMatchObject({ status: 204 });
       for (const AccessKeyId of await keyIds())
         await moto.iam((iam) => iam.deleteAccessKey({ UserName: "batch", AccessKeyId }));
@@ -270,12 +302,12 @@ describe("a static role", () => {
       () => after(HOUR_MS),
       async () => {
         expect(await keyIds()).toEqual(expect.arrayContaining([before, await held()]));
-        await after(60_000);
+        await after(CLAIM_MS);
         expect(await keyIds()).toEqual([before, await held()]);
         before = await held();
       },
     );
-    expect(steps).toBe(10);
+    expect(steps).toBe(12);
   }, 300_000);
 
   it("is whole or gone, wherever the node fails in its creation or deletion", async () => {
@@ -284,12 +316,12 @@ describe("a static role", () => {
       await mount.respond("DELETE static-roles/batch");
     };
     const steps = await dieAtEachStep(life, async () => {
-      await after(60_000);
+      await after(CLAIM_MS);
       if ((await mount.ask("GET static-roles/batch")).status === 200) expect(await keyIds()).toContain(await held());
       await mount.ask("DELETE static-roles/batch");
       expect((await keyIds()).filter((id) => id !== own.accessKey)).toEqual([]);
     });
-    expect(steps).toBe(17);
+    expect(steps).toBe(19);
   }, 300_000);
 
   it("leaves the keys alone while it is paused, and gets one if its own is gone when the pause ends", async () => {
@@ -411,8 +443,9 @@ describe("the engine behind a proxy", () => {
         body: () => ({ username: "faults-other", rotation_period: "10000h" }),
         use: async () => logIn(await trials.must("GET static-creds/other")),
       }),
-      ...trials.root("POST config/rotate-root", () => {
-        const { accessKey, secretKey } = CONNECTION_ROWS.read(own.storage);
+      ...trials.root("POST config/rotate-root", async () => {
+        await trials.cycle("GET creds/app");
+        const { accessKey, secretKey } = storedConnection(own.storage);
         return logIn({ access_key: accessKey, secret_key: secretKey });
       }),
     },

@@ -1,8 +1,8 @@
 /** Credentials of AWS: IAM users that end with their leases, temporary keys of STS, and rotated keys. The API is Vault's. */
-import { rootAccessKey, rotationRecovery } from "@strongroom/cloud/engines";
+import { awsRootRotation } from "@strongroom/cloud/engines";
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
 import { exposureHooks, exposureJob } from "../common/exposures.ts";
-import { CONNECTION_ROWS, RETIRED } from "./config-rows.ts";
+import { RETIRED, ROOT } from "./config-rows.ts";
 import { MOVED_USERS, renewUser, revokeUser } from "./iam-user.ts";
 import { pathLease, pathRoot } from "./path-config.ts";
 import { pathCreds, pathSts } from "./path-creds.ts";
@@ -14,7 +14,8 @@ import { keysLeftBehind } from "./static/role-row.ts";
 
 export const awsFactory: BackendFactory = { type: "aws", category: "secret", create: (): Backend => aws };
 
-const root = scheduledRoot(pathRoot, rootAccessKey(CONNECTION_ROWS, pathRoot.pattern));
+const rotation = awsRootRotation(ROOT);
+const root = scheduledRoot(pathRoot, rotation);
 
 const aws: Backend = defineBackend({
   type: "aws",
@@ -35,13 +36,7 @@ const aws: Backend = defineBackend({
   movedLeases: MOVED_USERS,
   renew: renewUser,
   revoke: revokeUser,
-  jobs: [
-    rotationRecovery(CONNECTION_ROWS, "config/root"),
-    RETIRED.job,
-    root.job,
-    staticRoleJob,
-    exposureJob(EXPOSED_KEY),
-  ],
+  jobs: [rotation.job, RETIRED.job, root.job, staticRoleJob, exposureJob(EXPOSED_KEY)],
   exposures: exposureHooks(EXPOSED_KEY),
   leftBehind: keysLeftBehind,
 });

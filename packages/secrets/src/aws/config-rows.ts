@@ -1,7 +1,6 @@
 /** The stored connection to AWS, and the lifetimes of IAM users. */
 import { type AwsConnection, DEFAULT_CONNECTION } from "@strongroom/cloud/aws";
-import type { ConnectionRows } from "@strongroom/cloud/engines";
-import { SingleRow } from "@strongroom/logical";
+import { type RowReader, SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 
 /** `config/root`. */
@@ -23,14 +22,12 @@ export const LEASE: SingleRow<LeaseRow> = new SingleRow({ path: "config/lease", 
 
 export const DEFAULT_ROOT: RootRow = { connection: DEFAULT_CONNECTION, usernameTemplate: "" };
 
-export const CONNECTION_ROWS: ConnectionRows = {
-  path: ROOT.path,
-  read: (storage) => (ROOT.read(storage) ?? DEFAULT_ROOT).connection,
-  write: (storage, connection) => ROOT.write(storage, { ...(ROOT.read(storage) ?? DEFAULT_ROOT), connection }),
-};
+export function storedConnection(storage: RowReader): AwsConnection {
+  return (ROOT.read(storage) ?? DEFAULT_ROOT).connection;
+}
 
 /** Another key may be that of another account, which does not have the users. */
 export const RETIRED: RetiredSettings<AwsConnection> = new RetiredSettings<AwsConnection>({
-  read: (storage) => CONNECTION_ROWS.read(storage),
+  read: storedConnection,
   serverOf: ({ accessKey, iamEndpoint }) => `${accessKey}@${iamEndpoint}`,
 });

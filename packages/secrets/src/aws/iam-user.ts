@@ -1,6 +1,6 @@
 /** IAM users with one access key, which live as long as their leases. */
 import { type AwsConnection, type Iam, ignoreMissing, keysOf } from "@strongroom/cloud/aws";
-import { changeIam, connectionFor } from "@strongroom/cloud/engines";
+import { awaitAccessKey, changeIam, connectionFor, whenAccepted } from "@strongroom/cloud/engines";
 import {
   boundedWait,
   type EffectResponse,
@@ -42,10 +42,8 @@ export function userEffect(request: RequestContext, user: NewUser): EffectRespon
         return iam.createAccessKey({ UserName: username });
       }).orUndone();
       const { accessKey, secretKey } = keysOf(key);
-      return {
-        kind: "data",
-        data: { access_key: accessKey, secret_key: secretKey, security_token: null, session_token: null },
-      };
+      const data = { access_key: accessKey, secret_key: secretKey, security_token: null, session_token: null };
+      return whenAccepted(context, data, (work) => awaitAccessKey(work, { ...connection, accessKey, secretKey }, 0));
     },
   };
 }
@@ -63,9 +61,7 @@ export async function revokeUser({ storage, mount, signal }: PrepareContext, lea
   const { username } = lease.internal;
   if (typeof username !== "string") return;
   await RETIRED.revoke(storage, lease, (connection) =>
-    changeIam(connectionFor(mount, connection), boundedWait(signal).signal, (iam) =>
-      deleteUser(iam, username),
-    ).orRepeated(),
+    changeIam(connectionFor(mount, connection), signal, (iam) => deleteUser(iam, username)).orRepeated(),
   );
 }
 

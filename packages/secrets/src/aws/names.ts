@@ -1,5 +1,5 @@
 /** The names of IAM users and of sessions. */
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 import { makeUsername, type UsernameInput } from "../common/username-template.ts";
 
 /** Makes the names that Vault makes: existing IAM policies allow the engine to manage only users named `vault-*`. */
@@ -18,10 +18,7 @@ export function makeName(type: "IAM" | "STS", template: string, input: UsernameI
     fields,
   }).trim();
   if (name.length <= MAX_LENGTH[type]) return name;
-  throw new LogicalError(
-    "invalid_field",
-    `the username_template makes an ${type} name of more than ${MAX_LENGTH[type]} characters`,
-  );
+  throw invalidField(`the username_template makes an ${type} name of more than ${MAX_LENGTH[type]} characters`);
 }
 
 /** Replaces the characters that AWS refuses in names. */

@@ -5,9 +5,10 @@ import {
   changedConnection,
   changedFallback,
   connectionBody,
+  connectionWarnings,
   FALLBACK_FIELDS,
 } from "@strongroom/cloud/engines";
-import { definePath, formatDuration, LogicalError, type PathDefinition } from "@strongroom/logical";
+import { definePath, formatDuration, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
 import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
 
@@ -32,7 +33,8 @@ export const pathRoot: PathDefinition = definePath({
           makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
         const stsFallback = changedFallback(before.connection, fields);
         const row = { connection: { ...changedConnection(before.connection, fields), stsFallback }, usernameTemplate };
-        return RETIRED.replace(context, () => ROOT.write(storage, row));
+        const response = RETIRED.replace(context, () => ROOT.write(storage, row));
+        return withWarnings(response, connectionWarnings(row.connection));
       },
     },
     read: {

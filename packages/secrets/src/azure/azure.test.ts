@@ -2,6 +2,7 @@ import { AzureGraph, azureFailure } from "@strongroom/cloud/testing";
 import { describe, expect, it } from "vitest";
 import { CloudWorld } from "../testing/cloud-world.ts";
 import { azureFactory } from "./backend.ts";
+import { ROLES } from "./role-row.ts";
 
 const world = new CloudWorld(azureFactory, () => new AzureGraph());
 const roles = (...names: string[]) =>
@@ -12,6 +13,26 @@ const works = ({ client_id = "", client_secret = "" }: Readonly<Record<string, s
   world.cloud.secrets.get(client_id)?.has(client_secret) === true;
 
 describe("a role", () => {
+  it("takes over the application of another server, and deletes it with its assignments after the pause", async () => {
+    const before = world.cloud.objects();
+    world.mount.clusterVersion = 11;
+    await world.must("POST roles/old", { azure_roles: roles("Reader"), persist_app: true });
+    const { clientId, principalId } = ROLES.require(world.mount.storage, "old").persisted ?? {};
+    const ids = {
+      application_id: clientId,
+      sp_object_id: principalId,
+      role_assignment_ids: [...world.cloud.assignments.keys()],
+    };
+    await world.must("POST roles/app/import", { ...(await world.must("GET roles/old")), ...ids });
+    const credentials = await world.must("GET creds/app");
+    expect([credentials["client_id"], works(credentials)]).toEqual([clientId, true]);
+    expect(await world.errorOf("POST roles/app", { ttl: 60 })).toContain("is paused");
+    await world.must("POST roles/app/import", { paused: false });
+    await world.must("POST roles/app", { permanently_delete: true });
+    await world.must("DELETE roles/app");
+    expect(kindsSince(before)).toEqual([]);
+  });
+
   it("completes the names and IDs of its roles and groups", async () => {
     const { id } = world.cloud.add("group", "ada's");
     await world.must("POST roles/App", {
@@ -104,7 +125,7 @@ describe("a password of an existing application", () => {
   it("does not count as revoked while Azure may not show it yet", async () => {
     await world.must("POST roles/app", { application_object_id: world.cloud.add("application", "orders").id });
     world.cloud.replication.lag = 100;
-    const credentials = await world.must("GET creds/app");
+    const credentials = await world.unaccepted("GET creds/app");
     await expect(world.mount.revoke(world.mount.lease)).rejects.toThrow("does not show the new credential yet");
     await world.recover();
     expect([world.mount.leases.size, works(credentials)]).toEqual([0, false]);

@@ -5,7 +5,7 @@ import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from 
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
 import { pathConfig } from "./path-config.ts";
 import { MOVED_CREDENTIALS, pathCreds, renewCredential, revokeCredential } from "./path-creds.ts";
-import { pathRoles } from "./path-roles.ts";
+import { pathImport, pathRoles } from "./path-roles.ts";
 import { persistedObjects } from "./principals.ts";
 import { ROLES } from "./role-row.ts";
 
@@ -29,7 +29,13 @@ function create(): Backend {
     type: "azure",
     title: "Azure credentials",
     help: "This backend creates service principals of Azure, and passwords of existing ones, for clients.",
-    paths: [...root.paths, ROLES.listPath("roles"), pathRoles(persisted, connect), pathCreds(connect)],
+    paths: [
+      ...root.paths,
+      ROLES.listPath("roles"),
+      pathRoles(persisted, connect),
+      pathImport(persisted),
+      pathCreds(connect),
+    ],
     movedLeases: MOVED_CREDENTIALS,
     renew: renewCredential,
     revoke: (context, lease) => revokeCredential(context, lease, connect),

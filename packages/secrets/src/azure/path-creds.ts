@@ -1,5 +1,5 @@
 /** `creds/:name`: a password of the role's application, or a new application, with a lease that ends it. */
-import { boundedWork, newMark } from "@strongroom/cloud/engines";
+import { awaitPassword, boundedWork, newMark, whenAccepted } from "@strongroom/cloud/engines";
 import {
   definePath,
   type EffectResponse,
@@ -156,17 +156,19 @@ function create(context: RequestContext, name: string, connect: Connect): Effect
     run: async (effect) => {
       const azure = connect(config, boundedWork(effect));
       const wanted = { mark, endMs: nowMs + 1000 * lifetimeSeconds };
+      const serve = (data: { client_id: string; client_secret: string }) =>
+        whenAccepted(effect, data, (work) => awaitPassword(work, { ...config, ...data }));
       if (shared !== undefined && password !== undefined) {
         const { keyId, secret } = await azure.directory.addPassword(shared.objectId, wanted).orRevoked();
         effect.amendLease({ ...leased, objects: [{ ...password, keyId }] });
-        return { kind: "data", data: { client_id: shared.clientId, client_secret: secret } };
+        return serve({ client_id: shared.clientId, client_secret: secret });
       }
       const application = await azure.directory.createApplication(mark, applicationSettings(role)).orRevoked();
       effect.amendLease({ ...leased, objects: objectsOf(owned, { ...application, mark }) });
       const principal = await equip(azure, role, { ...application, mark });
       effect.amendLease({ ...leased, objects: objectsOf(owned, principal), isWhole: true });
       const { secret } = await azure.directory.addPassword(application.objectId, { ...wanted, isNew: true }).orUndone();
-      return { kind: "data", data: { client_id: application.clientId, client_secret: secret } };
+      return serve({ client_id: application.clientId, client_secret: secret });
     },
   };
 }

@@ -1,4 +1,5 @@
 /** `roles/:name`: the application whose passwords are leased, or the roles and groups of new applications. */
+
 import { applicationOf, newMark } from "@strongroom/cloud/engines";
 import {
   checkChoice,
@@ -14,9 +15,10 @@ import {
 } from "@strongroom/logical";
 import { objectOf, textOf } from "@strongroom/network/provider";
 import { fromUtf8 } from "@strongroom/runtime";
+import { PAUSED_FIELD } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
 import { type Azure, CONFIG, type Connect, refuseOwnApplication } from "./config-row.ts";
-import { applicationSettings, equip, objectsOf, type PersistedObjects } from "./principals.ts";
+import { applicationSettings, assignmentId, equip, objectsOf, type PersistedObjects } from "./principals.ts";
 import { ROLE_SETTINGS, ROLES, type RoleSettings } from "./role-row.ts";
 
 const LIST = { type: "json", meaning: "document", size: "medium" } as const;
@@ -88,6 +90,54 @@ export function pathRoles(objects: PersistedObjects, connect: Connect): PathDefi
     },
     synopsis: "Manages the roles for which credentials are created.",
     description: "Reading creds/ with the name of the role creates credentials. Omitted settings are kept.",
+  });
+}
+
+/** `roles/:name/import` takes over the application that another server has created for `persist_app`. */
+export function pathImport(objects: PersistedObjects): PathDefinition {
+  return definePath({
+    pattern: "roles/:name/import",
+    effect: { class: "setting", also: "roles/:name" },
+    sudo: true,
+    caseless: true,
+    fields: {
+      ...FIELDS,
+      ...PAUSED_FIELD,
+      managed_application_object_id: { type: "string", description: "The object ID of the application.", default: "" },
+      application_id: { type: "string", description: "Its client ID.", default: "" },
+      sp_object_id: { type: "string", description: "The object ID of its service principal.", default: "" },
+      role_assignment_ids: {
+        type: "comma-string-slice",
+        size: "medium",
+        description: "Its assignments, in the order of azure_roles.",
+      },
+    },
+    operations: {
+      update: {
+        summary: "Store a role with persist_app, and the application that another server has created for it.",
+        handler: (context, _request, fields) => {
+          if (!fields.get("paused")) return objects.adopt(context, nameOf(fields), undefined);
+          const role = checked({ ...changedSettings(undefined, fields), persist_app: true });
+          const mark = fields.get("managed_application_object_id");
+          const ids = {
+            objectId: mark,
+            clientId: fields.get("application_id"),
+            principalId: fields.get("sp_object_id"),
+          };
+          const names = (fields.get("role_assignment_ids") ?? []).map((id) => id.slice(id.lastIndexOf("/") + 1));
+          if (![...Object.values(ids), ...names].every((id) => /^[\da-f-]{36}$/i.test(id)))
+            throw refusedField("the IDs of the application, its principal and its assignments must be UUIDs");
+          if (names.length !== role.azure_roles.length) throw refusedField("each of azure_roles needs one assignment");
+          refuseOwnApplication(CONFIG.require(context.storage), ids);
+          const named = role.azure_roles.map((each, index) => [assignmentId(each, mark), names[index]]);
+          const persisted = { ...ids, mark, assignmentNames: Object.fromEntries(named) };
+          return objects.adopt(context, nameOf(fields), { ...role, persisted });
+        },
+      },
+    },
+    synopsis: "Takes over an application, for `strongroom import -complete`.",
+    description:
+      "The role is paused: it gives credentials, but cannot be changed, and deleting it leaves Azure as it is.",
   });
 }
 

@@ -40,20 +40,30 @@ export function persistedObjects(connect: Connect): PersistedObjects {
 /** The application comes first, because deleting it ends the logins. Its role assignments would outlive it. */
 export function objectsOf(
   role: RoleSettings,
-  { mark, objectId, principalId }: ChosenIds & { readonly mark: string },
+  principal: ChosenIds & Pick<Principal, "assignmentNames" | "mark">,
 ): readonly AzureObject[] {
+  const { mark, objectId, principalId } = principal;
   const ids = { ...(objectId !== undefined && { objectId }), ...(principalId !== undefined && { principalId }) };
   return [
     { kind: "application", mark, ...ids, purges: role.permanently_delete, id: `application ${mark}` },
-    ...role.azure_roles.map(({ role_id: roleId, scope }) => {
-      const id = `assignment of ${roleId} at ${scope} to ${mark}`.toLowerCase();
-      return { kind: "assignment", mark, roleId, scope, id } as const;
-    }),
+    ...assignmentsOf(role, principal),
     ...role.azure_groups.map(
       ({ object_id: group }) =>
         ({ kind: "membership", mark, ...ids, group, id: `member ${mark} of the group ${group}` }) as const,
     ),
   ];
+}
+
+export function assignmentId({ role_id, scope }: RoleSettings["azure_roles"][number], mark: string): string {
+  return `assignment of ${role_id} at ${scope} to ${mark}`.toLowerCase();
+}
+
+function assignmentsOf(role: RoleSettings, { mark, assignmentNames }: Pick<Principal, "assignmentNames" | "mark">) {
+  return role.azure_roles.map((each) => {
+    const id = assignmentId(each, mark);
+    const name = assignmentNames?.[id];
+    return { kind: "assignment", mark, roleId: each.role_id, scope: each.scope, id, ...(name && { name }) } as const;
+  });
 }
 
 export function applicationSettings({ sign_in_audience, tags }: RoleSettings): object {
@@ -66,9 +76,9 @@ export async function equip(
   role: RoleSettings,
   application: AzureApplication & { readonly mark: string; readonly principalId?: string },
 ): Promise<Principal> {
-  const { mark, principalId = await directory.createPrincipal(application).orUndone() } = application;
-  for (const { role_id: roleId, scope } of role.azure_roles)
-    await assignments.assign({ mark, roleId, scope }, principalId).orUndone();
+  const { principalId = await directory.createPrincipal(application).orUndone() } = application;
+  for (const assignment of assignmentsOf(role, application))
+    await assignments.assign(assignment, principalId).orUndone();
   for (const { object_id: group } of role.azure_groups) await directory.addMember({ group, principalId }).orUndone();
   return { ...application, principalId };
 }

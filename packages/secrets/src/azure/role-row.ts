@@ -1,6 +1,8 @@
 /** A stored role: `roles/NAME`. Its settings have the names of the API. */
+
 import type { AzureApplication } from "@strongroom/cloud/engines";
 import { NamedRows, type SettingsOf } from "@strongroom/logical";
+import type { Pausable } from "../common/cloud-objects.ts";
 
 export const ROLE_SETTINGS = {
   application_object_id: {
@@ -27,14 +29,19 @@ export const ROLE_SETTINGS = {
 } as const;
 
 /** A service principal that the engine has created. */
-export type Principal = AzureApplication & { readonly mark: string; readonly principalId: string };
+export type Principal = AzureApplication & {
+  readonly mark: string;
+  readonly principalId: string;
+  /** The names that an old server has given its role assignments, by `assignmentId`. */
+  readonly assignmentNames?: Readonly<Record<string, string>>;
+};
 
 export interface RoleSettings extends SettingsOf<typeof ROLE_SETTINGS> {
   readonly azure_roles: readonly Readonly<Record<"role_id" | "role_name" | "scope", string>>[];
   readonly azure_groups: readonly Readonly<Record<"group_name" | "object_id", string>>[];
 }
 
-export interface RoleRow extends RoleSettings {
+export interface RoleRow extends RoleSettings, Pausable {
   /** The application of `application_object_id`. */
   readonly existing?: AzureApplication;
   /** The principal of `persist_app`. */

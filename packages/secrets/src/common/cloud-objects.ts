@@ -11,12 +11,15 @@ import {
   type JobContext,
   type JobKind,
   LogicalError,
+  type LogicalResponse,
   type LogicalStorage,
   NamedRows,
   type OutsideChange,
   type RequestContext,
   type RevokeContext,
   type RowReader,
+  refused,
+  requireClusterVersion,
 } from "@strongroom/logical";
 import { asError, randomUuid } from "@strongroom/runtime";
 
@@ -24,6 +27,19 @@ interface CloudObject {
   /** Is equal for descriptions of the same object, and names it in the log. */
   readonly id: string;
 }
+
+export interface Pausable {
+  /** The row was imported, and its objects belong to the old server until the cut-over. */
+  readonly paused?: true;
+}
+
+export const PAUSED_FIELD = {
+  paused: {
+    type: "bool",
+    default: true,
+    description: "False ends the pause of an imported object, and changes nothing else.",
+  },
+} as const;
 
 interface OwnerKind<Row extends object, Item> {
   readonly rows: NamedRows<Row>;
@@ -61,10 +77,12 @@ interface Claim {
   readonly id: string;
 }
 
+/** An earlier release would delete the objects of a paused row. */
+const PAUSED_ROWS = 11;
 const MAX_LISTED = 1000;
 const GIVE_UP_MS = 7 * 86_400_000;
 
-export class CloudObjects<Row extends object, Item extends CloudObject> {
+export class CloudObjects<Row extends Pausable, Item extends CloudObject> {
   /** Sweeps after a crash or a failure, and reports an object that cannot be deleted to `sys/expiring`. */
   readonly job: JobKind;
   readonly #kind: OwnerKind<Row, Item>;
@@ -100,6 +118,7 @@ export class CloudObjects<Row extends object, Item extends CloudObject> {
     make: (change: Change<Row, Item>) => Promise<Row | undefined>,
   ): EffectResponse {
     const [before, pending] = [this.#kind.rows.read(storage, name), this.#changes.read(storage, name)];
+    if (before?.paused) throw refused(`${name} is paused, because the old server uses it: run \`strongroom cut-over\``);
     if (pending !== undefined && pending.claim !== "" && pending.dueMs > nowMs) {
       const message = `another change of ${name} has not ended: try again in a few minutes`;
       throw new LogicalError("overloaded", message, { fromState: true });
@@ -131,9 +150,24 @@ export class CloudObjects<Row extends object, Item extends CloudObject> {
     };
   }
 
-  /** Returns the effect that deletes the row, and then its objects. Throws as `change`. */
-  delete(context: RequestContext, name: string): EffectResponse {
-    return this.change(context, name, () => Promise.resolve(undefined));
+  /** Deletes the row, and then its objects unless it is paused. Throws as `change`. */
+  delete(context: RequestContext, name: string): LogicalResponse {
+    const { rows } = this.#kind;
+    if (!rows.read(context.storage, name)?.paused) return this.change(context, name, () => Promise.resolve(undefined));
+    rows.delete(context.storage, name);
+    return { kind: "empty" };
+  }
+
+  /** Stores a paused row whose objects another server has created. Without `row`, it ends the pause. Throws `LogicalError`. */
+  adopt(context: RequestContext, name: string, row: Row | undefined): LogicalResponse {
+    requireClusterVersion(context, PAUSED_ROWS, "importing objects in a cloud");
+    const [{ storage }, { rows }] = [context, this.#kind];
+    const before = rows.read(storage, name);
+    if (row !== undefined && ((before !== undefined && !before.paused) || this.#changes.read(storage, name)))
+      throw refused(`${name} has objects of its own in the cloud: delete it first`);
+    const { paused: _, ...rest } = row ?? rows.require(storage, name);
+    rows.write(storage, name, { ...rest, ...(row && { paused: true }) } as Row);
+    return { kind: "empty" };
   }
 
   /** Names the objects of the rows and of their unfinished changes, for `Backend.leftBehind`. */
@@ -143,7 +177,7 @@ export class CloudObjects<Row extends object, Item extends CloudObject> {
     for (const name of new Set([...(await storage.list(rows.folder)), ...(await storage.list(this.#changes.folder))])) {
       if (ids.size > limit) break;
       const row = rows.read(storage, name);
-      for (const { id } of row ? this.#kind.objectsOf(row) : []) ids.add(id);
+      for (const { id } of row && !row.paused ? this.#kind.objectsOf(row) : []) ids.add(id);
       for (const { object } of this.#changes.read(storage, name)?.listed ?? []) ids.add(object.id);
       await storage.pacer.step();
     }

@@ -1,5 +1,5 @@
 /** The names of keys, roles and connections, which are captures of a path. */
-import { LogicalError } from "@strongroom/logical";
+import { invalidField, type LogicalError } from "@strongroom/logical";
 
 interface NameField {
   get(name: "name"): unknown;
@@ -30,8 +30,7 @@ function givenName(fields: NameField): string {
 }
 
 function invalidName(others: string): LogicalError {
-  return new LogicalError(
-    "invalid_field",
+  return invalidField(
     `a name consists of at most ${MAX_NAME} letters, digits and ${others}, and begins and ends with a letter, a digit or _`,
   );
 }

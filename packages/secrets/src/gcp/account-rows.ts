@@ -1,6 +1,8 @@
 /** The three kinds of service accounts that a mount serves, and the fields that they share. */
+
 import type { GoogleAccount, GoogleAccounts } from "@strongroom/cloud/engines";
 import { type Fields, invalidField, NamedRows, refused, refusedField } from "@strongroom/logical";
+import type { Pausable } from "../common/cloud-objects.ts";
 import { type Bindings, parseBindings } from "./bindings.ts";
 
 const SECRET_TYPES = ["access_token", "service_account_key"] as const;
@@ -12,7 +14,7 @@ export interface AccountSettings {
 }
 
 /** A roleset or a static account. */
-export interface AccountRow extends AccountSettings {
+export interface AccountRow extends AccountSettings, Pausable {
   readonly account: GoogleAccount;
   /** Those of the bindings that the engine has added. The account may have had the others before. */
   readonly granted: Bindings;

@@ -1,4 +1,5 @@
 /** Access tokens and keys of Google Cloud's service accounts. The API is that of Vault's engine. */
+
 import { GoogleAccounts, GooglePolicies, googleRootRotation } from "@strongroom/cloud/engines";
 import { googleApi, PerMount } from "@strongroom/cloud/providers";
 import { type Backend, type BackendFactory, defineBackend, scheduledRoot } from "@strongroom/logical";
@@ -7,6 +8,7 @@ import { ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
 import { CONFIG, type Connect, RETIRED } from "./config-row.ts";
 import { pathConfig } from "./path-config.ts";
 import { impersonationPaths } from "./path-impersonated-accounts.ts";
+import { pathImport } from "./path-import.ts";
 import { keyPaths, MOVED_KEYS, renewKey, revokeKey } from "./path-keys.ts";
 import { rolesetPaths } from "./path-rolesets.ts";
 import { staticAccountPaths } from "./path-static-accounts.ts";
@@ -33,6 +35,8 @@ function create(): Backend {
       ...impersonationPaths(connect),
       ...staticAccountPaths(staticAccounts, connect),
       ...rolesetPaths(rolesets, connect),
+      pathImport("roleset", rolesets),
+      pathImport("static-account", staticAccounts),
       ...tokenPaths(connect),
       ...keyPaths(connect),
     ],

@@ -1,6 +1,6 @@
 /** The stored credentials of the mount, and the lifetimes of leased keys. */
 import type { GoogleAccounts, GooglePolicies, RotationState, Work } from "@strongroom/cloud/engines";
-import { type GoogleAccess, googleEndpoint, serviceAccountOf } from "@strongroom/cloud/providers";
+import { type GoogleAccess, googleEndpoint, keyFileOf } from "@strongroom/cloud/providers";
 import { type RowReader, refused, SingleRow } from "@strongroom/logical";
 import { RetiredSettings } from "../common/retired-settings.ts";
 
@@ -28,7 +28,7 @@ export function configOf(storage: RowReader): ConfigRow {
 /** Throws `LogicalError` for the engine's own account: its key or token would give a client all rights of the engine. */
 export function refuseOwnAccount(storage: RowReader, email: string): void {
   const { credentials } = configOf(storage);
-  if (credentials !== "" && serviceAccountOf(credentials).client_email.toLowerCase() === email)
+  if (keyFileOf(credentials)?.client_email.toLowerCase() === email)
     throw refused(`${email} is the engine's own account: use another one`);
 }
 
@@ -36,5 +36,5 @@ export function refuseOwnAccount(storage: RowReader, email: string): void {
 export const RETIRED: RetiredSettings<ConfigRow> = new RetiredSettings<ConfigRow>({
   read: configOf,
   serverOf: (config) =>
-    `${config.credentials && serviceAccountOf(config.credentials).client_email} ${googleEndpoint(config, "iam")}`,
+    `${keyFileOf(config.credentials)?.client_email ?? (config.credentials && "-")} ${googleEndpoint(config, "iam")}`,
 });

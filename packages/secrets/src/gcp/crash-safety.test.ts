@@ -20,7 +20,7 @@ describe("wherever a node dies", { timeout: 240_000 }, () => {
       },
       async () => expect([world.mount.leases.size, world.cloud.objects()]).toEqual([0, before]),
     );
-    expect(deaths).toBe(7);
+    expect(deaths).toBe(11);
   });
 
   it.each([

@@ -2,6 +2,7 @@ import { GoogleIam, googleFailure } from "@strongroom/cloud/testing";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { CloudWorld } from "../testing/cloud-world.ts";
+import { ROLESETS } from "./account-rows.ts";
 import { gcpFactory } from "./backend.ts";
 import { parseBindings } from "./bindings.ts";
 
@@ -36,6 +37,30 @@ describe("bindings", () => {
     ['resource "projects/shop" {', "line 1"],
   ])("refuse %s", (text, message) => {
     expect(() => parseBindings(text)).toThrow(message);
+  });
+});
+
+describe("an imported roleset", () => {
+  it("gives tokens, and changes nothing in the cloud until its pause ends", async () => {
+    const [before, settings] = [world.cloud.objects(), { project: "shop", bindings: VIEWER, token_scopes }];
+    await world.must("POST roleset/old", settings);
+    const [{ account, key }, made] = [ROLESETS.require(world.mount.storage, "old"), world.cloud.objects()];
+    const imported = { ...settings, service_account_email: account.email, key_file: key?.file };
+    expect(await world.errorOf("POST roleset/app/import", imported)).toContain("needs cluster version 11");
+    world.mount.clusterVersion = 11;
+    expect(await world.errorOf("POST roleset/old/import", imported)).toContain("objects of its own");
+    expect(await world.errorOf("POST roleset/app/import", { ...imported, service_account_email: WEB })).toContain(
+      "key_file",
+    );
+    await world.must("POST roleset/app/import", imported);
+    expect(await world.must("GET roleset/app/token")).toHaveProperty("token");
+    expect(await world.errorOf("POST roleset/app/rotate")).toContain("is paused");
+    await world.must("DELETE roleset/app");
+    expect(world.cloud.objects()).toEqual(made);
+
+    for (const body of [imported, { paused: false }]) await world.must("POST roleset/app/import", body);
+    await world.must("DELETE roleset/app");
+    expect(added(before)).toEqual([]);
   });
 });
 
@@ -90,7 +115,7 @@ describe("a leased key", () => {
     await world.must("POST static-account/web", KEYS);
     const before = world.cloud.objects();
     world.cloud.replication.lag = 100;
-    await world.must("GET static-account/web/key");
+    await world.unaccepted("GET static-account/web/key");
     await expect(world.mount.revoke(world.mount.lease)).rejects.toThrow("does not show the new credential yet");
     await world.recover();
     expect([world.mount.leases.size, world.cloud.objects()]).toEqual([0, before]);

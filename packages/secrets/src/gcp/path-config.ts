@@ -1,7 +1,7 @@
 /** `config`: the credentials with which the engine calls Google Cloud. */
 import { GOOGLE_FEDERATION_FIELDS } from "@strongroom/cloud/engines";
-import { changedGoogleAccess, GOOGLE_FIELDS } from "@strongroom/cloud/providers";
-import { definePath, type PathDefinition, refusedField } from "@strongroom/logical";
+import { changedGoogleAccess, GOOGLE_FIELDS, googleWarnings } from "@strongroom/cloud/providers";
+import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { CONFIG, configOf, RETIRED } from "./config-row.ts";
 
 export function pathConfig(): PathDefinition {
@@ -20,9 +20,10 @@ export function pathConfig(): PathDefinition {
         handler: (context, _request, fields) => {
           const before = configOf(context.storage);
           const [ttl, max_ttl] = [fields.get("ttl") ?? before.ttl, fields.get("max_ttl") ?? before.max_ttl];
-          if (max_ttl > 0 && ttl > max_ttl) throw refusedField("ttl must not be greater than max_ttl");
-          const row = { ...before, ...changedGoogleAccess(before, fields), ttl, max_ttl };
-          return RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+          const capped = max_ttl > 0 && ttl > max_ttl ? ["ttl is greater than max_ttl, which limits it"] : [];
+          const row = { ...before, ...changedGoogleAccess(context, before, fields), ttl, max_ttl };
+          const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+          return withWarnings(response, [...googleWarnings(row), ...capped]);
         },
       },
       read: {

@@ -1,12 +1,6 @@
 /** `impersonated-account/:name`: access tokens of an existing account, without a key. There is nothing to undo. */
 import { boundedWork, type GoogleAccount } from "@strongroom/cloud/engines";
-import {
-  definePath,
-  invalidField,
-  NEEDS_PREPARE,
-  type OperationDefinition,
-  type PathDefinition,
-} from "@strongroom/logical";
+import { definePath, NEEDS_PREPARE, type OperationDefinition, type PathDefinition } from "@strongroom/logical";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { nameOf } from "../common/name-field.ts";
 import {
@@ -48,9 +42,8 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
       if (account.email !== emailOf(before, fields)) return NEEDS_PREPARE;
       const token_scopes = checkedScopes(fields.get("token_scopes") ?? before?.token_scopes ?? []);
       const ttl = fields.get("ttl") ?? before?.ttl ?? 0;
-      if (ttl > MAX_SECONDS) throw invalidField("ttl can be at most 12h");
       IMPERSONATIONS.write(storage, name, { account, token_scopes, ttl });
-      return { kind: "empty" };
+      return { kind: "empty", warnings: ttl > MAX_SECONDS ? ["ttl is over 12h, the longest life of a token"] : [] };
     },
   };
   return [
@@ -89,6 +82,7 @@ export function impersonationPaths(connect: Connect): readonly PathDefinition[] 
         const config = configOf(storage);
         const ttlSeconds = Math.min(
           ttl || Math.min(config.ttl || USUAL_SECONDS, USUAL_SECONDS),
+          MAX_SECONDS,
           config.max_ttl || Infinity,
           mount.config.maxLeaseTtlSeconds || Infinity,
         );

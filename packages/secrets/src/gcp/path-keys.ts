@@ -1,5 +1,5 @@
 /** The paths that return keys of a service account, which end with their leases. */
-import { boundedWork, newMark } from "@strongroom/cloud/engines";
+import { boundedWork, newMark, whenAccepted } from "@strongroom/cloud/engines";
 import { serviceAccountOf } from "@strongroom/cloud/providers";
 import {
   definePath,
@@ -17,7 +17,7 @@ import {
 } from "@strongroom/logical";
 import { requireSettled } from "../common/cloud-objects.ts";
 import { nameOf } from "../common/name-field.ts";
-import { type AccountRow, NAME_FIELD, ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
+import { type AccountRow, existingAccount, NAME_FIELD, ROLESETS, STATIC_ACCOUNTS } from "./account-rows.ts";
 import { type Connect, configOf, RETIRED, refuseOwnAccount } from "./config-row.ts";
 import { requireSecretType } from "./path-tokens.ts";
 
@@ -105,9 +105,13 @@ function keyPath(pattern: string, rows: NamedRows<AccountRow>, connect: Connect,
         kind: "effect",
         lease: grantFor(storage, leased),
         run: async (effect) => {
-          const file = await connect(config, boundedWork(effect)).accounts.createKey(row.account, { mark }).orRevoked();
+          const { accounts } = connect(config, boundedWork(effect));
+          // A key file has the unique ID of its account, which an old server has not stored.
+          const account = row.account.uniqueId === "" ? await existingAccount(accounts, email) : row.account;
+          const file = await accounts.createKey(account, { mark }).orRevoked();
           effect.amendLease({ ...leased, keyId: serviceAccountOf(file).private_key_id });
-          return { kind: "data", data: { private_key_data: Buffer.from(file).toString("base64"), ...FORMAT } };
+          const data = { private_key_data: Buffer.from(file).toString("base64"), ...FORMAT };
+          return whenAccepted(effect, data, (work) => connect(config, work).accounts.awaitKey(file));
         },
       };
     },

@@ -58,7 +58,8 @@ export function rolesetPaths(objects: AccountObjects, connect: Connect): readonl
         read: ROLESETS.readOperation(
           "Show the roleset.",
           nameOf,
-          ({ secret_type, token_scopes, bindings, account }) => ({
+          ({ secret_type, token_scopes, bindings, account, paused }) => ({
+            ...(paused && { paused }),
             secret_type,
             bindings,
             project: account.project,

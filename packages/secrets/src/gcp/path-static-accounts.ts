@@ -31,6 +31,7 @@ export function staticAccountPaths(objects: AccountObjects, connect: Connect): r
         create: write,
         update: write,
         read: STATIC_ACCOUNTS.readOperation("Show the static account.", nameOf, (row) => ({
+          ...(row.paused && { paused: true }),
           secret_type: row.secret_type,
           service_account_email: row.account.email,
           service_account_project: row.account.project,

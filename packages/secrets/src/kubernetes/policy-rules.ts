@@ -1,6 +1,6 @@
 /** The RBAC rules of generated roles. */
 import { isRecord, isTextList, parseManifest } from "@strongroom/cloud/kubernetes";
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 
 export interface PolicyRules {
   /** As the operator wrote them. */
@@ -20,10 +20,7 @@ export async function parseRules(text: string): Promise<PolicyRules> {
   if (text === "") return NO_RULES;
   const { rules } = await parseManifest(text, { field: "generated_role_rules" });
   if (Array.isArray(rules) && rules.every(isRule)) return { text, list: rules };
-  throw new LogicalError(
-    "invalid_field",
-    `generated_role_rules must have a list "rules", each with lists of ${MEMBERS.join(", ")}`,
-  );
+  throw invalidField(`generated_role_rules must have a list "rules", each with lists of ${MEMBERS.join(", ")}`);
 }
 
 function isRule(rule: unknown): rule is object {

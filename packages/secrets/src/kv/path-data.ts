@@ -27,10 +27,13 @@ import { answerWrite, checkAndSet } from "./write-version.ts";
 const fields = {
   path: PATH_FIELD,
   version: {
+    isOvertaken: (given: JsonNode, stored: JsonNode, operation: string) =>
+      operation === "delete" && isOlder(given, stored),
     type: "int",
     description: `${VERSION_FIELD.description} A delete with a version is refused unless that is the current one.`,
   },
   options: {
+    isOvertaken: (given: JsonNode, stored: JsonNode) => given.isObject() && isOlder(given.get("cas"), stored),
     type: "object",
     members: { cas: { type: "int", description: "The version that the write replaces." } },
     description:
@@ -164,4 +167,10 @@ function requireData(given: DataFields): JsonNode {
   const data = given.get("data");
   if (data === undefined) throw new LogicalError("invalid_request", "no data provided");
   return data;
+}
+
+function isOlder(version: JsonNode | undefined, read: JsonNode): boolean {
+  return (
+    Number(version?.asInteger() ?? version?.asString()) < Number(read.get("metadata")?.get("version")?.asInteger())
+  );
 }

@@ -1,5 +1,5 @@
 /** The types and lengths of keys that a role accepts: `allowed_user_key_lengths`. */
-import { type JsonNode, LogicalError, refused } from "@strongroom/logical";
+import { invalidField, type JsonNode, refused } from "@strongroom/logical";
 import type { KeyFamily, SshPublicKey } from "./public-key.ts";
 import type { CaRole } from "./role-row.ts";
 
@@ -33,10 +33,7 @@ export function keyLengthsOf(node: JsonNode | undefined): CaRole["allowed_user_k
       (one) => one.asInteger() ?? (one.asString() ?? "").split(",").map((text) => Number(text.trim() || Number.NaN)),
     );
     if (numbers.some((number) => !Number.isSafeInteger(number) || number < 0)) {
-      throw new LogicalError(
-        "invalid_field",
-        `error processing allowed_user_key_lengths: ${key} needs numbers of bits`,
-      );
+      throw invalidField(`error processing allowed_user_key_lengths: ${key} needs numbers of bits`);
     }
     return [key, numbers] as const;
   });

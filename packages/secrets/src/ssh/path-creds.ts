@@ -3,7 +3,7 @@ import { commaSeparated, definePath, type PathDefinition, refused } from "@stron
 import { ROLE } from "./certificate-request.ts";
 import { checkAddress, servesAddress } from "./host-address.ts";
 import { hashOf, type LeasedOtp, newPassword, writeOtp } from "./otp-row.ts";
-import { type OtpRole, requireRole } from "./role-row.ts";
+import { type OtpRole, portOf, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({
   pattern: "creds/:role",
@@ -29,7 +29,7 @@ export const pathCreds: PathDefinition = definePath({
         writeOtp(storage, hash, { ip, username, role_name: name });
         return {
           kind: "data",
-          data: { ip, key, key_type: "otp", port: role.port, username },
+          data: { ip, key, key_type: "otp", port: portOf(role), username },
           lease: { ttlSeconds: 0, maxTtlSeconds: 0, renewable: false, internal: { otp: hash } satisfies LeasedOtp },
         };
       },

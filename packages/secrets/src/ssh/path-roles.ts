@@ -6,16 +6,16 @@ import {
   type Fields,
   invalid,
   type PathDefinition,
+  warningsOf,
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import { keyLengthsOf } from "./allowed-keys.ts";
 import { optionsOf, ROLE } from "./certificate-request.ts";
 import { DEFAULT_REF } from "./issuer-rows.ts";
-import { type CaRole, type OtpRole, ROLES, type Role } from "./role-row.ts";
+import { type CaRole, type OtpRole, portOf, ROLES, type Role } from "./role-row.ts";
 import { readZeroAddressRoles, writeZeroAddressRoles } from "./zero-address-row.ts";
 
 const SIGNERS = new Set(["default", "rsa-sha2-256", "rsa-sha2-512", "ssh-rsa"]);
-const PORT_MAX = 65_535;
 const SSH_PORT = 22;
 const NAME = /^\w(?:[\w.@-]*\w)?$/;
 
@@ -140,8 +140,9 @@ export const pathRoles: PathDefinition = definePath({
       handler({ storage }, _request, given) {
         const name = roleName(given);
         if (!NAME.test(name)) throw invalid("a role's name consists of letters, digits and _ . @ -");
-        ROLES.write(storage, name, roleOf(given));
-        return { kind: "empty" };
+        const role = roleOf(given);
+        ROLES.write(storage, name, role);
+        return { kind: "empty", warnings: warningsOf("creds/", () => role.key_type === "otp" && portOf(role)) };
       },
     },
     delete: {
@@ -252,7 +253,6 @@ function otpRole(given: Given): OtpRole {
     port: given.get("port") || SSH_PORT,
   };
   if (role.default_user === "") throw invalid("missing default user");
-  if (role.port < 0 || role.port > PORT_MAX) throw invalid(`a port is from 1 to ${PORT_MAX}`);
   for (const field of ["cidr_list", "exclude_cidr_list"] as const) {
     const wrong = commaSeparated(role[field]).find((entry) => Networks.parse([entry]) === undefined);
     if (wrong === undefined) continue;

@@ -57,3 +57,8 @@ export function requireRole<Kind extends Role["key_type"]>(
   const use = role.key_type === "ca" ? "signs keys with sign/ and issue/" : "issues one-time passwords with creds/";
   throw refused(`role key type '${role.key_type}' not allowed here: the role ${use}`);
 }
+
+export function portOf({ port }: OtpRole): number {
+  if (port < 1 || port > 65_535) throw refused("the role's port must be from 1 to 65535");
+  return port;
+}

@@ -37,6 +37,14 @@ export class CloudWorld<Cloud extends AzureGraph | GoogleIam> {
     return JSON.parse(text || "{}");
   }
 
+  /** Returns a credential that the cloud has not accepted in time, and that therefore comes with a warning. */
+  async unaccepted(request: string): Promise<Readonly<Record<string, string>>> {
+    const time = new FastTime();
+    const { warnings, text } = await time.run(() => this.mount.ask(request)).finally(() => time.restore());
+    expect(warnings).toEqual([expect.stringContaining("may not work yet")]);
+    return JSON.parse(text);
+  }
+
   async errorOf(request: string, body?: object): Promise<string | undefined> {
     return (await this.mount.ask(request, body)).error;
   }

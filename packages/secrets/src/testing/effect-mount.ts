@@ -37,6 +37,7 @@ export class EffectMount extends TestMount {
   beforeEffect: () => Promise<unknown> = () => Promise.resolve();
   /** While false, a lease keeps the data that it was committed with, and so lacks the IDs of its objects. */
   amendsLeases = true;
+  timers: EngineTransactions["timers"] = nodeTimers;
   readonly #factory: BackendFactory;
   #made = 0;
 
@@ -151,7 +152,7 @@ export class EffectMount extends TestMount {
     return {
       mount: testContext().mount,
       entropy: this.entropy,
-      timers: nodeTimers,
+      timers: this.timers,
       pacer: this.storage.pacer,
       warn: (text) => this.logged.push(text),
       signal: new AbortController().signal,
@@ -167,3 +168,8 @@ export class EffectMount extends TestMount {
     };
   }
 }
+
+/** For a test that does not care about the margins of a rotation. */
+export const WITHOUT_PAUSES: EngineTransactions["timers"] = {
+  after: (_delayMs, callback) => nodeTimers.after(0, callback),
+};

@@ -1,5 +1,5 @@
 /** `config/keys` and `cache-config`: the settings of the mount. */
-import { definePath, LogicalError, type LogicalResponse, type PathDefinition } from "@strongroom/logical";
+import { definePath, invalid, type LogicalResponse, type PathDefinition } from "@strongroom/logical";
 import { MOUNT_CONFIG, type MountConfig, readMountConfig } from "./mount-config.ts";
 
 const MIN_CACHE_SIZE = 10;
@@ -46,10 +46,7 @@ export const pathCacheConfig: PathDefinition = definePath({
       handler: (context, _request, fields) => {
         const cacheSize = fields.get("size") ?? 0;
         if (cacheSize !== 0 && cacheSize < MIN_CACHE_SIZE) {
-          throw new LogicalError(
-            "invalid_request",
-            `size is too small: give at least ${MIN_CACHE_SIZE}, or 0 for no limit`,
-          );
+          throw invalid(`size is too small: give at least ${MIN_CACHE_SIZE}, or 0 for no limit`);
         }
         const config = { ...readMountConfig(context.storage), cacheSize };
         MOUNT_CONFIG.write(context.storage, config);

@@ -7,6 +7,7 @@ import { formatDuration, invalidField, refused } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromUtf8, present } from "@strongroom/runtime";
 import { counted } from "./approval-metrics.ts";
+import { withAwaited } from "./awaited-people.ts";
 import { checkedReason, requireEntity } from "./checks.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { notify } from "./notices.ts";
@@ -53,7 +54,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
       },
       update: {
         summary: "Ask for a membership with an end.",
-        handler: (context, fields) => {
+        handler: async (context, fields) => {
           const entity = requireEntity(context.identity);
           const [ttlSeconds, reason] = [fields.get("ttl"), checkedReason(fields.get("reason"))];
           if (ttlSeconds === 0 || reason === "") throw invalidField("a request for access needs a ttl and a reason");
@@ -74,7 +75,7 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           const request = requests.add(asked, context.token);
           notify(requests, request, "requested");
           context.doAfterCommit(counted(services, "request"));
-          return { kind: "data", data: requestBody(requests, request) };
+          return { kind: "data", data: await withAwaited({ requests, request }, requestBody(requests, request)) };
         },
       },
     },

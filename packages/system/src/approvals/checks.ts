@@ -26,6 +26,7 @@ export function requireRequest(requests: HeldRequests, id: string): FoundRequest
 /** The error leaves out the reason of a refusal, since errors are audited in clear text. */
 export function requireOpen({ end, subject }: HeldRequest): void {
   if (end === undefined) return;
+  if (end.entityId === "") throw refused(`the request has ended, because ${end.reason}`, `request_${end.state}`);
   const isMembership = end.state === "done" && subject.kind === "access";
   const advice = isMembership ? ": to end the membership early, delete identity/membership/GROUP_ID/ENTITY_ID" : "";
   throw refused(`the request ${ENDS[end.state]}${advice}`, `request_${end.state}`);
@@ -39,7 +40,10 @@ export function requireApproved({ requests, request }: FoundRequest): void {
 }
 
 export function describeNamed(requests: HeldRequests, factors: readonly Factor[]): string {
-  return describeFactors(factors.map((factor) => requests.named(factor)));
+  return describeFactors(
+    factors.map((factor) => requests.named(factor)),
+    { areNamed: true },
+  );
 }
 
 export function checkedReason(text: string): string {

@@ -11,6 +11,7 @@ import { checkedReason, describeNamed, requireApproved, requireEntity, requireOp
 import { HeldRequests } from "./held-requests.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
+import { obstacleOf } from "./obstacle.ts";
 import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
@@ -101,8 +102,9 @@ async function requireUnchanged(...[run, id]: Parameters<Gatekeeper<CoreServices
   const write = payload?.basis ? await heldWrite(run, found, payload) : undefined;
   if (write === undefined || !isOutdated(write)) return;
   throw refused(
-    "the object has changed since the approval, so the write would do something else: " +
-      "ask the approvers to look at it and approve it again, or make a new request",
+    obstacleOf(write) ??
+      "the object has changed since the approval, so the write would do something else: " +
+        "ask the approvers to look at it and approve it again, or make a new request",
     "object_changed",
   );
 }

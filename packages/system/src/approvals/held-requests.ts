@@ -3,14 +3,15 @@
 import type { BarrierView } from "@strongroom/barrier";
 import { inNamespace, isBehindSeal, lockedBy, type Namespace } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
-import { type Identity, idsOf } from "@strongroom/core/identity";
+import { type Entity, type Identity, idsOf } from "@strongroom/core/identity";
 import { ORIGINS } from "@strongroom/core/node";
 import { creatorsWith, joinedCreators, ORIGIN_LIST_MAX, type TokenEntry } from "@strongroom/core/token";
 import { creatorEntities, refused, type TokenCreators } from "@strongroom/logical";
 import type { Factor } from "@strongroom/policy";
 import { fromHex } from "@strongroom/runtime";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { authMountsOf, personOf } from "../clients/login-names.ts";
+import { GENERATED_NAME } from "../clients/login-names.ts";
+import { authMountOf } from "../identity/identity-body.ts";
 import {
   deleteRequest,
   type HeldCall,
@@ -233,10 +234,26 @@ export class HeldRequests {
       inNamespace(this.tx, this.home, () => this.services.identities.groups.get(this.tx, id)?.name ?? id);
     const entityIds = factor.entityIds?.map((id) => {
       const entity = inNamespace(this.tx, this.home, () => this.services.identities.entities.surviving(this.tx, id));
-      return entity === undefined ? id : personOf(authMountsOf(this, this.home), entity);
+      return entity === undefined ? "a deleted person" : this.nameOf(entity);
     });
     const groupNames = [...factor.groupNames, ...factor.groupIds.map(nameOf)];
     return { ...factor, groupNames, groupIds: [], ...(entityIds && { entityIds }) };
+  }
+
+  /** The name of a login stands for a generated one. */
+  nameOf(entity: Entity): string {
+    return GENERATED_NAME.test(entity.name) ? (this.aliasNamesOf(entity)[0] ?? entity.name) : entity.name;
+  }
+
+  /** The name of a role stands for an alias that is a credential. */
+  aliasNamesOf(entity: Entity | undefined): string[] {
+    const table = inNamespace(this.tx, this.home, () => this.services.mounts.table(this.tx, "read"));
+    return (entity?.aliases ?? []).flatMap(({ mountAccessor, name, metadata }) => {
+      const mount = authMountOf(table, mountAccessor);
+      if (mount === undefined) return [];
+      const role = table.byUuid.get(mount.uuid)?.backend.aliasShownAs;
+      return role === undefined ? name : (metadata[role.key] ?? []);
+    });
   }
 
   #revokeToken({ subject }: HeldRequest): void {

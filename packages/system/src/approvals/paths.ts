@@ -15,19 +15,22 @@ import { type DataResponse, invalidField, NEEDS_PREPARE, refused } from "@strong
 import { present } from "@strongroom/runtime";
 import { accessPath } from "./access.ts";
 import { type ApprovalStep, counted } from "./approval-metrics.ts";
+import { withAwaited } from "./awaited-people.ts";
 import { checkedReason, requireEntity, requireRequest } from "./checks.ts";
 import {
   approve,
   rebased,
   refuse,
   requireApprover,
+  requireInvolved,
   requireRequester,
   requireRuleOrFolder,
   withdraw,
 } from "./decisions.ts";
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
-import { type Inspector, withHeldWrite } from "./held-write.ts";
+import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { webhookPath } from "./notices.ts";
+import { endIfFutile } from "./obstacle.ts";
 import { requestBody, summaryOf } from "./request-body.ts";
 import { type HeldRequest, idAt } from "./request-rows.ts";
 import { runHeld } from "./run-held.ts";
@@ -75,7 +78,7 @@ export function approvalPaths(services: Services, systems: () => readonly System
     defineSystemPath({
       ...OWN,
       pattern: "control-group/request",
-      effect: "none",
+      effect: "session",
       fields: { ...ID, ...SHOW_FIELDS },
       operations: {
         update: {
@@ -86,10 +89,13 @@ export function approvalPaths(services: Services, systems: () => readonly System
             shownRequest(inspector(context), find(context, fields.get("accessor")), { holders: true }),
           handler: async (context, fields) => {
             const found = find(context, fields.get("accessor"));
-            const data = await shownRequest(inspector(context), found, { values: fields.get("values") });
+            requireInvolved(found, context.identity);
+            const ended = await endIfFutile(inspector(context), found);
+            const data = await shownRequest(inspector(context), ended ?? found, { values: fields.get("values") });
             const hasHolders = fields.get("holders") && "policy" in Object(data["change"]);
-            if (!hasHolders) return { kind: "data", data };
-            return context.prepared ? { kind: "data", data: context.prepared as JsonMembers } : NEEDS_PREPARE;
+            if (hasHolders && !context.prepared) return NEEDS_PREPARE;
+            const body = hasHolders ? (context.prepared as JsonMembers) : data;
+            return { kind: "data", data: await withAwaited(ended ?? found, body) };
           },
         },
       },
@@ -109,13 +115,15 @@ export function approvalPaths(services: Services, systems: () => readonly System
             const found = find(context, fields.get("accessor"));
             requireApprover(found, context);
             requireRuleOrFolder(services.policies.aclOf(context.transaction, context.token, "write"), found, context);
+            const ended = await endIfFutile(inspector(context), found);
+            if (ended !== undefined) return { kind: "data", data: await shownRequest(inspector(context), ended) };
             const write = await withHeldWrite(inspector(context), found, (held) => held);
             // The object cannot be read once the transaction has written.
-            const { request_data = null, change } = await shownRequest(inspector(context), found);
+            const { change, ...shown } = await shownRequest(inspector(context), found);
             const request = approve(rebased(found, write, fields.get("change_id")), context);
             if (request !== found.request) context.doAfterCommit(counted(services, "approval"));
             const current = change ? { ...(change as JsonMembers), outdated: false } : null;
-            return { kind: "data", data: { ...summaryOf(found.requests, request), request_data, change: current } };
+            return { kind: "data", data: { ...shown, ...summaryOf(found.requests, request), change: current } };
           },
         },
       },
@@ -164,12 +172,17 @@ export function approvalPaths(services: Services, systems: () => readonly System
       operations: {
         update: {
           summary: "Run an approved request.",
-          handler: (context, fields) => {
+          handler: async (context, fields) => {
             const found = find(context, fields.get("accessor"));
             requireRequester(found, context.identity);
             if (found.request.subject.kind === "access")
               throw refused("a membership begins by itself, with its last approval");
-            return runHeld(context, found, { token: present(context.request.token, "the path needs a token") });
+            const response = runHeld(context, found, {
+              token: present(context.request.token, "the path needs a token"),
+            });
+            // The end is committed first, and the call then fails with its reason.
+            await endIfFutile(inspector(context), found);
+            return response;
           },
         },
       },
@@ -203,16 +216,20 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
           const [after, limit] = [fields.get("after"), fields.get("limit")];
           if (limit < 1 || limit > MAX_PAGE) throw invalidField(`limit must be from 1 to ${MAX_PAGE}`);
           const requests = new HeldRequests(services, context, context.namespace);
+          const inspector = { services, systems: systems(), context };
           if (fields.get("mine")) {
-            const own = requests.ofEntity(entity.id).map((request) => requestBody(requests, request, systems()));
+            const own: JsonMembers[] = [];
+            for (const request of requests.ofEntity(entity.id))
+              own.push(await listed(inspector, { requests, request }));
             return { kind: "data", data: { requests: own, next: "" } };
           }
           const { pacer } = context;
           const queue = await requests.queueOf(identity);
-          const waits = (request: HeldRequest): boolean =>
+          const waits = (request: HeldRequest, { outdated, state }: JsonMembers): boolean =>
             requests.identityOf(request.requesterId) !== undefined &&
-            requests.stateOf(request) === "pending" &&
-            !requests.approversOf(request).some((approver) => approver.entity?.id === entity.id);
+            (outdated === true ||
+              (state === "pending" &&
+                !requests.approversOf(request).some((approver) => approver.entity?.id === entity.id)));
           const page: JsonMembers[] = [];
           let last = after;
           for (const position of queue.filter((each) => each > after)) {
@@ -221,7 +238,8 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
             last = position;
             const request = requests.get(idAt(position));
             if (request === undefined || requests.isFrom(request, identity)) continue;
-            if (fields.get("all") || waits(request)) page.push(requestBody(requests, request, systems()));
+            const body = await listed(inspector, { requests, request });
+            if (fields.get("all") || waits(request, body)) page.push(body);
           }
           return { kind: "data", data: { requests: page, next: "" } };
         },
@@ -230,4 +248,10 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
     synopsis: "The requests that wait for the client's approval, or its own.",
     description: "The oldest comes first. It needs no rule of its own.",
   });
+}
+
+/** Adds `outdated` to a write that needs its approvals again. */
+async function listed(inspector: Inspector, found: FoundRequest): Promise<JsonMembers> {
+  const outdated = found.request.approvals.length > 0 && (await withHeldWrite(inspector, found, isOutdated));
+  return { ...requestBody(found.requests, found.request, inspector.systems), ...(outdated && { outdated }) };
 }

@@ -1,12 +1,10 @@
 /** Held requests in responses and in notices. */
-import { inNamespace } from "@strongroom/core/common";
 import type { SystemBackend } from "@strongroom/core/endpoint";
-import type { Entity } from "@strongroom/core/identity";
 import type { JsonMembers } from "@strongroom/core/request";
 import { formatTimestamp, type JsonValue } from "@strongroom/logical";
-import { authMountOf } from "../identity/identity-body.ts";
 import { describeNamed } from "./checks.ts";
 import { type FoundRequest, type HeldRequests, isMember } from "./held-requests.ts";
+import { heldSecret } from "./held-secret.ts";
 import type { HeldRequest } from "./request-rows.ts";
 import { bodyOf, heldTarget, shownParameters } from "./shown-parameters.ts";
 
@@ -18,7 +16,7 @@ export function requestBody(
 ): JsonMembers {
   const { subject } = request;
   const shown = subject.kind === "call" ? parametersOf({ requests, request }, systems) : { ttl: subject.ttlSeconds };
-  return { ...summaryOf(requests, request), request_data: shown };
+  return { ...summaryOf(requests, request), ...heldSecret({ requests, request }), request_data: shown };
 }
 
 function parametersOf(found: FoundRequest, systems: readonly SystemBackend[]): JsonValue {
@@ -33,7 +31,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
   const { id, subject, requesterId, reason, end } = request;
   const decision = ({ entityId, timeMs }: { readonly entityId: string; readonly timeMs: number }): JsonMembers => {
     const entity = requests.identityOf(entityId)?.entity;
-    const names = { entity_name: entity?.name ?? "", alias_names: aliasNamesOf(requests, entity) };
+    const names = { entity_name: entity?.name ?? "", alias_names: requests.aliasNamesOf(entity) };
     return { entity_id: entityId, ...names, time: formatTimestamp(timeMs) };
   };
   const requester = requests.identityOf(requesterId)?.entity;
@@ -54,7 +52,7 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     request_entity: {
       id: requesterId,
       name: requester?.name ?? "",
-      alias_names: aliasNamesOf(requests, requester),
+      alias_names: requests.aliasNamesOf(requester),
       ...(creators.length > 0 && { created_by: creators }),
     },
     reason,
@@ -71,15 +69,4 @@ export function summaryOf(requests: HeldRequests, request: HeldRequest): JsonMem
     authorizations: request.approvals.map(decision),
     ended: end ? { ...decision(end), reason: end.reason } : null,
   };
-}
-
-/** The name of a role stands for an alias that is a credential. */
-function aliasNamesOf({ services, tx, home }: HeldRequests, entity: Entity | undefined): string[] {
-  const table = inNamespace(tx, home, () => services.mounts.table(tx, "read"));
-  return (entity?.aliases ?? []).flatMap(({ mountAccessor, name, metadata }) => {
-    const mount = authMountOf(table, mountAccessor);
-    if (mount === undefined) return [];
-    const role = table.byUuid.get(mount.uuid)?.backend.aliasShownAs;
-    return role === undefined ? name : (metadata[role.key] ?? []);
-  });
 }

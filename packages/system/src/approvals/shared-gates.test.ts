@@ -358,7 +358,7 @@ describe("the answers about policies", () => {
   it.each([
     ["secret/data/db", "yes"],
     ["secret/data/", "yes"],
-    ["secret/db", "unknown"],
+    ["secret/db", "yes"],
     ["sys/wrapping/lookup", "no"],
   ])("say of the readers of %s whether the list is complete", async (path, answer) => {
     expect(await world.write("team/sys/policies/who-can", { path })).toMatchObject({ verdict: { answer } });

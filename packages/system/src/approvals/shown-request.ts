@@ -36,7 +36,8 @@ export async function shownRequest(
     const { target, comparison, stored, payload } = write;
     const isReader = mayRead(write.object, systems);
     if (values && !isReader) throw denied("only a client that may read the object without an approval sees its values");
-    if (!isReader && !isApprover) return body;
+    const outdated = isOutdated(write);
+    if (!isReader && !isApprover) return { ...body, ...(outdated && { outdated }) };
     const explain = target.kind === "system" ? target.declared?.explain : undefined;
     const hasKeys = write.route.comparison?.contents !== undefined;
     const hasValues = hasKeys && isReader && comparison !== undefined;
@@ -49,7 +50,7 @@ export async function shownRequest(
     };
     const change = {
       id: write.basis,
-      outdated: isOutdated(write),
+      outdated,
       exists: stored === "unknown" ? null : stored !== "absent",
       entries: comparison?.entries.flatMap(entry) ?? null,
       has_values: hasValues,

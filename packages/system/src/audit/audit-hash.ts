@@ -3,11 +3,13 @@
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import { LogicalError, refused } from "@strongroom/logical";
 import { devicePath } from "./audit.ts";
+import { importedHashes } from "./imported-salts.ts";
 
 export function auditHashPath({
   auditTable,
   dependencies,
-}: Pick<CoreServices, "auditTable" | "dependencies">): SystemPath {
+  namespaceKeys,
+}: Pick<CoreServices, "auditTable" | "dependencies" | "namespaceKeys">): SystemPath {
   return defineSystemPath({
     pattern: "audit-hash/*path",
     effect: "none",
@@ -28,14 +30,19 @@ export function auditHashPath({
             throw new LogicalError("invalid_request", 'the "input" parameter is empty');
           const at = devicePath(fields.get("path"));
           const { devices } = auditTable.settings(context.transaction);
-          if (devices.every(({ path }) => path !== at)) {
+          const old = importedHashes({ namespaceKeys }, context.transaction, { device: at, input });
+          if (old.length === 0 && devices.every(({ path }) => path !== at)) {
             throw refused(`unknown audit backend "${at}"`);
           }
-          return { kind: "data", data: { hash: dependencies.audit.hash(input) } };
+          return {
+            kind: "data",
+            data: { hash: dependencies.audit.hash(input), ...(old.length > 0 && { imported_hashes: old }) },
+          };
         },
       },
     },
     synopsis: "The HMAC of a value, for finding it in the audit records.",
-    description: "All devices and nodes use the same salt, so a value always has the same HMAC.",
+    description:
+      "All devices and nodes use the same salt, so a value always has the same HMAC. After a complete move, imported_hashes has those in the records of the old server's device.",
   });
 }

@@ -14,6 +14,7 @@ import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
+import { namedSecret } from "../policies/secret-names.ts";
 import { requireAuditAccess } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
 import { withPeople } from "./name-people.ts";
@@ -36,7 +37,7 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     fields: {
       path: {
         type: "string",
-        description: "An exact path, a folder that ends in /, or a pattern with *.",
+        description: "The name of a secret, an exact path, a folder that ends in /, or a pattern with *.",
         default: "",
       },
       client: { type: "string", description: "Any name of an entity, a login, a role or a token.", default: "" },
@@ -98,7 +99,9 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
 async function search(services: ReviewServices, context: Context, given: SearchQuery): Promise<LogicalResponse> {
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
-  const asked = parseSearchQuery(given, nowMs);
+  const parsed = parseSearchQuery(given, nowMs);
+  const secret = await reviewed(services, context, async (review) => namedSecret(review, namespace, parsed.path));
+  const asked = { ...parsed, path: secret?.path ?? parsed.path };
   const client =
     asked.client === ""
       ? undefined
@@ -106,10 +109,12 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
   const followers = await reviewed(services, context, (review) => followerReads(review, namespace, query));
   const pages = await searchMembers(services, { ...query, alsoRead: followers.alsoRead });
-  const { requests, more, ...page } = mergePages(pages, query.limit);
+  // The name itself was the secret's path until its mount got versions.
+  const literal = secret ? await searchMembers(services, { ...query, path: parsed.path }) : [];
+  const { requests, more, ...page } = mergePages([...pages, ...literal], query.limit);
   // The last reads are known only once the whole period is read, so no later page could continue them.
   const isCut = more && query.only === "readers";
-  const unseen = [...page.gaps, ...untraced, ...followers.gaps];
+  const unseen = [...new Map(page.gaps.map((gap) => [describeGap(gap), gap])).values(), ...untraced, ...followers.gaps];
   const verdict = verdictOf({ against: isCut ? [CUT.message] : [], doubts: unseen.map(describeGap) });
   const kind =
     client?.kind === "unknown" && (requests.length > 0 || (await isRecorded(services, query)))

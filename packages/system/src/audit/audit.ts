@@ -1,6 +1,12 @@
 /** `sys/audit` and `sys/audit/:path`: the cluster's audit devices. */
 
-import { type DeviceConfig, DeviceOptionError, PUBLIC_OPTIONS, parseDevice } from "@strongroom/audit";
+import {
+  DEVICE_CONDITIONS,
+  type DeviceConfig,
+  DeviceOptionError,
+  PUBLIC_OPTIONS,
+  parseDevice,
+} from "@strongroom/audit";
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import {
@@ -12,7 +18,7 @@ import {
   refused,
   type TextPlace,
 } from "@strongroom/logical";
-import { asError } from "@strongroom/runtime";
+import { asError, uncheckedIn } from "@strongroom/runtime";
 
 const PATH = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
 const MAX_PATH_LENGTH = 256;
@@ -22,6 +28,11 @@ const MAX_DESCRIPTION_LENGTH = 1024;
 export function auditPath({ auditTable }: Pick<CoreServices, "auditTable">): SystemPath {
   return defineSystemPath({
     pattern: "audit",
+    conditions: {
+      kinds: [],
+      ofNode: (tx, threads) =>
+        auditTable.settings(tx).devices.length > 0 ? uncheckedIn(threads, DEVICE_CONDITIONS) : [],
+    },
     access: "sudo",
     run: "transaction",
     reply: "top-level",

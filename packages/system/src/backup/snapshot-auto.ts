@@ -94,11 +94,11 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
   });
 }
 
-function statusPath({ schedules }: Pick<CoreServices, "schedules">): SystemPath {
+function statusPath({ schedules, dependencies }: Services): SystemPath {
   return defineSystemPath({
     ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/status/:name",
-    conditions: backupConditions(schedules),
+    conditions: backupConditions({ schedules, dependencies }),
     fields: { name: SCHEDULE_FIELDS.name },
     operations: {
       read: {

@@ -5,7 +5,7 @@ import type { Mount } from "@strongroom/core/mounts";
 import type { Review } from "../policies/review.ts";
 
 /** An entity that was imported from OpenBao has the ID of its namespace there as a suffix. */
-const GENERATED_NAME = /^entity_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
+export const GENERATED_NAME: RegExp = /^entity_[0-9a-f]{8}(?:\.[0-9A-Za-z]{1,16})?$/;
 
 /** The auth methods of a namespace, by their accessors. */
 export type AuthMounts = ReadonlyMap<string, Mount>;

@@ -29,7 +29,7 @@ export async function surveyRows(
   for (const source of sources) {
     for (const kind of source.kinds) stateOf(kind);
     try {
-      await source.search(survey);
+      await source.search?.(survey);
     } catch (error) {
       for (const kind of source.kinds) survey.doubt(kind, `the search has failed: ${asError(error).message}`);
     }

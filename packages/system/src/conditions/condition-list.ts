@@ -1,8 +1,9 @@
-/** Collects the conditions of this node and of the cluster, for each kind of client. */
+/** Collects the conditions of the members and of the cluster, for each kind of client. */
 import { UPKEEP } from "@strongroom/core/budgets";
-import { isBehindSeal, lockedBy, ROOT_NAMESPACE } from "@strongroom/core/common";
+import { isBehindSeal, lockedBy, ROOT_NAMESPACE, readLocally } from "@strongroom/core/common";
 import type { ConditionSource, CoreServices, SystemBackend } from "@strongroom/core/endpoint";
 import { OPERATOR } from "@strongroom/core/expiring";
+import type { ClusterSummary } from "@strongroom/core/node";
 import {
   type ConditionReport,
   type ConditionState,
@@ -12,7 +13,9 @@ import {
   statesIn,
 } from "@strongroom/runtime";
 import { Transaction } from "@strongroom/storage";
+import { type Acceptance, readAcceptances, withAcceptances } from "./acceptances.ts";
 import { type Place, sourcesOf, surveyRows } from "./cluster-survey.ts";
+import { askMembers, type MemberReport, type OwnReport, statesOf } from "./member-reports.ts";
 import { NO_LEADER, NodeSurvey, REMOVED } from "./node-conditions.ts";
 import { Rested } from "./rested.ts";
 
@@ -22,14 +25,17 @@ type Services = Pick<CoreServices, "budgets" | "dependencies" | "namespaces">;
 const REST_FACTOR = { rows: 100, threads: 10 } as const;
 /** A scrape waits this long for the search, and then takes the last result. */
 const PATIENCE_MS = 2_000;
+/** A lock keeps clients out, but ends no fault. */
+const COUNTER = { ...OPERATOR, passesLocks: true } as const;
 
 const UNSEEN = {
   thread: "A thread of the node has not reported its conditions.",
+  rows: "The node could not read the settings that some of its checks need.",
   noToken: "The conditions of the cluster need a token.",
   unchecked: "The conditions of the cluster are not shown, because the node cannot check tokens.",
   closed: "Some namespaces are sealed or locked, so their conditions may be missing.",
   noGrant:
-    'The token lacks "read" on sys/conditions, so it sees the cluster\'s conditions only for objects that it may read.',
+    'The token lacks "read" on sys/conditions, so it sees no conditions of other members, and the cluster\'s only for objects that it may read.',
 } as const;
 
 export class ConditionList {
@@ -39,23 +45,30 @@ export class ConditionList {
   #declared: readonly ConditionSource[] | undefined;
   readonly #counts: Rested<readonly ConditionState[]>;
   readonly #threads: Rested<readonly MetricsSnapshot[]>;
+  readonly #ask: ((nodeId: number) => Promise<OwnReport | undefined>) | undefined;
 
   constructor(services: Services, systems: () => readonly SystemBackend[]) {
     this.#services = services;
     this.#systems = systems;
     this.#node = new NodeSurvey(services.dependencies);
-    const { clock, allMetrics } = services.dependencies;
+    const { clock, allMetrics, process } = services.dependencies;
+    this.#ask = process.survey?.("conditions", () => this.#ownReport());
     this.#threads = new Rested(clock, REST_FACTOR.threads, allMetrics);
-    this.#counts = new Rested(clock, REST_FACTOR.rows, async () =>
-      (await this.#surveyLocally(this.#sources.filter((source) => !isPublic(source)))).map(withoutSubjects),
-    );
+    this.#counts = new Rested(clock, REST_FACTOR.rows, async () => {
+      const states = await this.#surveyLocally(this.#sources.filter((source) => !isPublic(source)));
+      return withAcceptances(states, this.#accepted()).map(withoutSubjects);
+    });
   }
 
   /** Returns the list for a client whose token was not checked. */
   async forAnyone({ hasToken }: { readonly hasToken: boolean }): Promise<ConditionReport> {
     const snapshots = await this.threads();
     const unseen = [...missedThreads(snapshots), hasToken ? UNSEEN.unchecked : UNSEEN.noToken];
-    return conditionReport({ states: await this.publicStates(snapshots), showsSubjects: false, unseen });
+    return conditionReport({
+      states: (await this.publicStates(snapshots)).map(withoutReason),
+      showsSubjects: false,
+      unseen,
+    });
   }
 
   /**
@@ -69,15 +82,38 @@ export class ConditionList {
     const hasClosed = below.some((each) => !each.closing && (isBehindSeal(each) || lockedBy(each) !== undefined));
     if (isOperator && hasClosed) unseen.push(UNSEEN.closed);
     const namespaced = this.#sources.filter((source) => source.namespaced);
-    const states = [...(await (isOperator ? withAllCounts : surveyRows)(namespaced, place))];
-    if (place.namespace.id === ROOT_NAMESPACE.id) {
-      const snapshots = await this.#services.dependencies.allMetrics();
-      const others = this.#sources.filter((source) => !source.namespaced && (isOperator || isPublic(source)));
-      const own = [...(await this.#nodeStates(snapshots)), ...(await surveyRows(others, place))];
-      states.push(...(isOperator ? own : own.map(withoutSubjects)));
-      unseen.push(...missedThreads(snapshots));
+    const isRoot = place.namespace.id === ROOT_NAMESPACE.id;
+    // An acceptance has the names of the root namespace, and does not speak for a tenant.
+    const accepted = isRoot ? this.#accepted() : [];
+    const search = async (sources: readonly ConditionSource[]) =>
+      withAcceptances(await surveyRows(sources, place), accepted);
+    const states = [...(await (isOperator ? withAllCounts(namespaced, place, accepted) : search(namespaced)))];
+    if (isRoot) {
+      const own = await this.#own(await this.#services.dependencies.allMetrics());
+      const peers = own.view?.members.filter(({ nodeId }) => nodeId !== own.view?.nodeId) ?? [];
+      const [reports, ofRows] = await Promise.all([
+        isOperator && this.#ask ? askMembers(peers, this.#ask) : [],
+        search(this.#sources.filter((source) => !source.namespaced && (isOperator || isPublic(source)))),
+      ]);
+      const found = [...withAcceptances(own.states, accepted, own.view?.nodeId), ...ofRows];
+      states.push(
+        ...(isOperator ? found : found.map(withoutSubjects)),
+        ...reports.flatMap((each) => statesOf(each, accepted)),
+      );
+      const partial = reports.filter(({ isComplete }) => !isComplete);
+      unseen.push(
+        ...own.unseen,
+        ...partial.map(({ name }) => `The member ${name} has not reported all its conditions.`),
+      );
     }
-    return conditionReport({ states, showsSubjects: true, unseen });
+    return conditionReport({ states: isOperator ? states : states.map(withoutReason), showsSubjects: true, unseen });
+  }
+
+  /** Returns the states of each member, and those of the cluster as a member without a name. No acceptance is applied. */
+  async everything(): Promise<readonly MemberReport[]> {
+    const { members } = await this.#services.dependencies.cluster.status();
+    const reports = await askMembers(members, this.#ask ?? (() => this.#ownReport()));
+    return [...reports, { nodeId: 0, name: "", states: await this.#surveyLocally(this.#sources) }];
   }
 
   /** Returns the metrics of all threads, for a client whose token was not checked. */
@@ -87,7 +123,9 @@ export class ConditionList {
 
   /** Returns the states that need neither a leader nor keys. */
   async publicStates(snapshots: readonly MetricsSnapshot[]): Promise<readonly ConditionState[]> {
-    return [...(await this.#nodeStates(snapshots)), ...(await this.#surveyLocally(this.#sources.filter(isPublic)))];
+    const { states, view } = await this.#own(snapshots);
+    const all = [...states, ...(await this.#surveyLocally(this.#sources.filter(isPublic)))];
+    return withAcceptances(all, this.#accepted(), view?.nodeId);
   }
 
   /** Returns the states for the metrics. A node that cannot read the rows, or whose rows may be old, leaves them out. */
@@ -102,8 +140,38 @@ export class ConditionList {
     return this.#declared;
   }
 
-  async #nodeStates(snapshots: readonly MetricsSnapshot[]): Promise<readonly ConditionState[]> {
-    return [...(await this.#node.states()), ...statesIn(snapshots)];
+  async #own(snapshots: readonly MetricsSnapshot[]): Promise<{
+    readonly states: readonly ConditionState[];
+    readonly view: ClusterSummary | undefined;
+    readonly unseen: readonly string[];
+  }> {
+    const { states, view } = await this.#node.look();
+    const ofRows = this.#read((tx) => this.#sources.flatMap((source) => source.ofNode?.(tx, snapshots) ?? []));
+    const unseen = [...missedThreads(snapshots), ...(ofRows ? [] : [UNSEEN.rows])];
+    return { states: [...states, ...statesIn(snapshots), ...(ofRows ?? [])], view, unseen };
+  }
+
+  async #ownReport(): Promise<OwnReport> {
+    const { states, unseen } = await this.#own(await this.#services.dependencies.allMetrics());
+    return {
+      states: states.filter(({ subjects, doubt }) => subjects.length > 0 || doubt),
+      isComplete: unseen.length === 0,
+    };
+  }
+
+  #accepted(): readonly Acceptance[] {
+    const { barrier, store } = this.#services.dependencies;
+    return this.#read((tx) => readAcceptances(tx, barrier, store.logTimeMs())) ?? [];
+  }
+
+  /** Returns undefined on a node that is sealed or has damaged rows, which must still list its conditions. */
+  #read<T>(read: (tx: Transaction) => T): T | undefined {
+    const { barrier, store } = this.#services.dependencies;
+    try {
+      return barrier.sealed ? undefined : readLocally(store, read);
+    } catch {
+      return undefined;
+    }
   }
 
   async #count(): Promise<readonly ConditionState[]> {
@@ -120,7 +188,7 @@ export class ConditionList {
     const snapshot = store.localSnapshot();
     const tx = new Transaction(snapshot, { readOnly: true, pacer: budgets.pacer(UPKEEP, {}) });
     try {
-      return await surveyRows(sources, { tx, namespace: ROOT_NAMESPACE, nowMs: store.logTimeMs(), viewer: OPERATOR });
+      return await surveyRows(sources, { tx, namespace: ROOT_NAMESPACE, nowMs: store.logTimeMs(), viewer: COUNTER });
     } finally {
       await tx.end();
       snapshot.release();
@@ -129,12 +197,17 @@ export class ConditionList {
 }
 
 /** Searches for the viewer's subjects, and adds the number of the others. */
-async function withAllCounts(sources: readonly ConditionSource[], place: Place): Promise<readonly ConditionState[]> {
-  const all = await surveyRows(sources, { ...place, viewer: OPERATOR });
+async function withAllCounts(
+  sources: readonly ConditionSource[],
+  place: Place,
+  accepted: readonly Acceptance[],
+): Promise<readonly ConditionState[]> {
+  const all = withAcceptances(await surveyRows(sources, { ...place, viewer: COUNTER }), accepted);
   if (all.every(({ subjects }) => subjects.length === 0)) return all;
   const visible = await surveyRows(sources, place);
   return all.map((state) => {
-    const subjects = visible.find(({ kind }) => kind === state.kind)?.subjects ?? [];
+    const names = new Set(visible.find(({ kind }) => kind === state.kind)?.subjects.map(({ name }) => name));
+    const subjects = state.subjects.filter(({ name }) => names.has(name));
     const count = countOf(state.subjects) - countOf(subjects);
     const hidden = { name: "", count, detail: `${count} that the token may not read` };
     return { ...state, subjects: count > 0 ? [...subjects, hidden] : subjects };
@@ -146,7 +219,11 @@ function withoutSubjects(state: ConditionState): ConditionState {
   const { kind, subjects, doubt } = state;
   if (kind.isPublic) return state;
   const counted = { name: "", count: countOf(subjects), sinceMs: subjects[0]?.sinceMs };
-  return { kind, subjects: subjects.length === 0 ? [] : [counted], doubt: doubt && "the check has no result" };
+  return { ...state, subjects: subjects.length === 0 ? [] : [counted], doubt: doubt && "the check has no result" };
+}
+
+function withoutReason(state: ConditionState): ConditionState {
+  return state.acceptance ? { ...state, acceptance: { untilMs: state.acceptance.untilMs, reason: "" } } : state;
 }
 
 function isPublic({ kinds }: ConditionSource): boolean {

@@ -1,13 +1,13 @@
 /** `sys/conditions`: what is wrong with this node and with the cluster, each with its remedy. */
 import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
 import { viewerOf } from "../policies/viewer.ts";
-import { ConditionList } from "./condition-list.ts";
+import type { ConditionList } from "./condition-list.ts";
 
 export function conditionsPath(
   services: Pick<CoreServices, "dependencies" | "budgets" | "mounts" | "namespaces" | "policies">,
   systems: () => readonly SystemBackend[],
+  list: ConditionList,
 ): SystemPath {
-  const list = new ConditionList(services, systems);
   return defineSystemPath({
     pattern: "conditions",
     access: "authenticated",
@@ -30,7 +30,8 @@ export function conditionsPath(
     synopsis: "What is wrong with this node and with the cluster, and the remedies.",
     description:
       "A client without a token gets the kinds of the node's own conditions. So does every client of a node that is sealed or " +
-      "has no leader. Any token gets the conditions of the objects that it may read, and one that may read this path gets all. " +
+      "has no leader. Any token gets the conditions of the objects that it may read, and one that may read this path gets all, " +
+      "also those of the other members, which have the field member. " +
       "A namespace has only the conditions of its own objects and of those below it. unseen says what the list leaves out.",
   });
 }

@@ -20,7 +20,7 @@ export const NOT_INITIALIZED: ConditionKind = defineCondition({
   isPublic: true,
   summary: "The node belongs to no cluster yet.",
   remedy:
-    "If the cluster exists already, start the node with a join token from a member. Only for the first node of a new " +
+    "If the cluster exists already, run `sudo strongroom setup -join`, or start the node with a join token from a member. Only for the first node of a new " +
     "cluster, run `strongroom operator init`.",
 });
 
@@ -52,7 +52,8 @@ export const REMOVED: ConditionKind = defineCondition({
   isPublic: true,
   supersedes: ["sealed"],
   summary: "The node was removed from the cluster.",
-  remedy: "Stop it. To use it again, empty its data directory and start it with a new join token from a member.",
+  remedy:
+    "Stop it. To use it again, empty its data directory. On a machine from setup, then run `sudo strongroom setup -join` with a line from `strongroom setup join-line`. Elsewhere, start it with a new join token from a member.",
 });
 
 export const CLOCK_WRONG: ConditionKind = defineCondition({
@@ -65,6 +66,7 @@ export const CLOCK_WRONG: ConditionKind = defineCondition({
 
 export const MEMBER_OFFLINE: ConditionKind = defineCondition({
   name: "member_offline",
+  isAboutPeers: true,
   severity: "warning",
   scope: "node",
   summary: "Members of the cluster do not answer.",
@@ -75,6 +77,7 @@ export const MEMBER_OFFLINE: ConditionKind = defineCondition({
 
 export const MEMBER_SEALED: ConditionKind = defineCondition({
   name: "member_sealed",
+  isAboutPeers: true,
   severity: "warning",
   scope: "node",
   summary: "Other members are sealed: they vote, but serve no requests.",
@@ -83,6 +86,7 @@ export const MEMBER_SEALED: ConditionKind = defineCondition({
 
 export const MEMBER_TOO_DISTANT: ConditionKind = defineCondition({
   name: "member_too_distant",
+  isAboutPeers: true,
   severity: "warning",
   scope: "node",
   isPublic: true,
@@ -95,6 +99,7 @@ export const MEMBER_TOO_DISTANT: ConditionKind = defineCondition({
 
 export const NO_FAILURE_TOLERANCE: ConditionKind = defineCondition({
   name: "no_failure_tolerance",
+  isAboutPeers: true,
   severity: "critical",
   scope: "node",
   summary: "The cluster cannot afford to lose another voter.",
@@ -131,15 +136,17 @@ export class NodeSurvey {
     this.#sealedSinceMs = parts.clock.wallMs();
   }
 
-  async states(): Promise<readonly ConditionState[]> {
+  /** The view is undefined if the replica does not answer. */
+  async look(): Promise<{ readonly states: readonly ConditionState[]; readonly view?: ClusterSummary }> {
     const { seal, cluster, clock } = this.#parts;
     const [status, view] = await Promise.all([seal.status(), cluster.status().catch(asError)]);
     const nowMs = clock.wallMs();
     this.#sealedSinceMs = status.sealed ? (this.#sealedSinceMs ?? nowMs) : undefined;
     const own = sealStates(status, this.#sealedSinceMs);
-    if (view instanceof Error)
-      return [...own, ...OF_CLUSTER_VIEW.map((kind) => ({ kind, subjects: [], doubt: "the replica does not answer" }))];
-    return [...own, ...contactStates(view), ...memberStates(view, nowMs)];
+    if (!(view instanceof Error))
+      return { states: [...own, ...contactStates(view), ...memberStates(view, nowMs)], view };
+    const doubt = "the replica does not answer";
+    return { states: [...own, ...OF_CLUSTER_VIEW.map((kind) => ({ kind, subjects: [], doubt }))] };
   }
 }
 
@@ -157,8 +164,10 @@ function contactStates(view: ClusterSummary): ConditionState[] {
     silent.length === 0
       ? [{ name: "", detail: "it reaches all members, but none of them leads", sinceMs }]
       : silent.map((member) => ({ name: memberName(member), detail: "cannot be reached", sinceMs }));
+  const doubt =
+    contact === "ok" && view.leaderId === 0 && members.length > 1 ? "it is looking for the leader" : undefined;
   return [
-    { kind: NO_LEADER, subjects: contact === "lost" ? reasons : [] },
+    { kind: NO_LEADER, subjects: contact === "lost" ? reasons : [], doubt },
     stateOf(REMOVED, contact === "removed", { sinceMs }),
     stateOf(DATA_DAMAGED, dataDamaged === true || contact === "damaged", contact === "damaged" ? { sinceMs } : {}),
     stateOf(CLOCK_WRONG, wrongClock !== undefined, {
@@ -180,11 +189,14 @@ function memberStates({ contact, nodeId: self, members }: ClusterSummary, nowMs:
   const voters = known.filter(({ voter }) => voter).length;
   const lost = offline.filter(({ voter }) => voter);
   const isAtRisk = voters >= TOLERANT_VOTERS && voters - lost.length <= Math.floor(voters / 2) + 1;
+  // A node that has just started cannot know for how long a member has been silent.
+  const undecided = known.find((member) => !member.online && !offline.includes(member));
+  const doubt = undecided && `${memberName(undecided)} has not answered for a few seconds`;
   return [
-    { kind: MEMBER_OFFLINE, subjects: offline.map(silence) },
+    { kind: MEMBER_OFFLINE, subjects: offline.map(silence), doubt },
     { kind: MEMBER_SEALED, subjects: sealed.map((each) => ({ name: memberName(each), sinceMs: each.sealedSinceMs })) },
     { kind: MEMBER_TOO_DISTANT, subjects: known.flatMap(excessDistance) },
-    { kind: NO_FAILURE_TOLERANCE, subjects: isAtRisk ? lost.map(silence) : [] },
+    { kind: NO_FAILURE_TOLERANCE, subjects: isAtRisk ? lost.map(silence) : [], doubt },
   ];
 }
 

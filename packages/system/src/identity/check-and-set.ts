@@ -1,7 +1,7 @@
 /** The field `cas`, with which a write replaces only the state that its client has read. */
 import { createHash } from "node:crypto";
 import type { Enforcement, Entity } from "@strongroom/core/identity";
-import { LogicalError } from "@strongroom/logical";
+import { type JsonNode, LogicalError } from "@strongroom/logical";
 
 /** A number of this size is exact in every JSON parser. */
 const DIGEST_BYTES = 6;
@@ -15,6 +15,14 @@ export function requireCas(
   throw new LogicalError("check_and_set_mismatch", `cas did not match the ${kind}'s ${field}: read the ${kind} again`, {
     fromState: true,
   });
+}
+
+/** Returns `isOvertaken` for a `cas` that must equal this member of the object's read. */
+export function differsFrom(field: string): (given: JsonNode, stored: JsonNode) => boolean {
+  return (given, stored) => {
+    const [expected, actual] = [given.asInteger(), stored.get(field)?.asInteger()];
+    return expected !== undefined && actual !== undefined && expected !== actual;
+  };
 }
 
 /** Covers the fields that a write of the entity sets, whatever has changed them. A login does not change it. */

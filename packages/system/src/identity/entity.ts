@@ -12,7 +12,7 @@ import {
   noEffect,
   refused,
 } from "@strongroom/logical";
-import { entityDigest, requireCas } from "./check-and-set.ts";
+import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
 import { namesIn } from "./identity-effects.ts";
@@ -22,7 +22,11 @@ const SETTINGS = {
   metadata: { type: "kv-pairs", description: "Facts about the entity, which templates in policies can use." },
   policies: { type: "comma-string-slice", namesPolicies: true, description: "Policies of all tokens of the entity." },
   disabled: { type: "bool", description: "Refuse all tokens of the entity." },
-  cas: { type: "int", description: "Write only if the entity still has this settings_digest; 0 only creates it." },
+  cas: {
+    isOvertaken: differsFrom("settings_digest"),
+    type: "int",
+    description: "Write only if the entity still has this settings_digest; 0 only creates it.",
+  },
   scim_client_id: noEffect("string", "There is no SCIM."),
   external_id: noEffect("string", "There is no SCIM."),
 } as const satisfies FieldSchemas;

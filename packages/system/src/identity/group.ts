@@ -14,7 +14,7 @@ import {
 } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
-import { requireCas } from "./check-and-set.ts";
+import { differsFrom, requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
 import { namesIn } from "./identity-effects.ts";
@@ -36,7 +36,11 @@ const SETTINGS = {
     description: "The entities that are members of an internal group.",
   },
   ...ACCESS_FIELDS,
-  cas: { type: "int", description: "Write only if the group still has this modify_index; 0 only creates it." },
+  cas: {
+    isOvertaken: differsFrom("modify_index"),
+    type: "int",
+    description: "Write only if the group still has this modify_index; 0 only creates it.",
+  },
   scim_client_id: noEffect("string", "There is no SCIM."),
 } as const satisfies FieldSchemas;
 

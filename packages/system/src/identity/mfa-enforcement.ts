@@ -8,7 +8,7 @@ import { INHERITED_MFA } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
 import { refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
-import { enforcementDigest, requireCas } from "./check-and-set.ts";
+import { differsFrom, enforcementDigest, requireCas } from "./check-and-set.ts";
 import { authMountOf } from "./identity-body.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
@@ -75,6 +75,7 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         },
         inheritable: { type: "bool", description: "Cover logins in the namespace's descendants too (default: false)." },
         cas: {
+          isOvertaken: differsFrom("settings_digest"),
           type: "int",
           description: "Write only if the enforcement still has this settings_digest; 0 only creates it.",
         },

@@ -112,13 +112,17 @@ export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mo
           }
           return {
             kind: "data",
-            data: { ...mountBody(withLifetimes(table, mounts.shown(mount.entry))), path: prefix + mount.entry.path },
+            data: {
+              ...mountBody(withLifetimes(table, mounts.shown(mount.entry))),
+              path: prefix + mount.entry.path,
+              ...(token.numUses !== 0 && { token_has_limited_uses: true }),
+            },
           };
         },
       },
     },
     synopsis: "The mount that serves a path.",
     description:
-      "Clients learn an engine's version from this path. Every token can read this for the mounts that it may use.",
+      "Clients learn an engine's version from this path. Every token can read this for the mounts that it may use. token_has_limited_uses tells a client to omit optional requests.",
   });
 }

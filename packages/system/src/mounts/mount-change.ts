@@ -3,14 +3,11 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { AUTH_PREFIX, isAuthMount, type MountEntry, type MountTableState, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
-import { LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
+import { isMountPath, LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
 export type MountCategory = "secret" | "auth";
 
-const PATH_MAX_BYTES = 512;
-/** ASCII only, and no wildcard or template, so that a mount's name is unambiguous in policies and logs. */
-const SEGMENT = /^(?!(?:\+|\.\.?)$)[\w.~+@:=,-]+$/;
 const RESERVED = ["sys/", "audit/", "cubbyhole/", "identity/"];
 /** Lease ids with an older path than these can no longer be resolved. */
 const FORMER_PATHS = 16;
@@ -18,7 +15,7 @@ const FORMER_PATHS = 16;
 /** The full path with a trailing slash; `raw` is relative to `auth/` for an auth method. Throws `LogicalError`. */
 export function mountPathOf(category: MountCategory, raw: string | undefined): string {
   const trimmed = (raw ?? "").replace(/\/$/, "");
-  if (trimmed.length > PATH_MAX_BYTES || !trimmed.split("/").every((segment) => SEGMENT.test(segment))) {
+  if (!isMountPath(trimmed)) {
     throw new LogicalError(
       "invalid_path",
       "a mount path consists of letters, digits and _ . ~ + @ : = , -, and has no segment that is empty, +, . or ..",

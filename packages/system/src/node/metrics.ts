@@ -1,10 +1,10 @@
 /** `sys/metrics`: the metrics of all threads of this node, as JSON or in the Prometheus text format. */
 
-import { type CoreServices, defineSystemPath, type SystemBackend, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreRequest } from "@strongroom/core/request";
 import { LogicalError } from "@strongroom/logical";
 import { conditionMetrics, metricsSummary, metricsText } from "@strongroom/runtime";
-import { ConditionList } from "../conditions/condition-list.ts";
+import type { ConditionList } from "../conditions/condition-list.ts";
 
 /** These metrics say what `sys/health` tells every client. */
 const PUBLIC_METRICS: ReadonlySet<string> = new Set([
@@ -16,12 +16,8 @@ const PUBLIC_METRICS: ReadonlySet<string> = new Set([
   "strongroom_scrub_failed",
 ]);
 
-export function metricsPath(
-  services: Pick<CoreServices, "dependencies" | "budgets" | "namespaces">,
-  systems: () => readonly SystemBackend[],
-): SystemPath {
+export function metricsPath(services: Pick<CoreServices, "dependencies">, conditions: ConditionList): SystemPath {
   const { allMetrics, clock } = services.dependencies;
-  const conditions = new ConditionList(services, systems);
   return defineSystemPath({
     pattern: "metrics",
     access: "policy",

@@ -13,6 +13,7 @@ import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen
 import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
+import { namedSecret } from "./secret-names.ts";
 
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
@@ -28,7 +29,7 @@ export function policiesExplainPath(
     fields: {
       path: {
         type: "string",
-        description: "The path of the request as in the API, such as secret/data/app.",
+        description: "The path of the request, or the name of a secret, such as secret/app.",
         default: "",
       },
       operation: {
@@ -80,8 +81,10 @@ export function policiesExplainPath(
           }
           const parameters = fields.get("parameters");
           const wrapTtlSeconds = fields.get("wrap_ttl");
-          const path = pathOf(fields.get("path"));
+          const given = pathOf(fields.get("path"));
           const operation = operationOf(fields.get("operation"));
+          const secret = namedSecret({ services, tx: transaction }, context.namespace, given, operation);
+          const path = visiblePath(acl, secret, given);
           const {
             acl: asker,
             target,
@@ -122,6 +125,11 @@ export function policiesExplainPath(
       "shown to clients that may read every policy of the token in question; all others get the decision, what is granted on " +
       "the path, and a rule that would grant the rest.",
   });
+}
+
+/** A client learns nothing about a mount that is hidden from it. */
+function visiblePath(acl: CompiledAcl, secret: ReturnType<typeof namedSecret>, given: string): string {
+  return secret?.isEndpoint === false && acl.reaches(secret.mount) ? secret.path : given;
 }
 
 function operationOf(raw: string): Operation {

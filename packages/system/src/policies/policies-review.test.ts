@@ -232,11 +232,11 @@ describe("sys/policies/who-can", () => {
     expect((await holders("who-can", { path: "app/db" }, "tenant")).map(({ name }) => name)).toEqual(["member"]);
   });
 
-  it("warns of a path without data/ in a mount with versions", async () => {
+  it("takes a secret's name, and warns of one that is an endpoint too", async () => {
     await write("sys/mounts/versions", { type: "kv-v2" });
     const ask = async (path: string) => JSON.stringify(await write("sys/policies/who-can", { path }));
-    expect(await ask("versions/app")).toContain("has the path versions/data/app");
-    expect(await ask("versions/data/app")).not.toContain("has the path");
+    expect(await ask("versions/app")).toBe(await ask("versions/data/app"));
+    expect(await ask("versions/config")).toContain("ask about versions/data/config");
   });
 });
 

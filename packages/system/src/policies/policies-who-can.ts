@@ -20,6 +20,7 @@ import { PathQuestion } from "./path-question.ts";
 import { PatternQuestion } from "./pattern-question.ts";
 import { locatePath } from "./policy-body.ts";
 import { queuedReview, type Review, type ReviewServices } from "./review.ts";
+import { namedSecret } from "./secret-names.ts";
 import { hasWildcards, reachedParts } from "./standing-holders.ts";
 import { TwinGates } from "./twin-gates.ts";
 
@@ -34,8 +35,7 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
     fields: {
       path: {
         type: "string",
-        description:
-          "The path as in the API, such as secret/data/app, a folder that ends in /, or a pattern with + and *.",
+        description: "The name of a secret, a path of the API, a folder that ends in /, or a pattern with + and *.",
         default: "",
       },
       operation: { type: "string", description: `One of ${OPERATION_NAMES}.`, default: "read" },
@@ -46,9 +46,13 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
         summary: "List the holders of an operation on a path.",
         // A preparation reads one state, and guards none of its rows.
         prepare: async (context, fields) => {
-          const asked = askedOf(fields.get("path"), fields.get("operation"));
+          const given = askedOf(fields.get("path"), fields.get("operation"));
           return await queuedReview(services, context, async (review) => {
             const list = await HolderList.open(review, context, fields.get("client"));
+            const secret = namedSecret(review, context.namespace, given.path, given.operation);
+            if (secret?.isEndpoint)
+              list.warn(`this is an endpoint of the engine: for a secret of this name, ask about ${secret.path}`);
+            const asked = secret?.isEndpoint === false ? { ...given, path: secret.path } : given;
             await whoCan({ review, systems: systems(), list }, context, asked);
             return list.response({ path: asked.path, operation: asked.operation, verdict: list.verdict() });
           });
@@ -73,8 +77,8 @@ interface Parts {
 async function whoCan(parts: Parts, context: SystemContext, asked: Asked): Promise<void> {
   const { review, systems, list } = parts;
   const { services, tx } = review;
-  const { namespace, target } = locatePath(services, systems, tx, asked.path);
-  if (target !== undefined || !asked.isPattern) warnAbout(list, target, asked, list.placeOf(namespace));
+  const { target } = locatePath(services, systems, tx, asked.path);
+  if (target !== undefined || !asked.isPattern) warnAbout(list, target, asked);
   for (const home of homesOf(services.namespaces.tree(tx, "read"), context.namespace, asked)) {
     if (isBehindSeal(home.namespace))
       list.warn(`the namespace ${list.placeOf(home.namespace)} is sealed, so its holders are not listed`, "doubts");
@@ -148,31 +152,8 @@ async function addHome(
 }
 
 /** `prefix` has the namespaces at the start of the path. */
-function warnAbout(
-  list: HolderList,
-  target: Target | undefined,
-  { operation, isPattern }: Asked,
-  prefix: string,
-): void {
-  if (target === undefined) {
-    list.warn("no mount serves this path");
-    return;
-  }
-  if (!takesPolicy(target, operation === "scan" ? "list" : operation)) {
+function warnAbout(list: HolderList, target: Target | undefined, { operation }: Asked): void {
+  if (target === undefined) list.warn("no mount serves this path");
+  else if (!takesPolicy(target, operation === "scan" ? "list" : operation))
     list.warn("this path needs no policy, so clients that are not listed can use it too", "against");
-    return;
-  }
-  const isVersioned =
-    target.kind === "engine" && target.engine.entry.type === "kv" && target.mount.options.get("version") === "2";
-  if (
-    !isVersioned ||
-    (isPattern && /^[^/]*\*$|^\+/.test(target.below)) ||
-    target.match?.route.pattern.startsWith("*") === false
-  )
-    return;
-  const folder = operation === "list" || operation === "scan" ? "metadata" : "data";
-  list.warn(
-    `this mount keeps versions: a request for this secret has the path ${prefix}${target.mount.path}${folder}/${target.below}`,
-    "doubts",
-  );
 }

@@ -31,6 +31,11 @@ import { namespaceOfNamed } from "../token/named-token.ts";
  * accident. Throws `LogicalError`.
  */
 export function policyTextOf(raw: string): string {
+  // An editor shows a bare CR as the end of a line, but a comment of HCL would go on after it.
+  return decoded(raw).replaceAll(/\r(?!\n)/g, "\n");
+}
+
+function decoded(raw: string): string {
   if (raw === "") throw new LogicalError("invalid_request", "'policy' parameter not supplied or empty");
   const compact = raw.replaceAll(/[\r\n]/g, "");
   if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]+={0,2}$/.test(compact)) return raw;

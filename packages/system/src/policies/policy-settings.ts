@@ -1,6 +1,6 @@
 /** The fields of a policy's write beside its text: check-and-set, the expiry, and the version that it restores. */
 import type { SystemContext } from "@strongroom/core/endpoint";
-import { type Fields, formatTimestamp, invalidField, refused } from "@strongroom/logical";
+import { type Fields, formatTimestamp, invalidField, type JsonNode, refused } from "@strongroom/logical";
 import { DEFAULT_POLICY } from "@strongroom/policy";
 import type { History, VersionedPolicy } from "./policy-history.ts";
 
@@ -11,7 +11,12 @@ export const SETTING_FIELDS = {
     meaning: "time",
     description: "The same as a point in time: RFC 3339, or seconds since 1970.",
   },
-  cas: { type: "int", description: "Write only if the policy has this version; -1: only if it does not exist." },
+  cas: {
+    type: "int",
+    isOvertaken: (given: JsonNode, stored: JsonNode): boolean =>
+      Number(given.asInteger()) < Number(stored.get("version")?.asInteger()),
+    description: "Write only if the policy has this version; -1: only if it does not exist.",
+  },
   cas_required: { type: "bool", description: "Whether this write and the next one need cas." },
   restored_from: { type: "int", description: "For a rollback: the version whose text this write repeats." },
 } as const;

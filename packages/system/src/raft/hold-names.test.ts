@@ -1,4 +1,4 @@
-import { CLUSTER_KEY, encodeHold, HOLD_KEY, runTransaction, type Transaction } from "@strongroom/storage";
+import { CLUSTER_KEY, encodeHold, HOLD_KEY, RESTORES_KEY, runTransaction, type Transaction } from "@strongroom/storage";
 import { describe, expect, it } from "vitest";
 import { setClusterVersion } from "../testing/cluster-version.ts";
 import type { MemoryCluster } from "../testing/memory-cluster.ts";
@@ -51,7 +51,7 @@ describe("the endpoints of a reconciliation", () => {
     const world = await identityScene();
     await setClusterVersion(world.node, 9);
     const call = () => world.write(`${HOLD}/${name}`, { paths: ["a"] });
-    await expect(call()).rejects.toThrow("not restored with a hold");
+    await expect(call()).rejects.toThrow("no record of a restore");
     await held(2000, world);
     await world.write("sys/policies/acl/all", { policy: 'path "*" { capabilities = ["update"] }' });
     const { token } = authOf(await world.node.call("update", "auth/token/create", { body: { policies: ["all"] } }));
@@ -152,14 +152,29 @@ describe("the tasks of a restore", () => {
     expect(await open(world)).toContain("write b");
   });
 
-  it("cannot be reconciled after a later restore without a hold, but can be done", async () => {
+  it("exist without a hold too, and remember an earlier restore that nobody has reconciled", async () => {
+    const world = await identityScene();
+    await world.setVersion();
+    const restores = Buffer.concat([2000, 3000].map((restoredMs) => encodeHold({ snapshotMs: 1000, restoredMs })));
+    await runTransaction(world.node.store, (tx) => tx.put(RESTORES_KEY, 0, restores), {
+      mode: "write",
+      deadlineMs: Number.POSITIVE_INFINITY,
+    });
+    const earlier = expect.stringMatching(/^withdrawn restore-/);
+    expect(await open(world)).toEqual([`not reconciled ${HOLD}`, earlier]);
+    expect(await world.read("sys/conditions")).toMatchObject({ conditions: [{ kind: "restore_unreconciled" }] });
+    await report(world, {});
+    expect(await open(world)).toEqual([earlier]);
+  });
+
+  it("cannot be reconciled after a later restore that left no record, but can be done", async () => {
     const world = await held();
     await world.data("delete", HOLD);
     const rewrite = (tx: Transaction) => tx.put(CLUSTER_KEY, 0, tx.get(CLUSTER_KEY)?.value ?? Uint8Array.of(1));
     await runTransaction(world.node.store, rewrite, { mode: "write", deadlineMs: Number.POSITIVE_INFINITY });
     expect(await world.read(HOLD)).not.toHaveProperty("restore_time");
     await done(world, HOLD);
-    await expect(report(world, {})).rejects.toThrow("not restored with a hold");
+    await expect(report(world, {})).rejects.toThrow("no record of a restore");
     expect(await open(world)).toEqual([]);
   });
 });

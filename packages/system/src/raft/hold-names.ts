@@ -1,6 +1,6 @@
 /**
  * `sys/storage/raft/hold/tokens` and `hashes`: find what audit records name by an HMAC. Both serve
- * `operator raft hold reconcile`, and only in a cluster that was restored with a hold.
+ * `operator raft hold reconcile`, and only in a cluster that was restored.
  */
 import { type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";

@@ -108,7 +108,7 @@ function donePath(services: Services): SystemPath {
           const paths = fields.get("paths") ?? [];
           if (paths.length === 0) throw invalid("paths must name a task");
           const restore = findRestore(services, tx);
-          if (restore === undefined) throw refused("this cluster was not restored with a hold");
+          if (restore === undefined) throw refused("this cluster has no record of a restore");
           writeRestore(services, tx, { ...restore, list: withDone(restore.list, paths) });
           return { kind: "empty" };
         },

@@ -1,4 +1,4 @@
-/** The conditions that a restore leaves, during its hold and after the release. */
+/** The conditions that a restore leaves, with or without a hold. */
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 
 export const RESTORE_UNRECONCILED: ConditionKind = defineCondition({

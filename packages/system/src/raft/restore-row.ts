@@ -3,13 +3,21 @@ import type { BarrierView } from "@strongroom/barrier";
 import { ROOT_NAMESPACE, scopesOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { JsonRow, refused } from "@strongroom/logical";
-import { CLUSTER_KEY, clusterVersionOf, decodeHold, HOLD_KEY, type Transaction } from "@strongroom/storage";
+import {
+  CLUSTER_KEY,
+  clusterVersionOf,
+  decodeHold,
+  decodeRestores,
+  HOLD_KEY,
+  RESTORES_KEY,
+  type Transaction,
+} from "@strongroom/storage";
 import { emptyList, listAfter, type TaskList, withDone } from "./task-list.ts";
 
 export interface Restore {
   readonly list: TaskList;
   readonly isHeld: boolean;
-  /** False if the list came with a backup that was restored without a hold. Its times are then those of an earlier restore. */
+  /** False if the list came with a backup that an earlier release restored without a hold. Its times are then those of an earlier restore. */
   readonly isLatest: boolean;
 }
 
@@ -26,23 +34,31 @@ const PATH = "core/hold-tasks";
 const ROW = new JsonRow<StoredList>("the tasks of a hold", { version: 1 });
 const VERSION = 9;
 
-/** Returns undefined unless the cluster, or one that it descends from, was restored with a hold. */
+/** Returns undefined unless the cluster, or one that it descends from, has recorded a restore. */
 export function findRestore(services: Services, tx: Transaction): Restore | undefined {
-  const held = tx.get(HOLD_KEY);
+  const [held, recorded] = [tx.get(HOLD_KEY), tx.get(RESTORES_KEY)];
+  const restores = recorded ? decodeRestores(recorded.value) : [];
+  // Up to release 0.5.0, only the hold recorded a restore.
   const hold = held && decodeHold(held.value);
+  if (hold && !restores.some(({ restoredMs }) => restoredMs === hold.restoredMs)) restores.unshift(hold);
   const stored = ROW.read(viewOf(services, tx), PATH);
-  if (stored === undefined) return hold && { list: emptyList(hold), isHeld: true, isLatest: true };
-  const known = { ...emptyList({ snapshotMs: 0, restoredMs: 0 }), ...stored };
-  const list = stored.closed === undefined ? withDone(known, stored.done) : known;
-  if (hold === undefined) return { list, isHeld: false, isLatest: stored.beganAt === beginningOf(tx) };
-  const isSame = list.restoredMs === hold.restoredMs;
-  return { list: isSame ? { ...list, ...hold } : listAfter(list, hold), isHeld: true, isLatest: true };
+  const position = restores.findIndex(({ restoredMs }) => restoredMs === stored?.restoredMs);
+  let list: TaskList | undefined = stored && {
+    ...emptyList({ snapshotMs: 0, restoredMs: 0 }),
+    ...stored,
+    ...restores[position],
+  };
+  if (list && stored?.closed === undefined) list = withDone(list, list.done);
+  for (const later of restores.slice(position + 1)) list = list ? listAfter(list, later) : emptyList(later);
+  return (
+    list && { list, isHeld: held !== undefined, isLatest: restores.length > 0 || stored?.beganAt === beginningOf(tx) }
+  );
 }
 
-/** Throws `LogicalError` unless the cluster's last restore had a hold, which may have been released. */
+/** Throws `LogicalError` unless the cluster has recorded its last restore. */
 export function requireLatestRestore(services: Services, tx: Transaction): Restore {
   const restore = findRestore(services, tx);
-  if (restore?.isLatest !== true) throw refused("this cluster was not restored with a hold");
+  if (restore?.isLatest !== true) throw refused("this cluster has no record of a restore");
   return restore;
 }
 

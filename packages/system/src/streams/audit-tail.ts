@@ -9,12 +9,14 @@ import {
   parseTailCursor,
   type TailedMember,
 } from "@strongroom/audit";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
 import { LogicalError, RawJson } from "@strongroom/logical";
 import { asError, Slots, utf8 } from "@strongroom/runtime";
+import { readSnapshot, UNPACED } from "@strongroom/storage";
 import { visibleNamespaces } from "../audit/visible-namespaces.ts";
+import { namedSecret } from "../policies/secret-names.ts";
 
 const LAST_MAX = 1000;
 /** A tail polls the audit directory and reads it in large batches. */
@@ -23,9 +25,10 @@ const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "s
 
 export function auditTailPath({
   streams,
+  mounts,
   namespaces,
   dependencies,
-}: Pick<CoreServices, "dependencies" | "namespaces" | "streams">): SystemPath {
+}: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "streams">): SystemPath {
   const { auditDisk: disk, auditMembers, barrier, clock, timers } = dependencies;
   const questions = new Slots(1);
   /** A tenant asks each member one question at a time, and an answer counts before the next is asked for. */
@@ -42,6 +45,20 @@ export function auditTailPath({
         }
       },
     }));
+  const prefixOf = async ({ namespace }: Pick<SystemContext, "namespace">, given: string): Promise<string> => {
+    const snapshot = dependencies.store.localSnapshot();
+    try {
+      const services = { mounts, namespaces };
+      const secret = await readSnapshot(
+        snapshot,
+        async (tx) => namedSecret({ services, tx }, namespace, given),
+        UNPACED,
+      );
+      return secret?.isEndpoint === false && !secret.path.startsWith(given) ? secret.path : given;
+    } finally {
+      snapshot.release();
+    }
+  };
   return defineSystemPath({
     pattern: "audit-tail",
     access: "sudo",
@@ -61,7 +78,11 @@ export function auditTailPath({
       },
       cluster: { type: "bool", description: "Show the records of all members.", default: false },
       follow: { type: "bool", description: "Wait for new records.", default: false },
-      path: { type: "string", description: "Show only requests whose path begins with this text.", default: "" },
+      path: {
+        type: "string",
+        description: "Show only requests whose path, or secret's name, begins with this text.",
+        default: "",
+      },
       types: { type: "comma-string-slice", description: `Show only records of these types: ${TYPES.join(", ")}.` },
       operations: {
         type: "comma-string-slice",
@@ -73,10 +94,10 @@ export function auditTailPath({
     operations: {
       read: {
         summary: "Show or follow the audit records of this node or of the cluster.",
-        handler: (context, fields) => {
+        handler: async (context, fields) => {
           const visible = visibleNamespaces(namespaces, context.namespace);
           const filter = {
-            path: fields.get("path"),
+            path: await prefixOf(context, fields.get("path")),
             types: chosen("types", fields.get("types") ?? [], TYPES),
             operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
             client: fields.get("client"),

@@ -50,11 +50,8 @@ export class AccessModel {
       ({ body }) => body["canonical_id"],
     );
     for (const group of this.all(GROUPS)) {
-      for (const id of ["member_entity_ids", "member_group_ids", "login_members"].flatMap((f) =>
-        strings(group.body[f]),
-      )) {
-        this.#parents.set(id, [...(this.#parents.get(id) ?? []), group]);
-      }
+      const ids = ["member_entity_ids", "member_group_ids", "login_members"].flatMap((f) => strings(group.body[f]));
+      for (const id of ids) this.#parents.set(id, [...(this.#parents.get(id) ?? []), group]);
     }
   }
 

@@ -1,12 +1,13 @@
 /** Copies the certificates that PKI mounts have issued, with their revocations. It reads only those that the destination lacks. */
 import { RemoteError } from "@strongroom/client/commands";
-import { parseSerial, readCrl, revokedMsOf } from "@strongroom/x509";
+import { EXTENSION, parseSerial, readCrl, revokedMsOf } from "@strongroom/x509";
 import { forEachAtOnce } from "../at-once.ts";
+import type { Progress } from "../copy-secrets.ts";
 import { Failures, RefusedError } from "../failures.ts";
 import type { LeftOut } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";
-import type { Progress } from "../transfer.ts";
-import type { Copies, Ends } from "./copier.ts";
+import type { Copies } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
 import { get, type Item, put, strings } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
@@ -34,7 +35,7 @@ export interface CertificatesOutcome {
   readonly unrevoked: ReadonlyMap<string, string>;
 }
 
-export async function planCertificates({ source, target, from, to }: Ends): Promise<readonly MountCertificates[]> {
+export async function planCertificates({ source, target, from, to }: ImportRun): Promise<readonly MountCertificates[]> {
   const plans: MountCertificates[] = [];
   for (const item of from.items.values()) {
     if (item.kind !== MOUNTS || !item.selected || item.body["type"] !== "pki") continue;
@@ -58,27 +59,24 @@ export async function planCertificates({ source, target, from, to }: Ends): Prom
 }
 
 export async function copyCertificates(
-  ends: Ends,
+  run: ImportRun,
   copier: Copies,
   plans: readonly MountCertificates[],
   progress: Progress,
 ): Promise<CertificatesOutcome> {
-  const bar = progress(
-    "Copying certificates",
-    plans.reduce((sum, one) => sum + one.revoked.length + one.issued.length, 0),
-  );
+  const bar = progress("Copying certificates", plans.flatMap(({ revoked, issued }) => [...revoked, ...issued]).length);
   const failures = new Failures(new Map(plans.flatMap(({ unread }) => [...unread])), UNAVAILABLE);
   const leftOut: LeftOut[] = [];
   const unrevoked = new Map<string, string>();
   let copied = 0;
   for (const { mount, revoked, issued } of plans) {
-    const issuers = [...ends.from.items.values()].filter((item) => item.kind === ISSUERS && item.mount === mount);
+    const issuers = [...run.from.items.values()].filter((item) => item.kind === ISSUERS && item.mount === mount);
     const [orphans, unstored]: [string[], Set<unknown>] = [[], new Set()];
     const hasIssuer = issuers.some((issuer) => copier.found(issuer) !== undefined);
     const copy = (serials: readonly string[], missing: (serial: string) => void): Promise<void> =>
       forEachAtOnce(serials, async (serial) => {
         const path = `${mount}cert/${serial}`;
-        const result = hasIssuer ? await failures.attempt(path, () => copyOne(ends, mount, path)) : "no issuer";
+        const result = hasIssuer ? await failures.attempt(path, () => copyOne(run, mount, path)) : "no issuer";
         if (result === "copied") copied++;
         if (result === "no issuer") orphans.push(serial);
         if (result === "not stored") missing(serial);
@@ -86,15 +84,17 @@ export async function copyCertificates(
       });
     await copy(revoked, (serial) => unstored.add(parseSerial(serial)));
     for (const issuer of unstored.size > 0 ? issuers : []) {
-      await failures.attempt(`${mount}crl`, () => copyEntries(ends, issuer, copier.found(issuer), unstored));
+      await failures.attempt(`${mount}crl`, () => copyEntries(run, issuer, copier.found(issuer), unstored));
     }
     // This also publishes the revocations, where the mount would wait for its next scheduled CRL.
-    if (hasIssuer) await failures.attempt(`${mount}crl/advance`, () => put(ends.target, `${mount}crl/advance`, {}));
+    if (hasIssuer) await failures.attempt(`${mount}crl/advance`, () => put(run.target, `${mount}crl/advance`, {}));
     const needed = [`${mount}certs/revoked`, `${mount}crl`, ...revoked.map((serial) => `${mount}cert/${serial}`)];
     const missing = needed.find((path) => failures.reasons.has(path));
     if (missing !== undefined)
       unrevoked.set(mount, `the revocations of the source are incomplete here: ${missing} failed`);
     await copy(issued, () => undefined);
+    // The source has deleted their issuer. One that has only not arrived is a gap itself.
+    for (const serial of orphans) run.gaps.mend(`${mount}cert/${parseSerial(serial)}`);
     const reason = "No issuer of the mount has signed them";
     if (orphans.length > 0)
       leftOut.push({ what: `certificates of ${mount}`, names: orphans.sort(), reason, unexportable: true });
@@ -104,7 +104,7 @@ export async function copyCertificates(
 }
 
 async function copyOne(
-  { source, target }: Ends,
+  { source, target }: ImportRun,
   mount: string,
   path: string,
 ): Promise<"copied" | "no issuer" | "not stored"> {
@@ -123,25 +123,32 @@ async function copyOne(
 
 /** Copies the revocations of certificates that the source no longer stores, or never has, from the CRL of an issuer. */
 async function copyEntries(
-  { source, target }: Ends,
+  { source, target }: ImportRun,
   issuer: Item,
   found: Item | undefined,
   serials: ReadonlySet<unknown>,
 ): Promise<void> {
-  const pem = (await get(source, `${issuer.mount}issuer/${issuer.name}/crl`))?.["crl"];
-  if (found === undefined || typeof pem !== "string" || pem === "") return;
-  for (const { serial, revokedMs } of entriesOf(pem).filter((entry) => serials.has(entry.serial))) {
+  if (found === undefined) return;
+  const { entries = [] } = (await crlAt(source, `${issuer.mount}issuer/${issuer.name}/crl`)) ?? {};
+  for (const { serial, revokedMs } of entries.filter((entry) => serials.has(entry.serial))) {
     const body = { serial_number: serial, issuer_ref: found.id, revocation_time: new Date(revokedMs).toISOString() };
     await put(target, `${issuer.mount}certs/import`, body);
   }
 }
 
-function entriesOf(pem: string): readonly { readonly serial: string; readonly revokedMs: number }[] {
+type Crl = { readonly number: bigint; readonly entries: readonly { serial: string; revokedMs: number }[] };
+
+export async function crlAt(api: PacedApi, path: string): Promise<Crl | undefined> {
+  const pem = (await get(api, path))?.["crl"];
+  if (typeof pem !== "string" || pem === "") return undefined;
   try {
-    const { entries } = readCrl(Buffer.from(pem.replace(/-----[A-Z0-9 ]{1,20}-----/g, ""), "base64"));
-    return entries.map((entry) => ({ serial: entry.serial, revokedMs: revokedMsOf(entry) }));
+    const crl = readCrl(Buffer.from(pem.replace(/-----[A-Z0-9 ]{1,20}-----/g, ""), "base64"));
+    // The value is an INTEGER of at most 20 bytes, after its tag and its length.
+    const number = crl.extensions.find(({ id }) => id === EXTENSION.crlNumber)?.value.subarray(2) ?? [];
+    const entries = crl.entries.map((entry) => ({ serial: entry.serial, revokedMs: revokedMsOf(entry) }));
+    return { number: BigInt(`0x0${Buffer.from(number).toString("hex")}`), entries };
   } catch (cause) {
-    throw new RemoteError("the CRL of the source is malformed", 400, { cause });
+    throw new RemoteError(`the CRL of ${api.address} is malformed`, 400, { cause });
   }
 }
 

@@ -4,8 +4,9 @@ import { EXPLAIN_PATH } from "../default-policy.ts";
 import { Failures } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { type Access, AccessModel, NO_ACCESS, policiesOf, policyPath, UNPACED } from "./access-model.ts";
-import type { Copies, Ends } from "./copier.ts";
+import type { Copies } from "./copier.ts";
 import type { Ids } from "./ids.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
 import { type Body, get, type Item, pick, put, strings } from "./kind.ts";
 import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
@@ -41,25 +42,21 @@ export interface Subject {
   readonly principal?: Item;
 }
 
-export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, copier: Copies): Promise<AccessReport> {
-  const source = new AccessModel(ends.from.items);
-  const target = new AccessModel(afterLogins(ends, copier));
-  const subjects = subjectsOf(source, ends);
-  const tokens = await tokensOf(ends.source, new Set(subjects.map(namespaceOf)));
+export async function compareAccess(
+  run: Pick<ImportRun, "source" | "from" | "to">,
+  copier: Copies,
+): Promise<AccessReport> {
+  const source = new AccessModel(run.from.items);
+  const target = new AccessModel(afterLogins(run, copier));
+  const subjects = subjectsOf(source, run);
+  const tokens = await tokensOf(run.source, new Set(subjects.map(namespaceOf)));
   const [gains, losses]: [Difference[], Difference[]] = [[], []];
   const doubts = new Map<string, string>();
   let bySource = 0;
   for (const subject of subjects) {
     const { login, principal } = subject;
     const there = accessAt(source, subject, copier.ids);
-    const [loginHere, principalHere] = [login, principal].map((item) => item && copier.found(item));
-    const isLinked = login === undefined || principal === undefined || isLinkedHere(subject, source, copier);
-    const exists = login === undefined ? principalHere !== undefined : loginHere !== undefined;
-    const counterpart = {
-      ...(loginHere && { login: loginHere }),
-      ...(principalHere && isLinked && { principal: principalHere }),
-    };
-    const here = exists ? accessAt(target, counterpart) : NO_ACCESS;
+    const here = accessOfCopy(subject, { source, target }, copier);
     const [label, namespace] = [labelOf(subject), namespaceOf(subject)];
     const changes = await changesOf(there, here);
     // A template stands for a future value only if neither end has the entity.
@@ -69,44 +66,46 @@ export async function compareAccess(ends: Pick<Ends, "source" | "from" | "to">, 
     const accessor =
       there === NO_ACCESS ? undefined : tokens.get(tokenKey(principal?.id, login ? policiesOf(login) : []));
     const originals = paths.map((path) => copier.ids.backward(path));
-    const answers = accessor ? await answersOf(ends.source, { namespace, accessor, paths: originals }) : undefined;
+    const answers = accessor ? await answersOf(run.source, { namespace, accessor, paths: originals }) : undefined;
     if (answers) bySource++;
-    for (const [i, path] of paths.entries()) {
+    const isStrongroom = answers !== undefined && (await run.source.isStrongroom());
+    const judged_by: Difference["judged_by"] = answers ? "source" : "evaluator";
+    const comparePath = (path: string, i: number): void => {
       // The source does not know the rule that its policy `default` gets on the way, nor the values of a future entity.
       const answer =
         path === namespace + EXPLAIN_PATH || path.includes("{{") ? undefined : answers?.get(originals[i] ?? "");
       const [before, after] = [answer ?? grantedOn(there, path), grantedOn(here, path)];
-      if (before.includes("root")) continue;
-      const about = {
-        subject: label,
-        path: path.replaceAll(ANY_NAME, "*"),
-        judged_by: answers ? "source" : "evaluator",
-      } as const;
+      if (before.includes("root")) return;
+      const about = { subject: label, path: path.replaceAll(ANY_NAME, "*"), judged_by };
+      const gained = after.filter((name) => !before.includes(name));
       // A Strongroom also answers with the operations that are open to all, which no copy loses.
-      const granted = answer && (await ends.source.isStrongroom()) ? grantedOn(there, path) : before;
-      const [gained, lost] = [
-        after.filter((name) => !before.includes(name)),
-        granted.filter((name) => !after.includes(name)),
-      ];
+      const lost = (isStrongroom ? grantedOn(there, path) : before).filter((name) => !after.includes(name));
       if (gained.length > 0) gains.push({ ...about, capabilities: gained });
       if (lost.length > 0 && here !== NO_ACCESS) losses.push({ ...about, capabilities: lost });
-    }
+    };
+    paths.forEach(comparePath);
     // The root policy names no path.
     if (here.acl.root && !there.acl.root) {
       gains.push({ subject: label, path: "*", capabilities: ["root"], judged_by: "evaluator" });
     }
     // No server reports the conditions of a capability.
-    for (const { path, weakened } of changes) {
-      for (const { condition, capabilities, isCertain } of weakened) {
-        if (isCertain) gains.push({ subject: label, path, capabilities, without: condition, judged_by: "evaluator" });
-        else doubts.set(label, `Its ${condition} on ${path} is different here`);
-      }
+    const weakened = changes.flatMap((change) => change.weakened.map((each) => ({ ...each, path: change.path })));
+    for (const { path, condition, capabilities, isCertain } of weakened) {
+      if (isCertain) gains.push({ subject: label, path, capabilities, without: condition, judged_by: "evaluator" });
+      else doubts.set(label, `Its ${condition} on ${path} is different here`);
     }
     const [unparsed] = here === NO_ACCESS ? [] : there.unparsed;
     if (unparsed !== undefined) doubts.set(label, `Strongroom cannot parse its policy ${unparsed}`);
   }
   const byEvaluator = subjects.length - bySource;
   return { by_source: bySource, by_evaluator: byEvaluator, gains, losses, doubts: Object.fromEntries(doubts) };
+}
+
+function accessOfCopy(subject: Subject, models: Record<"source" | "target", AccessModel>, copier: Copies): Access {
+  const [login, principal] = [subject.login, subject.principal].map((item) => item && copier.found(item));
+  if ((subject.login === undefined ? principal : login) === undefined) return NO_ACCESS;
+  const isLinked = principal !== undefined && (login === undefined || isLinkedHere(subject, models.source, copier));
+  return accessAt(models.target, { ...(login && { login }), ...(isLinked && { principal }) });
 }
 
 async function changesOf(there: Access, here: Access): Promise<readonly AclChange[]> {
@@ -126,7 +125,7 @@ function grantedOn({ acl }: Access, path: string): readonly string[] {
 }
 
 /** The destination with what logins will add there: the members of external groups, and the metadata of aliases. */
-function afterLogins({ from, to }: Pick<Ends, "from" | "to">, copier: Copies): ReadonlyMap<string, Item> {
+function afterLogins({ from, to }: Pick<ImportRun, "from" | "to">, copier: Copies): ReadonlyMap<string, Item> {
   const items = new Map(to.items);
   const source = new AccessModel(from.items);
   const add = (item: Item, more: Body): void => {
@@ -148,7 +147,7 @@ function afterLogins({ from, to }: Pick<Ends, "from" | "to">, copier: Copies): R
   return items;
 }
 
-export function subjectsOf(source: AccessModel, { from }: Pick<Ends, "from">): readonly Subject[] {
+export function subjectsOf(source: AccessModel, { from }: Pick<ImportRun, "from">): readonly Subject[] {
   const all = [...from.items.values()].filter(({ kind }) => kind.stage === "login");
   const logins = Map.groupBy(all, ({ mount }) => mount);
   const mounts = new Map(source.all(AUTH_MOUNTS).map((mount) => [mount.id, mountPathOf(mount)]));

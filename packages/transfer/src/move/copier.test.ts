@@ -35,7 +35,7 @@ async function writesOf(method: string, body: Body, more: Partial<Kind> = {}): P
   const server = { address: "memory", namespace: undefined, tokenAdvice: "", rate: 1000 };
   const target = new PacedApi({ call, send: call }, server);
   const record = new ImportRecord(target, "source");
-  const ends = {
+  const run = {
     source: target,
     target,
     from: nothing(),
@@ -47,7 +47,8 @@ async function writesOf(method: string, body: Body, more: Partial<Kind> = {}): P
   const backend = backendOf(CATALOGUE, { category: "auth", type: method }) ?? expect.unreachable();
   const kind = kindsIn(backend).find(({ path }) => path === "role/") ?? expect.unreachable();
   const place = { namespace: "", mount: "auth/m/", name: "web", path: "auth/m/role/web" };
-  const copier = new Copier({ ...ends, catalogue: CATALOGUE, replace: false, keepIds: false }, { plans: false });
+  const options = { plans: false, addsOnly: false, replace: false, deletes: false, keepIds: false };
+  const copier = new Copier({ ...run, ...options, catalogue: CATALOGUE });
   await copier.copy({ ...place, kind: { ...kind, ...more }, body, id: undefined, selected: true });
   return written;
 }

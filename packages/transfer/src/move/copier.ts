@@ -1,57 +1,34 @@
 /** Brings one object at a time to the destination, unless that would overwrite a change made there. */
-import { randomBytes } from "node:crypto";
-import type { Catalogue } from "@strongroom/catalogue";
+
 import { Failures } from "../failures.ts";
-import type { PacedApi } from "../paced-api.ts";
 import { predictedRefusal } from "../refusals.ts";
-import type { Snapshot } from "../snapshot/snapshot.ts";
-import type { Gaps } from "./gaps.ts";
-import { HiddenSecrets, type JoinOf } from "./hidden-secrets.ts";
+import { HiddenSecrets } from "./hidden-secrets.ts";
 import { Ids } from "./ids.ts";
-import { type Inventory, mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
-import { type Body, type Item, type Kind, pick, put, secretsOf, sourceOf, without } from "./kind.ts";
+import type { ImportRun } from "./import-run.ts";
+import { looserSettings } from "./inherited.ts";
+import { mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
+import { type Body, type Item, type Kind, pick, secretsOf, without } from "./kind.ts";
 import { LoginEntities } from "./login-entities.ts";
 import { backendOfMount } from "./mount-kinds.ts";
-import type { ImportRecord } from "./record.ts";
 import { command, differences, isSet, normal } from "./settings.ts";
 import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { mayRestrict, Writable } from "./writable.ts";
+import { creationPath, fieldsApart, writeItem } from "./write-item.ts";
 
-/**
- * `default`: both ends have what every server has. `new` and `changed` occur only in a plan. `withheld`: it could move, but
- * would grant more than at the source.
- */
-export type State = "changed" | "default" | "different" | "equal" | "failed" | "left out" | "new" | "withheld";
+/** `default`: there is nothing to copy. `withheld`: it could move, but would grant more than at the source. */
+export type State = "default" | "different" | "equal" | "failed" | "left out" | "withheld";
 
 export interface Result {
   readonly state: State;
   readonly reason?: string;
+  /** Something that the operator should know, and that is no gap. */
+  readonly note?: string;
   /** Fields with a value that the destination does not have. */
   readonly lost?: readonly string[];
   /** It lacks references to objects that are not at the destination. */
   readonly partial?: boolean;
   /** In a complete move, for an object with secrets that no read shows: true if they are here, or the reason why not. */
   readonly joined?: string | true;
-}
-
-export interface Ends {
-  readonly source: PacedApi;
-  readonly target: PacedApi;
-  readonly catalogue: Catalogue;
-  readonly from: Inventory;
-  /** Follows the writes. */
-  readonly to: Inventory;
-  readonly record: ImportRecord;
-  readonly gaps: Gaps;
-  readonly replace: boolean;
-  /** This run was asked to keep IDs, so an earlier copy with another ID counts as different. */
-  readonly keepIds: boolean;
-  /** The ID of the source's cluster. */
-  readonly clusterId: string;
-  /** The source's opened snapshot, in a complete move. It has only mounts that are the same at the running source. */
-  readonly snapshot?: Snapshot | undefined;
-  /** Finds the secrets of an object in that snapshot. */
-  readonly joinOf?: JoinOf | undefined;
 }
 
 export interface CopyOptions {
@@ -76,8 +53,8 @@ export class Copier {
   readonly ids: Ids;
   /** The key is the path at the source. */
   readonly results: Map<string, Result> = new Map();
-  readonly #ends: Ends;
-  readonly #plans: boolean;
+  readonly writes: Map<string, "changed" | "new"> = new Map();
+  readonly #run: ImportRun;
   readonly #writable: Writable;
   /** The path at the destination, by the path at the source. */
   readonly #paths = new Map<string, string>();
@@ -90,30 +67,29 @@ export class Copier {
   /** Why the static roles of a mount wait. Each attempt with a wrong password brings the account closer to a lockout. */
   readonly #waiting = new Map<string, string>();
 
-  constructor(ends: Ends, { plans }: { readonly plans: boolean }) {
-    this.#ends = ends;
-    this.#plans = plans;
-    this.#writable = new Writable(ends.target);
-    this.ids = new Ids([...ends.from.items.values()].flatMap(({ id }) => id ?? []));
-    this.#loginEntities = new LoginEntities(ends.to.items, ends.record);
-    for (const [path, imported] of ends.record.entries()) {
-      if (!ends.from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
+  constructor(run: ImportRun) {
+    this.#run = run;
+    this.#writable = new Writable(run.target);
+    this.ids = new Ids([...run.from.items.values()].flatMap(({ id }) => id ?? []));
+    this.#loginEntities = new LoginEntities(run.to.items, run.record);
+    for (const [path, imported] of run.record.entries()) {
+      if (!run.from.items.has(path)) this.#formerPaths.set(imported.path ?? path, path);
     }
-    for (const item of ends.to.items.values()) {
+    for (const item of run.to.items.values()) {
       if (item.kind.byId)
         this.#byKey.set(keyOf(item, item.body), [...(this.#byKey.get(keyOf(item, item.body)) ?? []), item.path]);
     }
-    for (const item of ends.from.items.values()) {
+    for (const item of run.from.items.values()) {
       if (isMount(item.kind)) this.#mounts.set(mountPathOf(item), item);
       // An object that has kept its ID has the same path at both ends.
-      const earlier = ends.record.get(item.path)?.path ?? item.path;
-      if (item.kind.byId && ends.to.items.has(earlier)) this.#pair(item, earlier);
+      const earlier = run.record.get(item.path)?.path ?? item.path;
+      if (item.kind.byId && run.to.items.has(earlier)) this.#pair(item, earlier);
     }
   }
 
   /** The counterpart of an object of the source. */
   found(item: Item): Item | undefined {
-    return this.#ends.to.items.get(item.kind.byId ? (this.#paths.get(item.path) ?? "") : item.path);
+    return this.#run.to.items.get(item.kind.byId ? (this.#paths.get(item.path) ?? "") : item.path);
   }
 
   /** True if no client has written to an object of the destination: it is as its server or a login has made it. */
@@ -123,12 +99,12 @@ export class Copier {
 
   /** True if an object of the destination is as the import has left it. `path` is the one at the source. */
   isAsImported(found: Item, path: string): boolean {
-    return this.#ends.record.get(path)?.digest === this.#digest(found);
+    return this.#run.record.get(path)?.digest === this.#digest(found);
   }
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
     const failures = new Failures(undefined, UNAVAILABLE);
-    const hidden = new HiddenSecrets(this.#ends, item);
+    const hidden = new HiddenSecrets(this.#run, item);
     const done = await failures.attempt(item.path, () => this.#copy(item, hidden, options));
     const outcome: Result = done ?? { state: "failed", reason: failures.reasons.get(item.path) ?? "" };
     const joined = hidden.problem ?? (hidden.join && (outcome.reason ?? true));
@@ -142,17 +118,12 @@ export class Copier {
 
   async #copy(item: Item, hidden: HiddenSecrets, options: CopyOptions): Promise<Result> {
     const { kind } = item;
-    const { record, to } = this.#ends;
-    const translated = this.ids.translate(without(item.body, [...(kind.computed ?? []), kind.id ?? ""]));
+    const { record, to } = this.#run;
+    const ignored = [...(kind.computed ?? []), kind.id ?? "", ...(hidden.join?.supersedes ?? [])];
+    const translated = this.ids.translate(without(item.body, ignored));
     const found = this.match(item, translated.body);
-    if (
-      isMount(kind) &&
-      found !== undefined &&
-      differences(found.body, pick(item.body, ["type", "version"])).length > 0
-    ) {
-      return { state: "failed", reason: "the path has a mount of another type here" };
-    }
-    if (found?.id !== undefined && item.id !== undefined) this.ids.pair({ source: item.id, target: found.id });
+    const refusal = this.#refusal(item, found);
+    if (refusal !== undefined) return { state: "failed", reason: refusal };
     const obstacle = this.#obstacle(item, found, translated.missing, hidden.join !== undefined);
     if (obstacle !== undefined && found === undefined) return obstacle;
 
@@ -174,10 +145,12 @@ export class Copier {
         isDefault && (!isMount(kind) || item.body["type"] === "token") && earlier?.created === undefined;
       return { state: isBuiltIn ? "default" : "equal", lost: wanted.lost, partial };
     }
+    if (found !== undefined && kind.keepsNamesake)
+      return { state: "default", note: "This cluster keeps its own of this name" };
     if (obstacle !== undefined) return obstacle;
     if (!item.selected) return { state: "left out", reason: "-only excludes it" };
     // A namespace cannot take what the source has made for its whole cluster by itself.
-    if (kind.clusterWide && this.#ends.target.inNamespace && kind.builtIn?.includes(item.name))
+    if (kind.clusterWide && this.#run.target.inNamespace && kind.builtIn?.includes(item.name))
       return { state: "default" };
     if (isDefault && kind.clusterWide && (found === undefined || earlier === undefined)) return { state: "default" };
     if (restricting.length > 0) {
@@ -192,29 +165,48 @@ export class Copier {
     const kept = isEqual ? undefined : this.#keeps(item, found, wanted.body, { ...options, rejoins });
     if (kept !== undefined) return { state: "different", reason: kept, partial };
     if (options.withhold !== undefined) return { state: "withheld", reason: options.withhold };
-    if (!this.#plans) return this.#write(item, found, { ...wanted, partial }, isOwn ? hidden : undefined);
-    const refusal = predictedRefusal(
-      item.path.slice(item.namespace.length),
-      kind === POLICY ? { kind: "policy", path: item.path, body: item.body } : undefined,
-    );
-    return refusal === undefined ? { state: found ? "changed" : "new" } : { state: "failed", reason: refusal };
+    return this.#write(item, found, { ...wanted, partial }, isOwn ? hidden : undefined);
   }
 
   /** Finds the counterpart of an object that has not been copied yet. `body` has the destination's IDs. */
-  match(item: Item, body: Body = item.body): Item | undefined {
-    if (item.kind.byId !== undefined && !this.#paths.has(item.path)) {
-      const path = this.#byKey.get(keyOf(item, { ...item.body, ...body }))?.find((each) => !this.#claimed.has(each));
+  match(item: Item, body: Body = this.ids.translate(item.body).body): Item | undefined {
+    if (item.kind.byId !== undefined && !this.#paths.has(item.path) && item.refusal === undefined) {
+      const path = this.#namesakes(item, body).find((each) => !this.#isPredecessor(item, each));
       if (path !== undefined) {
         this.#pair(item, path);
         this.#succeed(item, path);
       }
     }
-    return this.found(item);
+    const found = this.found(item);
+    if (found?.id !== undefined && item.id !== undefined && !isOtherType(item, found))
+      this.ids.pair({ source: item.id, target: found.id });
+    return found;
+  }
+
+  #namesakes(item: Item, body: Body = {}): readonly string[] {
+    const paths = this.#byKey.get(keyOf(item, { ...item.body, ...body })) ?? [];
+    return paths.filter((path) => !this.#claimed.has(path) && this.#run.to.items.has(path));
+  }
+
+  /** A complete move keeps IDs, so the copy of a deleted object cannot stand for a new one of its name. */
+  #isPredecessor({ kind }: Item, path: string): boolean {
+    const { snapshot, deletes } = this.#run;
+    return snapshot !== undefined && (deletes || kind.stage !== "alias") && this.#formerPaths.has(path);
+  }
+
+  #refusal(item: Item, found: Item | undefined): string | undefined {
+    const remedy = ", which is the copy of an earlier one. Import again with -delete";
+    if (isOtherType(item, found))
+      return `the path has a mount of another type here${this.#run.record.get(item.path) ? remedy : ""}`;
+    if (found !== undefined) return undefined;
+    return this.#namesakes(item).some((path) => this.#isPredecessor(item, path))
+      ? `it has a namesake here${remedy}`
+      : item.refusal;
   }
 
   /** An object that the source has deleted and created again takes over the copy of its predecessor. */
   #succeed(item: Item, path: string): void {
-    const { record, from } = this.#ends;
+    const { record, from } = this.#run;
     const former = this.#formerPaths.get(path);
     const imported = record.get(former ?? "");
     if (former === undefined || imported === undefined || from.unread.has(former)) return;
@@ -232,16 +224,15 @@ export class Copier {
       reason === undefined ? undefined : { state: "left out", reason };
     const { kind, body } = item;
     const type = String(body["type"]);
-    if (isMount(kind) && type !== "token" && backendOfMount(this.#ends.catalogue, item) === undefined) {
+    if (isMount(kind) && type !== "token" && backendOfMount(this.#run.catalogue, item) === undefined) {
       return leftOut(`Strongroom has no ${kind === MOUNTS ? "engine" : "auth method"} of the type ${type}`);
     }
     const mount = this.#mounts.get(item.mount);
     const mounted = mount && this.results.get(mount.path)?.state;
-    if (mount !== undefined && (mounted === "failed" || (mounted !== "new" && this.found(mount) === undefined))) {
+    if (mount !== undefined && (mounted === "failed" || this.found(mount) === undefined)) {
       return leftOut("Its mount did not arrive");
     }
-    if (!this.#plans && kind !== POLICY && missing.length > 0)
-      return leftOut("It refers to an object that did not arrive");
+    if (kind !== POLICY && missing.length > 0) return leftOut("It refers to an object that did not arrive");
     const own = isJoined ? undefined : kind.obstacle?.(body, item);
     const waits = found === undefined && (kind.isLookedUp || (kind.pauses && own === undefined));
     return leftOut((waits ? this.#waiting.get(item.mount) : undefined) ?? own);
@@ -250,16 +241,20 @@ export class Copier {
   async #wanted(item: Item, found: Item | undefined, settings: Body): Promise<Omit<Wanted, "partial">> {
     const { kind } = item;
     // A mount that was here before keeps its description, and a role that rotates here has its own password.
-    const isOwnMount = isMount(kind) && found !== undefined && this.#ends.record.get(item.path)?.created === undefined;
+    const isOwnMount = isMount(kind) && found !== undefined && this.#run.record.get(item.path)?.created === undefined;
     const rotates = kind.pauses === true && found !== undefined && found.body["paused"] !== true;
     const own = isOwnMount ? ["description", "local", "seal_wrap"] : rotates ? (kind.handsOut ?? []) : [];
     // `setup` and `invite` offer their auth method on the login page, and the people of this cluster need it there.
     const isListed = isOwnMount && found.body["listing_visibility"] === "unauth";
     const body = { ...without(settings, own), ...(isListed && { listing_visibility: "unauth" }) };
+    // An export leaves a mount as it is, which matters only if that lifts a restriction of its logins.
+    if (isOwnMount && this.#run.addsOnly)
+      return { body: pick(body, kind === AUTH_MOUNTS ? looserSettings(found.body, body) : []), lost: [] };
     if (kind.write !== undefined) return { body, lost: [] };
     const apart = fieldsApart(kind);
     // In a plan, the mount of a new object may not exist yet.
-    const path = found?.path ?? (this.#plans ? undefined : creationPath(item));
+    const isUnmounted = this.#run.plans && this.writes.get(this.#mounts.get(item.mount)?.path ?? "") === "new";
+    const path = isUnmounted ? undefined : (found?.path ?? creationPath(item));
     const split = await this.#writable.split(kind, path, without(body, apart));
     // A field that cannot be written is not lost if it has the same value here.
     const lost = differences(found?.body ?? {}, pick(body, split.unknown));
@@ -273,16 +268,21 @@ export class Copier {
     wanted: Body,
     { force = false, rejoins }: CopyOptions & { readonly rejoins: boolean },
   ): string | undefined {
-    const { record, replace } = this.#ends;
+    const { record, replace, snapshot, addsOnly } = this.#run;
     const earlier = record.get(item.path);
-    if (found === undefined) return earlier === undefined ? undefined : "it was deleted here";
+    // Until the cut-over of a complete move the source wins, but access that was ended here stays so.
+    const hasEnded = found === undefined ? earlier?.login || item.kind.withId : found.body["disabled"] === true;
+    const sourceWins = snapshot !== undefined && !hasEnded;
+    if (found === undefined) return earlier === undefined || sourceWins ? undefined : "it was deleted here";
     const fields = differences(found.body, wanted).join(", ");
+    if (addsOnly && !this.#isBlank(found)) return `it differs in ${fields}`;
     if (earlier === undefined) {
       if (this.isUntouched(found) || isBegun(item, found, wanted) || item.kind.isBridged?.(found.body))
         return undefined;
       return `it was made here, and differs in ${fields}${remedyFor(found)}`;
     }
-    if (!this.isAsImported(found, item.path)) return `it was changed here, and ${found.path} differs in ${fields}`;
+    if (!sourceWins && !this.isAsImported(found, item.path))
+      return `it was changed here, and ${found.path} differs in ${fields}`;
     if (item.kind.replacesAll && secretsOf(item).length > 0 && !rejoins) {
       return `the source has changed ${fields}, and writing it would remove its secret here`;
     }
@@ -291,68 +291,36 @@ export class Copier {
 
   /** True if a single object still has the settings that its mount was created with. */
   #isBlank(found: Item): boolean {
-    return this.#ends.record.get(`${found.path}?default`)?.digest === this.#digest(found);
+    return this.#run.record.get(`${found.path}?default`)?.digest === this.#digest(found);
   }
 
   /** Without `hidden`, the object keeps the secrets that it has here. */
-  async #write(
-    item: Item,
-    found: Item | undefined,
-    { body, lost, partial }: Wanted,
-    hidden: HiddenSecrets | undefined,
-  ): Promise<Result> {
-    const { kind } = item;
-    const { source, target, to, record, snapshot } = this.#ends;
-    const join = hidden?.join;
-    const write = join?.write ?? kind.write;
-    const keptId = snapshot !== undefined && kind.takesId && found === undefined ? { imported_id: item.id } : {};
+  async #write(item: Item, found: Item | undefined, wanted: Wanted, hidden?: HiddenSecrets): Promise<Result> {
+    const [{ kind }, { body, lost, partial }, { target, to, record, plans }] = [item, wanted, this.#run];
+    const policy = kind === POLICY ? String(body["policy"]) : undefined;
+    const refusal = plans && predictedRefusal(item.path.slice(item.namespace.length), policy);
+    if (refusal && (await target.isStrongroom())) return { state: "failed", reason: refusal };
     const isFirst = found === undefined || (item.name === "" && record.get(item.path) === undefined);
-    const secrets = secretsOf(item).filter((name) => isFirst && !join && kind.placeholders?.includes(name));
-    const placeholders = Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")]));
-    let id: unknown;
-    if (found !== undefined && kind === ENTITY_ALIASES)
+    const secrets = secretsOf(item).filter((name) => isFirst && !hidden?.join && kind.placeholders?.includes(name));
+    // What is created again has lost all that was in it.
+    if (found === undefined && record.get(item.path) && isMount(kind)) record.forget(mountPathOf(item));
+    if (found !== undefined && kind === ENTITY_ALIASES && !plans)
       await this.#loginEntities.adopt(target, found, body["canonical_id"]);
-    if (write !== undefined) id = await write({ source, target, item, body, found, keptId });
-    else if (found === undefined && kind.withId !== undefined && record.keepsIds) {
-      id = item.id;
-      await put(target, item.mount + kind.withId.path, { id, ...pick(body, kind.withId.fields) });
-      await put(target, item.path, body);
-    } else {
-      const mark = kind.bridged && found === undefined && { imported_from: sourceOf(this.#ends, item) };
-      const request = {
-        ...without(body, fieldsApart(kind)),
-        ...kind.fixed,
-        ...(await kind.condition?.(target, item.path, body)),
-        ...mark,
-        ...keptId,
-        ...placeholders,
-        ...join?.secrets,
-        ...(kind.pauses && isFirst && { paused: true }),
-        ...(kind.schedulesRoot && hasSchedule(body) && !hasSchedule(found?.body) && { paused: true }),
-      };
-      const send = (): Promise<Body> => put(target, found?.path ?? creationPath(item), request);
-      const data = await (hidden?.announced(send) ?? send());
-      id = data["id"] ?? data["method_id"];
-      if (kind.hasRoleIdPath && isSet(body["role_id"])) {
-        // A release before 0.4.0 lacks the endpoint. The comparison below then reports the other ID.
-        const text = JSON.stringify(pick(body, ["role_id"]));
-        await target.call({ method: "PUT", path: `${item.path}/role-id`, body: text }, [404]);
-      }
-    }
+    const isCopy = found !== undefined && this.isAsImported(found, item.path) && hidden?.wereImported === true;
+    const stored = plans
+      ? { ...(found ?? item), body: { ...found?.body, ...body } }
+      : await writeItem(this.#run, { item, body, found, isCopy }, { isFirst, secrets, hidden });
+    if (!this.writes.has(item.path)) this.writes.set(item.path, found === undefined ? "new" : "changed");
     if (secrets.includes("bindpass")) this.#waiting.set(item.mount, "Enter the directory's bindpass, and import again");
-    if (isFirst && kind.connects && !join)
+    if (isFirst && kind.connects && !hidden?.join)
       this.#waiting.set(item.mount, "Enter the mount's credentials, and import again");
-    const name = kind.byId === undefined ? item.name : (found?.name ?? String(id));
-    const stored = await readItem(target, kind, { ...item, name, path: item.mount + kind.path + name }, true);
     if (stored === undefined) return { state: "failed", reason: "the destination accepted it, but does not show it" };
-    const changed = differences(stored.body, body);
-    if (
-      found === undefined &&
-      item.name !== "" &&
-      kind.byId === undefined &&
-      !isMount(kind) &&
-      changed.some((name) => !kind.harmless?.includes(name))
-    ) {
+    // Some auth methods spell their aliases in lower case here. Only a write shows that, so each import repeats it.
+    const { name } = stored.body;
+    const isFolded = kind.stage === "alias" && name !== body["name"] && name === String(body["name"]).toLowerCase();
+    const changed = differences(stored.body, isFolded ? { ...body, name } : body);
+    const isRemovable = found === undefined && item.name !== "" && kind.byId === undefined && !isMount(kind);
+    if (isRemovable && changed.some((name) => !kind.harmless?.includes(name))) {
       await target.call({ method: "DELETE", path: stored.path });
       return { state: "withheld", reason: `Strongroom stores its settings ${changed.join(", ")} differently` };
     }
@@ -360,16 +328,17 @@ export class Copier {
     to.items.set(stored.path, stored);
     this.#pair(item, stored.path);
     if (item.id !== undefined && stored.id !== undefined) this.ids.pair({ source: item.id, target: stored.id });
-    this.#remember(item, stored, { partial, created: isMount(kind) && found === undefined });
-    if (isMount(kind) && found === undefined) await this.#rememberDefaults(item);
+    this.#remember(item, stored, { partial: partial || isFolded, created: isMount(kind) && found === undefined });
+    if (isMount(kind) && found === undefined && !plans) await this.#rememberDefaults(item);
     if (changed.length > 0)
-      return { state: "different", reason: `Strongroom stores ${changed.join(", ")} differently` };
+      return { state: "different", reason: `Strongroom stores ${changed.join(", ")} differently`, partial };
+    if (isFolded) return { state: "equal", lost, note: "Its name is in lower case here, also in templates" };
     return { state: "equal", lost: differences(stored.body, pick(item.body, lost)), partial };
   }
 
   /** Records a single object as untouched, so that a run after an interruption tells it from an operator's settings. */
   async rememberDefault(item: Item): Promise<void> {
-    const { target, record, to } = this.#ends;
+    const { target, record, to } = this.#run;
     const blank = await readItem(target, item.kind, item, true);
     if (blank === undefined) return;
     record.set(`${item.path}?default`, { digest: this.#digest(blank) });
@@ -379,15 +348,14 @@ export class Copier {
 
   async #rememberDefaults(mount: Item): Promise<void> {
     const path = mountPathOf(mount);
-    for (const item of this.#ends.from.items.values()) {
+    for (const item of this.#run.from.items.values()) {
       if (item.mount === path && item.name === "") await this.rememberDefault(item);
     }
-    await this.#ends.record.save();
+    await this.#run.record.save();
   }
 
   #remember(item: Item, stored: Item, { partial, created }: { partial: boolean; created?: boolean }): void {
-    if (this.#plans) return;
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const { kind } = item;
     record.set(`${item.path}?default`, undefined);
     record.set(item.path, {
@@ -403,7 +371,7 @@ export class Copier {
   #digest({ path, kind, body }: Item): string {
     const settings = Object.entries(without(kind.own?.(body) ?? body, [...(kind.computed ?? []), "last_update_time"]));
     const set = settings.filter(([, value]) => isSet(value)).map(([name, value]) => [name, normal(value, name)]);
-    return this.#ends.record.digest(path, Object.fromEntries(set));
+    return this.#run.record.digest(path, Object.fromEntries(set));
   }
 }
 
@@ -411,8 +379,9 @@ function isMount(kind: Kind): boolean {
   return kind === MOUNTS || kind === AUTH_MOUNTS;
 }
 
-function hasSchedule(body: Body = {}): boolean {
-  return isSet(body["rotation_period"]) || isSet(body["rotation_schedule"]);
+/** True for two mounts of different types, or versions of KV. */
+export function isOtherType({ kind, body }: Item, found: Item | undefined): boolean {
+  return isMount(kind) && found !== undefined && differences(found.body, pick(body, ["type", "version"])).length > 0;
 }
 
 /** Says how an object that was made here gives way to that of the source. */
@@ -437,15 +406,6 @@ function isBegun({ kind, id }: Item, found: Item, wanted: Body): boolean {
   }
   const others = without(found.body, [...(kind.withId?.fields ?? []), ...(kind.computed ?? [])]);
   return kind.withId !== undefined && found.id === id && !Object.values(others).some(isSet);
-}
-
-/** The fields that a write to the object's own path does not take. */
-function fieldsApart({ hasRoleIdPath }: Item["kind"]): readonly string[] {
-  return hasRoleIdPath ? ["role_id"] : [];
-}
-
-function creationPath({ kind, mount, path }: Item): string {
-  return kind.byId === undefined ? path : mount + kind.byId.path;
 }
 
 function keyOf({ kind, mount }: Item, body: Body): string {

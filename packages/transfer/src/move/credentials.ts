@@ -1,5 +1,6 @@
 /** The credentials that the source does not hand out, each with the command that enters it here. */
-import type { Copier, Ends } from "./copier.ts";
+import type { Copier } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Item, secretsOf, without } from "./kind.ts";
 import { backendOfMount, unreadableIn } from "./mount-kinds.ts";
@@ -15,9 +16,9 @@ export interface Credential {
   readonly isMended: boolean;
 }
 
-const STATES = ["new", "changed", "equal", "different", "failed"];
+const STATES = ["equal", "different", "failed"];
 
-export function credentialsOf({ from, catalogue, gaps }: Ends, copier: Copier): readonly Credential[] {
+export function credentialsOf({ from, catalogue, gaps }: ImportRun, copier: Copier): readonly Credential[] {
   const credentials: Credential[] = [];
   for (const item of from.items.values()) {
     const state = copier.results.get(item.path)?.state ?? "";

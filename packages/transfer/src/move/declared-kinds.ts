@@ -23,15 +23,6 @@ export function kindsOf(backend: BackendEntry, particulars: Particulars = {}): r
   return kinds.toSorted((a, b) => comesLast(a) - comesLast(b));
 }
 
-/** Returns the paths of the settings that no read shows, each with the fields to enter. */
-export function unreadableOf({
-  routes,
-}: BackendEntry): readonly (readonly [path: string, fields: readonly string[]])[] {
-  return routes.flatMap(({ pattern, object, operations, required = [] }) =>
-    object === undefined || operations.includes("read") ? [] : [[pattern, required] as const],
-  );
-}
-
 function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
   const { category } = backend;
   const { pattern, object, operations, fields = {} } = route;

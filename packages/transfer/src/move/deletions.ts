@@ -3,14 +3,14 @@ import { RemoteError } from "@strongroom/client/commands";
 import { sleep } from "@strongroom/runtime";
 import { nodeTimers } from "@strongroom/runtime/node";
 import { forEachAtOnce } from "../at-once.ts";
+import type { Plan, Progress } from "../copy-secrets.ts";
 import { Failures } from "../failures.ts";
 import { type KvMount, kvPath } from "../items.ts";
-import { secretNames } from "../server-outline.ts";
 import { ServerSource } from "../server-source.ts";
-import type { Plan } from "../transfer.ts";
-import type { Copier, Ends } from "./copier.ts";
+import { type Copier, isOtherType } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
-import { get, type Item } from "./kind.ts";
+import { get, type Item, strings } from "./kind.ts";
 import { isAsImported, secretKey } from "./recorded-target.ts";
 import { NAMESPACES } from "./system-kinds.ts";
 
@@ -35,12 +35,20 @@ export interface Deletion {
  * Lists a mount or a namespace as a whole if it has nothing but copies, and otherwise lists the copies in it. The order is
  * that of deleting. `copier` has matched the objects of both ends.
  */
-export async function planDeletions(ends: Ends, copier: Copier, secrets: Plan): Promise<readonly Deletion[]> {
-  const { from, to, record } = ends;
+export async function planDeletions(run: ImportRun, copier: Copier, secrets: Plan): Promise<readonly Deletion[]> {
+  const { from, to, record } = run;
   const unread = [...from.unread.keys(), ...secrets.unread.keys()];
   const wasRead = (path: string): boolean => !unread.some((each) => path.startsWith(each));
   const paired = new Set([...from.items.values()].map((item) => copier.found(item)));
-  const keys = new Map(record.entries().map(([key, { path = key }]) => [path, key]));
+  const sourceWins = run.snapshot !== undefined;
+  const pairedIds = new Set([...paired].map((item) => item?.id));
+  // These cannot be changed into the source's. An enforcement would also hold on to an MFA method that must go.
+  const mustBeRecreated = (item: Item): boolean =>
+    item.selected &&
+    record.get(item.path) !== undefined &&
+    (isOtherType(item, from.items.get(item.path)) ||
+      (sourceWins && strings(item.body["mfa_method_ids"]).some((id) => !pairedIds.has(id))));
+  const keys = record.sourcePaths();
   /** The beginnings of the paths in the mounts and namespaces that the source lacks. */
   const absent: string[] = [];
   const isAbsent = (path: string): boolean => absent.some((prefix) => path.startsWith(prefix));
@@ -50,35 +58,48 @@ export async function planDeletions(ends: Ends, copier: Copier, secrets: Plan): 
   for (const item of to.items.values()) {
     const key = keys.get(item.path);
     const wasLookedFor = from.covered.has(item.mount + item.kind.path) && wasRead(key ?? item.path);
-    if (paired.has(item) || !(wasLookedFor || isAbsent(item.path))) continue;
     const isInside = isAbsent(item.path);
-    if (prefixOf(item) !== undefined) absent.push(prefixOf(item) ?? "");
+    if (!isInside && !(paired.has(item) ? mustBeRecreated(item) : wasLookedFor)) continue;
+    const isCopy = sourceWins || copier.isAsImported(item, key ?? "");
+    absent.push(...[prefixOf(item) ?? []].flat());
     const login = record.get(key ?? "")?.login === true;
     if (key === undefined) {
       if (!copier.isUntouched(item)) own.push(item.path);
     } else if (!isInside || !isPartOfItsMount(item, copier)) {
       const requestPath = item.kind.deletionPath?.(item) ?? item.path;
-      found.push({ path: item.path, key, requestPath, item, login, kept: keptReason(item, key, copier) });
-    } else if (!copier.isAsImported(item, key)) own.push(item.path);
+      found.push({ path: item.path, key, requestPath, item, login, kept: keptReason(item, isCopy) });
+    } else if (!isCopy) own.push(item.path);
   }
-  const failures = new Failures();
+  found.push(...(await deletedSecrets(run, secrets, { wasRead, isAbsent, own })));
+  own.push(...found.filter(({ kept }) => kept !== undefined).map(({ path }) => path));
+  return collapsed(found, own).reverse();
+}
+
+/** Adds the secrets that no import has written to `own`. */
+async function deletedSecrets(
+  run: ImportRun,
+  secrets: Plan,
+  { wasRead, isAbsent, own }: Record<"isAbsent" | "wasRead", (path: string) => boolean> & { own: string[] },
+): Promise<readonly Deletion[]> {
+  const [{ to, record }, failures] = [run, new Failures()];
+  const found: Deletion[] = [];
   const candidates = secrets.mounts.map(({ mount, names, existing }) => {
     const atSource = new Set(names);
     return { mount, names: [...existing].filter((name) => !atSource.has(name) && wasRead(mount.path + name)) };
   });
   for (const mount of to.kvMounts.filter(({ path }) => isAbsent(path))) {
-    candidates.push({ mount, names: [...(await secretNames(ends.target, mount, failures))] });
+    candidates.push({ mount, names: [...(await new ServerSource(run.target).names(mount, failures))] });
   }
   for (const { mount, names } of candidates) {
     await forEachAtOnce(names.toSorted().toReversed(), async (name) => {
       const [path, requestPath] = [mount.path + name, kvPath(mount, "metadata", name)];
       if (record.get(secretKey(path)) === undefined) return void own.push(path);
-      const isSame = await failures.attempt(path, () => isSecretAsImported(ends, mount, name));
+      const isSame = run.snapshot || (await failures.attempt(path, () => isSecretAsImported(run, mount, name)));
       found.push({ path, key: secretKey(path), requestPath, login: false, kept: isSame ? undefined : CHANGED });
     });
   }
-  own.push(...failures.reasons.keys(), ...found.filter(({ kept }) => kept !== undefined).map(({ path }) => path));
-  return collapsed(found, own).reverse();
+  own.push(...failures.reasons.keys());
+  return found;
 }
 
 /**
@@ -86,27 +107,25 @@ export async function planDeletions(ends: Ends, copier: Copier, secrets: Plan): 
  * them.
  */
 export function comesFirst({ item }: Deletion): boolean {
-  return (
-    item === undefined ||
-    prefixOf(item) !== undefined ||
-    item.kind.stage === "alias" ||
-    (item.kind.stage === "login" && !item.kind.restricts)
-  );
+  if (item === undefined || prefixOf(item) !== undefined) return true;
+  return item.kind.stage === "alias" || (item.kind.stage === "login" && !item.kind.restricts);
 }
 
 export class Deleter {
   readonly failures: Failures = new Failures(undefined, UNAVAILABLE);
   readonly deleted: Set<string> = new Set();
-  readonly #ends: Ends;
+  readonly #run: ImportRun;
+  readonly #keys: ReadonlyMap<string, string>;
   readonly #deletions: readonly Deletion[];
   /** The objects that each deletion removes. */
   readonly #removed = new Map<Deletion, readonly Item[]>();
 
   /** Removes the objects from the destination's inventory at once, so that access is judged as it will be. */
-  constructor(ends: Ends, deletions: readonly Deletion[]) {
-    this.#ends = ends;
+  constructor(run: ImportRun, deletions: readonly Deletion[]) {
+    this.#run = run;
+    this.#keys = run.record.sourcePaths();
     this.#deletions = deletions.filter(({ kept }) => kept === undefined);
-    const { items } = ends.to;
+    const { items } = run.to;
     for (const deletion of this.#deletions) {
       const { item } = deletion;
       const prefix = item && prefixOf(item);
@@ -117,33 +136,44 @@ export class Deleter {
     }
   }
 
-  async run(test: (deletion: Deletion) => boolean, done: () => void): Promise<void> {
-    const { record, to } = this.#ends;
-    for (const deletion of this.#deletions.filter(test)) {
+  /** A deletion that has failed is tried again. */
+  async run(test: (deletion: Deletion) => boolean, bar: ReturnType<Progress>): Promise<void> {
+    const { record, to } = this.#run;
+    for (const deletion of this.#deletions.filter((each) => test(each) && !this.deleted.has(each.path))) {
+      if (!this.failures.reasons.delete(deletion.path)) bar.add();
       await this.failures.attempt(deletion.path, () => this.#delete(deletion));
-      if (!this.deleted.has(deletion.path))
-        for (const item of this.#removed.get(deletion) ?? []) to.items.set(item.path, item);
-      done();
+      for (const item of this.#removed.get(deletion) ?? []) {
+        if (this.deleted.has(deletion.path)) to.items.delete(item.path);
+        else to.items.set(item.path, item);
+      }
     }
     await record.save();
   }
 
   async #delete(deletion: Deletion): Promise<void> {
-    const { record, target } = this.#ends;
+    const { record, target } = this.#run;
     const { path, key, requestPath, item } = deletion;
     const namespaces = (this.#removed.get(deletion) ?? []).filter(({ kind }) => kind === NAMESPACES);
-    for (const namespace of namespaces.toReversed()) await this.#deleteNamespace(namespace.path);
-    if (namespaces.length === 0) await target.call({ method: "DELETE", path: requestPath });
+    if (!this.#run.plans) {
+      for (const namespace of namespaces.toReversed()) await this.#deleteNamespace(namespace.path);
+      await item?.kind.allowDeletion?.(target, item);
+      if (namespaces.length === 0) await target.call({ method: "DELETE", path: requestPath });
+    }
     this.deleted.add(path);
-    record.set(key, undefined);
+    for (const ending of ["", "?secrets", "?carried"]) record.set(key + ending, undefined);
     const prefix = item && prefixOf(item);
-    if (prefix === undefined) return;
-    for (const [inside] of record.entries()) if (inside.startsWith(prefix)) record.set(inside, undefined);
+    if (prefix !== undefined) record.forget(prefix);
+    // An alias goes with its entity or group, although the source may have given it to another.
+    for (const alias of item?.kind.withId ? this.#run.to.items.values() : []) {
+      if (alias.body["canonical_id"] !== item?.id) continue;
+      this.#run.to.items.delete(alias.path);
+      record.set(this.#keys.get(alias.path) ?? alias.path, undefined);
+    }
   }
 
   /** A namespace goes away in the background, and its parent cannot be deleted before that. */
   async #deleteNamespace(path: string): Promise<void> {
-    const { target } = this.#ends;
+    const { target } = this.#run;
     await target.call({ method: "DELETE", path });
     for (let polls = 0; (await get(target, path)) !== undefined; polls++) {
       if (polls === POLLS_MAX) throw new RemoteError(`${path} is still being deleted. Import again later`, 409);
@@ -154,10 +184,10 @@ export class Deleter {
 
 const CHANGED = "it was changed here";
 
-function keptReason(item: Item, key: string, copier: Copier): string | undefined {
+function keptReason(item: Item, isCopy: boolean): string | undefined {
   // An operator deletes a static role at the source in order to cut it over.
   if (item.kind.pauses && item.body["paused"] !== true) return "it rotates here";
-  return copier.isAsImported(item, key) ? undefined : CHANGED;
+  return isCopy ? undefined : CHANGED;
 }
 
 /** True for what every mount or namespace has, and what cannot be deleted by itself. */
@@ -173,7 +203,7 @@ function prefixOf(item: Item): string | undefined {
   return item.kind.stage === "mount" || item.kind === NAMESPACES ? mountPathOf(item) : undefined;
 }
 
-async function isSecretAsImported({ target, record }: Ends, mount: KvMount, name: string): Promise<boolean> {
+async function isSecretAsImported({ target, record }: ImportRun, mount: KvMount, name: string): Promise<boolean> {
   const server = new ServerSource(target);
   // The record of a release before 0.4.0 has only the digest of all versions.
   const hasStamp = record.get(secretKey(mount.path + name))?.here !== undefined;

@@ -1,15 +1,14 @@
 /** Turns what an import has left out, withheld or failed to copy into gaps. Paths are those of the destination. */
-import type { Selection } from "../selection.ts";
-import type { Outcome, Plan } from "../transfer.ts";
-import type { CertificatesOutcome, MountCertificates } from "./certificates.ts";
-import type { Copier, Ends } from "./copier.ts";
+
+import type { Copier } from "./copier.ts";
 import { credentialsOf } from "./credentials.ts";
-import type { Deleter, Deletion } from "./deletions.ts";
 import type { Gap } from "./gaps.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
-import { type Body, type Item, secretsOf } from "./kind.ts";
+import { type Item, secretsOf } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
-import { isSet } from "./settings.ts";
+import type { MoveOutcome } from "./outcome.ts";
+import type { MovePlan } from "./plan.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
 export interface FoundGap extends Gap {
@@ -19,54 +18,35 @@ export interface FoundGap extends Gap {
   readonly isUnentered?: boolean;
 }
 
-/** The parts of an import's plan that gaps follow from. */
-export interface Planned {
-  readonly ends: Ends;
-  readonly selection: Selection;
-  readonly copier: Copier;
-  readonly secrets: Plan;
-  readonly certificates: readonly MountCertificates[];
-  readonly deletions: readonly Deletion[];
-}
-
-/** The parts of its outcome that they follow from. */
-export interface Copied {
-  readonly copier: Copier;
-  readonly secrets: Outcome;
-  readonly certificates: CertificatesOutcome;
-  readonly deleter: Deleter;
-  readonly bridge: ReadonlyMap<string, string>;
-  readonly disabled: ReadonlyMap<string, string>;
-}
-
 const NAMES_SHOWN = 3;
 
 /** Returns the gaps, and the paths of the credentials that have come from the snapshot. */
 export async function findGaps(
-  plan: Planned,
-  outcome: Copied,
+  plan: MovePlan,
+  outcome: MoveOutcome,
 ): Promise<{ readonly open: readonly FoundGap[]; readonly mended: readonly string[] }> {
-  const { ends } = plan;
-  const { copier } = outcome;
+  const { run, copier } = outcome;
   const open: FoundGap[] = [];
   const mended: string[] = [];
-  for (const { path, item, command, isMended } of credentialsOf(ends, copier)) {
+  for (const { path, item, command, isMended } of credentialsOf(run, copier)) {
     const isOfMount = item.kind.stage === "mount";
     const name = isOfMount ? path : nameOf(item, copier);
     if (isMended) mended.push(name);
-    if (isMended || isTrackedThere(item) || (isOfMount && (await lacks(ends, path)))) continue;
+    if (isMended || isTrackedThere(item) || (isOfMount && (await lacks(run, path)))) continue;
     const fields = [...(isOfMount ? [] : secretsOf(item)), ...fieldsIn(command)];
-    const isUnentered = ends.record.isNew(item.path) && plan.copier.results.get(item.path)?.state !== "equal";
+    const isUnentered = run.record.isNew(item.path) && copier.writes.has(item.path);
     const reason = command.includes(": ") ? command : `Its credential did not move: ${command}`;
     open.push({ path: name, reason, isUnentered, ...(fields.length > 0 && { mendedBy: fields }) });
   }
-  const issuersKeys = await keysOfIssuers(ends);
-  for (const item of ends.from.items.values()) {
+  // The gap of an issuer stands for its key.
+  const issuers = [...run.from.items.values()].filter(({ kind }) => kind === ISSUERS);
+  const issuersKeys = new Set(issuers.map(({ mount, body }) => `${mount}keys/${String(body["key_id"])}`));
+  for (const item of run.from.items.values()) {
     const isReserved = item.kind === TRANSIT_KEYS && !outcome.bridge.has(`${item.path}/reservation`);
-    const isCovered = isReserved || issuersKeys.has(item.path) || ends.gaps.isMended(item.path);
-    if (item.selected) open.push(...gapsOf(item, outcome, { ends, isCovered }));
+    const isCovered = isReserved || issuersKeys.has(item.path) || run.gaps.isMended(item.path);
+    if (item.selected) open.push(...gapsOf(item, outcome, isCovered));
   }
-  const unread = [...ends.from.unread, ...plan.secrets.unread];
+  const unread = [...run.from.unread, ...plan.secrets.unread];
   open.push(...unread.map(([path, why]) => ({ path, reason: `The source did not show it: ${why}` })));
   return { open: [...open, ...gapsInContents(plan, outcome)], mended };
 }
@@ -75,9 +55,12 @@ export async function findGaps(
  * Returns what is here, but not as the source has it. A complete move leaves no old server to ask, so its cut-over would
  * lose the source's last writes, or bring back what the source has deleted.
  */
-export function findDivergences({ ends, deletions }: Planned, { copier, deleter, secrets }: Copied): readonly Gap[] {
-  const reported = new Set(ends.gaps.reported.map(({ path }) => path));
-  const settings = [...ends.from.items.values()].flatMap((item) => {
+export function findDivergences(
+  { run, deletions }: MovePlan,
+  { copier, deleter, secrets }: MoveOutcome,
+): readonly Gap[] {
+  const reported = new Set(run.gaps.reported.map(({ path }) => path));
+  const settings = [...run.from.items.values()].flatMap((item) => {
     const { state, reason = "" } = copier.results.get(item.path) ?? {};
     if (!item.selected || state !== "different" || reported.has(item.path)) return [];
     return { path: `${nameOf(item, copier)}/settings`, reason: `It differs from the source's: ${reason}` };
@@ -87,28 +70,28 @@ export function findDivergences({ ends, deletions }: Planned, { copier, deleter,
     item === undefined ? [] : { path: `${path}/deleted`, reason: `The source has deleted it. ${kept}` },
   );
   const staleSecrets = stale.filter(({ item }) => item === undefined).map(({ path }) => path);
-  const mounts = new Set([...ends.from.kvMounts, ...ends.to.kvMounts].map(({ path }) => path));
+  const mounts = new Set([...run.from.kvMounts, ...run.to.kvMounts].map(({ path }) => path));
   const contents = [...mounts].flatMap((mount) =>
     gapsInMount(mount, [
-      ["different-secrets", "Written here, so the source's versions were not copied", secrets.different],
-      ["deleted-secrets", "Deleted at the source. -delete removes those that are as imported", staleSecrets],
+      [
+        "different-secrets",
+        "Written here. Import again with -delete, or delete those that were made here",
+        secrets.different,
+      ],
+      ["deleted-secrets", "Deleted at the source. Import again with -delete", staleSecrets],
     ]),
   );
   return [...settings, ...objects, ...contents];
 }
 
 /** Returns the settings of an object that its copy lacks. */
-export function lostOf(item: Item, { keepIds }: Ends, copier: Copier): readonly string[] {
+export function lostSettings(item: Item, { keepIds }: ImportRun, copier: Copier): readonly string[] {
   const hasOtherId = keepIds && item.kind.withId !== undefined && (copier.found(item) ?? item).id !== item.id;
   return [...(copier.results.get(item.path)?.lost ?? []), ...(item.lost ?? []), ...(hasOtherId ? ["id"] : [])];
 }
 
 /** `isCovered`: if the object is left out, another gap stands for it, or it has come from the snapshot. */
-function gapsOf(
-  item: Item,
-  { copier, disabled }: Copied,
-  { ends, isCovered }: { readonly ends: Ends; readonly isCovered: boolean },
-): readonly FoundGap[] {
+function gapsOf(item: Item, { run, copier, disabled }: MoveOutcome, isCovered: boolean): readonly FoundGap[] {
   const path = nameOf(item, copier);
   const { state, reason = "" } = copier.results.get(item.path) ?? {};
   if (state === "left out") {
@@ -118,7 +101,7 @@ function gapsOf(
   }
   if (state === "withheld") return [{ path, reason: `Withheld. ${reason}. Remove the cause, and import again` }];
   if (state === "failed") return [{ path, reason: `The import failed: ${reason}` }];
-  const lost = state === "different" ? [] : lostOf(item, ends, copier);
+  const lost = state === "different" ? [] : lostSettings(item, run, copier);
   // The object's own path may have a gap that a credential mends.
   return [
     ...(disabled.has(item.path) ? [{ path: `${path}/disabled`, reason: disabled.get(item.path) ?? "" }] : []),
@@ -127,20 +110,16 @@ function gapsOf(
 }
 
 /** A mount may have a million secrets or certificates, so one gap stands for all that failed. */
-function gapsInContents(plan: Planned, { secrets, certificates }: Copied): readonly Gap[] {
-  const mounts = [...plan.ends.from.kvMounts.map(({ path }) => path), ...plan.certificates.map(({ mount }) => mount)];
+function gapsInContents(plan: MovePlan, { secrets, certificates }: MoveOutcome): readonly Gap[] {
+  const mounts = [...plan.run.from.kvMounts.map(({ path }) => path), ...plan.certificates.map(({ mount }) => mount)];
   const failed = [...secrets.failed.keys(), ...certificates.failed.keys()];
   const lossy = secrets.lost.flatMap(({ names }) => names);
-  return mounts.flatMap((mount) => {
-    const orphans = certificates.leftOut.filter(({ what }) => what.endsWith(` ${mount}`)).flatMap(({ names }) => names);
-    return [
-      ...gapsInMount(mount, [
-        ["failed-copies", "Not copied. Remove the cause, and import again", failed],
-        ["lost-settings", "The copies lack settings that Strongroom does not have", lossy],
-      ]),
-      ...gapOfMany(`${mount}foreign-certificates`, "Left out, because no issuer of the mount has signed them", orphans),
-    ];
-  });
+  return mounts.flatMap((mount) =>
+    gapsInMount(mount, [
+      ["failed-copies", "Not copied. Remove the cause, and import again", failed],
+      ["lost-settings", "The copies lack settings that Strongroom does not have", lossy],
+    ]),
+  );
 }
 
 /** Returns one gap for each kind that has paths in the mount. */
@@ -148,22 +127,13 @@ function gapsInMount(
   mount: string,
   kinds: readonly (readonly [name: string, reason: string, paths: readonly string[]])[],
 ): readonly Gap[] {
-  return kinds.flatMap(([name, reason, paths]) =>
-    gapOfMany(
-      mount + name,
-      reason,
-      paths.filter((path) => path.startsWith(mount)),
-    ),
-  );
-}
-
-function gapOfMany(path: string, reason: string, names: readonly string[]): readonly Gap[] {
-  return names.length === 0 ? [] : [{ path, reason: `${reason}: ${someOf(names)}` }];
-}
-
-function someOf(names: readonly string[]): string {
-  const more = names.length > NAMES_SHOWN ? ` and ${names.length - NAMES_SHOWN} more` : "";
-  return names.toSorted().slice(0, NAMES_SHOWN).join(", ") + more;
+  return kinds.flatMap(([name, reason, all]) => {
+    const paths = all.filter((path) => path.startsWith(mount)).sort();
+    const more = paths.length > NAMES_SHOWN ? ` and ${paths.length - NAMES_SHOWN} more` : "";
+    return paths.length === 0
+      ? []
+      : { path: mount + name, reason: `${reason}: ${paths.slice(0, NAMES_SHOWN).join(", ")}${more}` };
+  });
 }
 
 function nameOf(item: Item, copier: Copier): string {
@@ -182,18 +152,7 @@ function fieldsIn(command: string): readonly string[] {
 }
 
 /** True if the source says that it has no such settings, as an SSH mount without a CA does. */
-async function lacks({ source }: Ends, path: string): Promise<boolean> {
+async function lacks({ source }: ImportRun, path: string): Promise<boolean> {
   const { status, refusal } = await source.send({ method: "GET", path });
   return status === 400 && /haven't been configured|no default issuer/.test(String(refusal?.errors));
-}
-
-/** Returns the paths of the private keys that belong to an issuer. The issuer's gap stands for its key. */
-async function keysOfIssuers({ source, from }: Ends): Promise<ReadonlySet<string>> {
-  const paths = new Set<string>();
-  for (const { kind, body, mount, name } of from.items.values()) {
-    if (kind !== ISSUERS || body["has_key"] !== true) continue;
-    const data: Body = (await source.send({ method: "GET", path: `${mount}issuer/${name}` })).json?.data ?? {};
-    if (isSet(data["key_id"])) paths.add(`${mount}keys/${String(data["key_id"])}`);
-  }
-  return paths;
 }

@@ -56,12 +56,12 @@ function endsWith(same: readonly Item[], only: { there?: readonly Item[]; here?:
     results.set(one.path, { state: copy && differences(copy.body, one.body).length === 0 ? "equal" : "different" });
   }
   const copies: Copies = { found, results, ids: new Ids([]) };
-  return { ends: { from, to }, copies };
+  return { run: { from, to }, copies };
 }
 
 function guardOf(...args: Parameters<typeof endsWith>): Guard {
-  const { ends, copies } = endsWith(...args);
-  return new Guard(ends, copies);
+  const { run, copies } = endsWith(...args);
+  return new Guard(run, copies);
 }
 
 describe("Guard", () => {
@@ -184,12 +184,12 @@ describe("Guard", () => {
 });
 
 describe("compareAccess", () => {
-  /** The source answers no question about tokens, so the evaluator judges. */
+  /** The source answers no question about tokens, so the evaluator inputs. */
   const refuse: Api["call"] = () => Promise.reject(new RemoteError("denied", 403));
   const source = new PacedApi({ send: refuse, call: refuse }, { address: "", namespace: "", tokenAdvice: "", rate: 0 });
   const compare = (...args: Parameters<typeof endsWith>) => {
-    const { ends, copies } = endsWith(...args);
-    return compareAccess({ ...ends, source }, copies);
+    const { run, copies } = endsWith(...args);
+    return compareAccess({ ...run, source }, copies);
   };
   const difference = {
     subject: "auth/userpass/users/app",
@@ -220,7 +220,7 @@ describe("compareAccess", () => {
     });
   });
 
-  it("judges the templates of a login that has no entity yet", async () => {
+  it("inputs the templates of a login that has no entity yet", async () => {
     const own = "secret/{{identity.entity.name}}/*";
     const { gains } = await compare([READ_ALL, user("wide", "own")], { there: [policy("own", rule(own, "deny"))] });
     expect(gains).toMatchObject([{ path: own, capabilities: ["read"] }]);

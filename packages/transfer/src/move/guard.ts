@@ -1,12 +1,14 @@
 /** Decides what must not arrive usable, because something that restricted it at the source is not at the destination. */
 import { type Policy, replacementGrantsNoMore } from "@strongroom/policy";
+import { POLICIES } from "../selection.ts";
 import { AccessModel, parsed, policiesOf, policyPath, UNPACED } from "./access-model.ts";
-import type { Copies, Ends } from "./copier.ts";
+import type { Copies } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 import { looserSettings } from "./inherited.ts";
-import { type Inventory, mountPathOf } from "./inventory.ts";
+import { mountPathOf } from "./inventory.ts";
 import { type Item, strings } from "./kind.ts";
 import { isSet } from "./settings.ts";
-import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, ENTITY_ALIASES, GROUPS, POLICY, SHARES } from "./system-kinds.ts";
+import { AUTH_MOUNTS, ENFORCEMENTS, ENTITIES, GROUPS, POLICY, SHARES } from "./system-kinds.ts";
 
 /** The paths that say who has which access in a namespace, which is the group. */
 const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity\/(?:entity|group|mfa))/;
@@ -14,7 +16,7 @@ const ACCESS_RULES = /^(.*?)(?:sys\/(?:auth$|policies\/(?:acl|egp|rgp))|identity
 export class Guard {
   /** Why no login may arrive, by the path of a namespace or an auth mount. */
   readonly closed: Map<string, string> = new Map();
-  readonly #ends: Pick<Ends, "from" | "to">;
+  readonly #run: Pick<ImportRun, "from" | "to">;
   readonly #copier: Copies;
   readonly #source: AccessModel;
   readonly #target: AccessModel;
@@ -25,25 +27,20 @@ export class Guard {
   readonly #deniesByTemplate: boolean;
 
   /** Judges the destination after policies, entities, groups and MFA have been copied. */
-  constructor(ends: Pick<Ends, "from" | "snapshot" | "to">, copier: Copies) {
-    this.#ends = ends;
+  constructor(run: Pick<ImportRun, "from" | "snapshot" | "to">, copier: Copies) {
+    this.#run = run;
     this.#copier = copier;
-    this.#source = new AccessModel(ends.from.items);
+    this.#source = new AccessModel(run.from.items);
     // A complete move gives the external groups the source's members after this judgement.
-    this.#target = new AccessModel(ends.snapshot === undefined ? ends.to.items : withoutLoginMembers(ends.to.items));
-    this.#deniesByTemplate = this.#source
-      .all(POLICY)
-      .some(({ path }) =>
-        this.#source
-          .policy(path)
-          ?.rules.some(({ pattern, capabilities }) => pattern.includes("{{") && capabilities.has("deny")),
-      );
-    for (const path of [...ends.from.unread.keys(), ...ends.from.unknown.keys()]) {
-      const inMount = [...ends.from.restrictions].find(([base]) => `${path}/`.startsWith(base));
+    this.#target = new AccessModel(run.snapshot === undefined ? run.to.items : withoutLoginMembers(run.to.items));
+    const rules = this.#source.all(POLICY).flatMap(({ path }) => this.#source.policy(path)?.rules ?? []);
+    this.#deniesByTemplate = rules.some((rule) => rule.pattern.includes("{{") && rule.capabilities.has("deny"));
+    for (const path of [...run.from.unread.keys(), ...run.from.unknown.keys()]) {
+      const inMount = [...run.from.restrictions].find(([base]) => `${path}/`.startsWith(base));
       const scope = inMount?.[1] ?? ACCESS_RULES.exec(path)?.[1];
       if (scope !== undefined) this.closed.set(scope, `${path} could not be read`);
     }
-    for (const item of ends.from.items.values())
+    for (const item of run.from.items.values())
       if (item.kind.stage === "identity" || item.kind === AUTH_MOUNTS) this.note(item);
   }
 
@@ -71,19 +68,12 @@ export class Guard {
     const all = this.#source.withGroups([principal]);
     const viaLogin = this.#source.withGroups(all.filter(external)).flatMap((group) => this.#copier.found(group) ?? []);
     const here = found === undefined ? [] : [...this.#target.withGroups([found]), ...viaLogin];
-    const [there, held] = [all, here].map((members) => new Set(members.flatMap(policiesOf))) as [
-      Set<string>,
-      Set<string>,
-    ];
-    const policy =
-      (await first(held, async (path) => !there.has(path) || (await this.#isUnsafe(path)))) ??
-      (await first(
-        [...there].filter((path) => !held.has(path)),
-        (path) => this.#restricts(path),
-      ));
+    const [there, held] = [new Set(all.flatMap(policiesOf)), new Set(here.flatMap(policiesOf))];
+    const gained = await first(held, async (path) => !there.has(path) || (await this.#isUnsafe(path)));
+    const policy = gained ?? (await first(there, async (path) => !held.has(path) && (await this.#restricts(path))));
     if (policy !== undefined) return `it would gain access through a difference in the policy ${policy}`;
     if (principal.body["disabled"] === true && found?.body["disabled"] !== true) return "it is disabled at the source";
-    const isWhole = all.every((member) => here.some((each) => each === this.#copier.found(member)));
+    const isWhole = all.every((member) => here.some((each) => each.path === this.#copier.found(member)?.path));
     if (this.#deniesByTemplate && !(isWhole && all.every((member) => this.#arrived(member)))) {
       return "it or one of its groups is not the same here, and a policy denies by template";
     }
@@ -119,6 +109,8 @@ export class Guard {
         namespace === login.namespace ? path : [],
       );
     const policy = await first(namesAny ? all() : policiesOf(login), (path) => this.#isUnsafe(path));
+    if (policy !== undefined && this.#run.from.unknown.has(POLICIES))
+      return `the file has no policy to compare with ${policy}. If that one is right, import with -accept=${login.path}`;
     return policy && `the policy ${policy} is not the same here`;
   }
 
@@ -135,7 +127,7 @@ export class Guard {
       if (isRelated && other.body["role"] === "approver") needed.add(other.path);
     }
     for (const path of needed) {
-      const item = this.#ends.from.items.get(path);
+      const item = this.#run.from.items.get(path);
       if (item === undefined || !this.#arrived(item)) return `${path} is not the same here`;
       for (const id of strings(item.body["member_group_ids"])) needed.add(pathOf("group", id));
       const isPrincipal =
@@ -143,9 +135,7 @@ export class Guard {
       const hazard = isPrincipal ? await this.hazardOf(item) : undefined;
       if (hazard !== undefined) return hazard;
     }
-    const unread = [...this.#ends.from.unknown.keys()].find((path) =>
-      path.startsWith(`${namespace}sys/${SHARES.path}`),
-    );
+    const unread = [...this.#run.from.unknown.keys()].find((path) => path.startsWith(`${namespace}sys/${SHARES.path}`));
     return unread ? `${unread} could not be read` : this.closed.get(namespace);
   }
 
@@ -174,9 +164,9 @@ export class Guard {
 
   /** True if a holder of the policy may have more access with the text or the expiry that it has here. */
   async #isUnsafe(path: string): Promise<boolean> {
-    const policy = this.#ends.from.items.get(path) ?? this.#ends.to.items.get(path);
+    const policy = this.#run.from.items.get(path) ?? this.#run.to.items.get(path);
     if (policy !== undefined && !this.#unsafe.has(path)) {
-      const [there, here] = [this.#ends.from, this.#ends.to].map(({ items }) => items.get(path)?.body["expiration"]);
+      const [there, here] = [this.#run.from, this.#run.to].map(({ items }) => items.get(path)?.body["expiration"]);
       const endsOtherwise = there !== undefined && here !== undefined && there !== here;
       const differs = endsOtherwise || this.#hasOtherApprovers(path);
       this.#unsafe.set(path, differs || (await this.#mayGain(policy, this.#target.textOf(path))));
@@ -197,7 +187,7 @@ export class Guard {
 
   /** True if a holder of the policy may have more access without it. */
   async #restricts(path: string): Promise<boolean> {
-    const policy = this.#ends.from.items.get(path);
+    const policy = this.#run.from.items.get(path);
     if (policy !== undefined && !this.#restricting.has(path))
       this.#restricting.set(path, await this.#mayGain(policy, undefined));
     return this.#restricting.get(path) === true;
@@ -218,20 +208,6 @@ export class Guard {
     if (!this.#plainPolicies.has(path)) this.#plainPolicies.set(path, withoutTemplates(policy, String(body["policy"])));
     return [this.#plainPolicies.get(path) ?? []].flat();
   }
-}
-
-export function withheldBecause(objection: string): string {
-  return `It would grant more than at the source: ${objection}`;
-}
-
-export function disabledBecause(hazard: string): string {
-  return `It is disabled here, because ${hazard}`;
-}
-
-/** The IDs of the entities that have an alias. Only `-replace` disables an earlier copy of one, since a client may use it. */
-export function entitiesInUse({ items }: Inventory): ReadonlySet<unknown> {
-  const aliases = [...items.values()].filter(({ kind }) => kind === ENTITY_ALIASES);
-  return new Set(aliases.map(({ body }) => body["canonical_id"]));
 }
 
 function withoutLoginMembers(items: ReadonlyMap<string, Item>): ReadonlyMap<string, Item> {

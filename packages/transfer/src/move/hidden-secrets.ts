@@ -2,30 +2,11 @@
  * The secrets of an object that no read shows. The record has their digest and the destination's stamp of the object, so an
  * import replaces its own placeholder or an earlier password, and never one that was entered or rotated here.
  */
+
 import { RefusedError } from "../failures.ts";
-import type { PacedApi } from "../paced-api.ts";
-import { RowError } from "../snapshot/errors.ts";
-import type { Body, Item, Kind } from "./kind.ts";
-import type { ImportRecord } from "./record.ts";
-
-/** What the source's snapshot adds to the write of an object. It lifts the obstacle of the object's kind. */
-export interface Join {
-  /** Further fields of the write. */
-  readonly secrets: Body;
-  /** Takes the place of the kind's own write, and of `secrets`, which then only show a change at the source. */
-  readonly write?: Kind["write"];
-  /** Tells whether the object here may take the secrets. By default the import must have written its last ones. */
-  readonly fits?: (found: Item, isImported: boolean) => boolean;
-}
-
-/** Returns undefined for an object without such secrets, and a clause if the snapshot has another object. May throw `RowError`. */
-export type JoinOf = (item: Item) => Join | string | undefined;
-
-interface Ends {
-  readonly target: PacedApi;
-  readonly record: ImportRecord;
-  readonly joinOf?: JoinOf | undefined;
-}
+import { tryRow } from "../snapshot/errors.ts";
+import type { ImportRun, Join } from "./import-run.ts";
+import type { Item } from "./kind.ts";
 
 const KEPT = "its secret here was not written by this import, and is kept";
 
@@ -34,25 +15,29 @@ export class HiddenSecrets {
   readonly join: Join | undefined;
   /** Why the object here lacks the source's secrets. */
   problem: string | undefined;
-  readonly #ends: Ends;
+  readonly #run: ImportRun;
   readonly #item: Item;
   readonly #key: string;
   readonly #digest: string;
   #isOwn: Promise<boolean> | undefined;
 
-  constructor(ends: Ends, item: Item) {
-    const join = item.selected ? joinOrProblem(ends, item) : undefined;
+  constructor(run: ImportRun, item: Item) {
+    const join = item.selected ? tryRow(() => run.joinOf?.(item), String) : undefined;
     this.join = typeof join === "string" ? undefined : join;
     this.problem = typeof join === "string" ? join : undefined;
-    this.#ends = ends;
+    this.#run = run;
     this.#item = item;
     this.#key = `${item.path}?secrets`;
-    this.#digest = this.join === undefined ? "" : ends.record.digest(item.path, this.join.secrets);
+    this.#digest = this.join === undefined ? "" : run.record.digest(item.path, this.join.secrets);
+  }
+
+  get wereImported(): boolean {
+    return Boolean(this.#run.record.get(this.#key)?.digest);
   }
 
   /** True if the source has secrets that an existing object has not got yet, and may get. Otherwise it may set `problem`. */
   async areDue(found: Item, isUntouched: boolean): Promise<boolean> {
-    if (this.join === undefined || this.#ends.record.get(this.#key)?.digest === this.#digest) return false;
+    if (this.join === undefined || this.#run.record.get(this.#key)?.digest === this.#digest) return false;
     if (await this.mayReplace(found, isUntouched)) return true;
     this.problem = KEPT;
     return false;
@@ -60,7 +45,7 @@ export class HiddenSecrets {
 
   /** True if the secrets that `found` has are none, placeholders, or those of an earlier import. */
   mayReplace(found: Item | undefined, isUntouched: boolean): Promise<boolean> {
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const judge = async (): Promise<boolean> => {
       const isImported = record.get(this.#item.path) !== undefined;
       if (found === undefined) return true;
@@ -81,7 +66,7 @@ export class HiddenSecrets {
   /** Notes a write before it is sent, so that the run after an interruption knows the secrets as its own. */
   async announced<T>(write: () => Promise<T>): Promise<T> {
     if (this.join === undefined || this.join.fits !== undefined) return write();
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const before = record.get(this.#key);
     record.set(this.#key, { digest: "", partial: true });
     await record.save();
@@ -95,11 +80,11 @@ export class HiddenSecrets {
 
   /** Records a write to an object whose secrets `mayReplace` has allowed to replace. */
   async written(stored: Item): Promise<void> {
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const { kind } = this.#item;
     // A user has a mark of its own, which its next password removes.
     if (this.join === undefined && (kind.secrets === undefined || kind.bridged)) return;
-    const here = this.join?.fits === undefined ? await this.#stampOf(stored) : undefined;
+    const here = this.join?.fits === undefined && !this.#run.plans ? await this.#stampOf(stored) : undefined;
     const digest = this.join === undefined ? (record.get(this.#key)?.digest ?? "") : this.#digest;
     if (this.join !== undefined || here !== undefined) record.set(this.#key, { digest, ...(here && { here }) });
   }
@@ -108,16 +93,7 @@ export class HiddenSecrets {
   async #stampOf({ namespace, path }: Item): Promise<string | undefined> {
     const body = JSON.stringify({ path: path.slice(namespace.length) });
     const request = { method: "PUT", path: `${namespace}sys/import-record-stamp`, body } as const;
-    const stamp = (await this.#ends.target.call(request, [400, 403, 404, 405])).json?.data?.["stamp"];
+    const stamp = (await this.#run.target.call(request, [400, 403, 404, 405])).json?.data?.["stamp"];
     return typeof stamp === "string" ? stamp : undefined;
-  }
-}
-
-function joinOrProblem({ joinOf }: Ends, item: Item): ReturnType<JoinOf> {
-  try {
-    return joinOf?.(item);
-  } catch (error) {
-    if (error instanceof RowError) return `a row was not understood: ${error.message}`;
-    throw error;
   }
 }

@@ -6,9 +6,9 @@ import type { KvMount } from "../items.ts";
 import { BUILT_IN, mountTable } from "../mount-table.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { POLICIES, type Selection } from "../selection.ts";
-import { withoutOlderNames } from "../server-target.ts";
 import { type Body, get, type Item, type Kind, type Place, strings } from "./kind.ts";
 import { backendOfMount, kindsIn } from "./mount-kinds.ts";
+import { withoutOlderNames } from "./settings.ts";
 import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, TOKEN_KINDS } from "./system-kinds.ts";
 
 /** Vault responds with 500 to many requests that concern only one object. */
@@ -26,6 +26,8 @@ export interface Inventory {
   readonly covered: ReadonlySet<string>;
   /** The folders and single objects that restrict the logins of an auth method, each with its mount. */
   readonly restrictions: ReadonlyMap<string, string>;
+  /** A namespace or a table of mounts was not read, so an ID that no object has may still name one. */
+  isPartial?: boolean;
 }
 
 /** Throws `RemoteError` if the server is unavailable, is not a server of this API, or does not know the token. */
@@ -45,6 +47,10 @@ export function mountPathOf({ kind, namespace, name }: Item): string {
   return `${namespace}${kind === AUTH_MOUNTS ? "auth/" : ""}${name}/`;
 }
 
+export function mountItemPath({ path, namespace = "" }: KvMount): string {
+  return `${namespace}sys/${MOUNTS.path}${path.slice(namespace.length, -1)}`;
+}
+
 /** Reads one object. Undefined if it does not exist. */
 export async function readItem(api: PacedApi, kind: Kind, place: Place, selected: boolean): Promise<Item | undefined> {
   const { mount, name, path } = place;
@@ -62,14 +68,13 @@ export async function readItem(api: PacedApi, kind: Kind, place: Place, selected
   return itemOf(kind, place, { ...data, ...more, ...(await kind.inherited?.(api, place, data)) }, selected);
 }
 
-function itemOf(kind: Kind, { namespace, mount, name, path }: Place, data: Body, selected: boolean): Item {
+export function itemOf(kind: Kind, { namespace, mount, name, path }: Place, data: Body, selected: boolean): Item {
   const id = kind.id === undefined ? undefined : String(data[kind.id]);
   const body = withoutOlderNames(kind.body?.(data) ?? data);
   return { kind, namespace, mount, name, path, id, selected, body, lost: kind.lost?.(data) ?? [] };
 }
 
 class InventoryReader {
-  readonly inventory: Inventory;
   readonly #api: PacedApi;
   readonly #selection: Selection;
   readonly #reads: (kind: Kind) => boolean;
@@ -79,21 +84,20 @@ class InventoryReader {
   readonly #unknown = new Failures(undefined, UNAVAILABLE);
   readonly #kvMounts: KvMount[] = [];
   readonly #covered = new Set<string>();
+  readonly inventory: Inventory = {
+    items: new Map(),
+    unread: this.#unread.reasons,
+    unknown: this.#unknown.reasons,
+    kvMounts: this.#kvMounts,
+    covered: this.#covered,
+    restrictions: this.#restrictions,
+  };
 
   constructor(api: PacedApi, selection: Selection, reads: (kind: Kind) => boolean, catalogue: Catalogue) {
     this.#reads = reads;
     this.#catalogue = catalogue;
     this.#api = api;
     this.#selection = selection;
-    const [unread, unknown] = [this.#unread.reasons, this.#unknown.reasons];
-    this.inventory = {
-      items: new Map(),
-      unread,
-      unknown,
-      kvMounts: this.#kvMounts,
-      covered: this.#covered,
-      restrictions: this.#restrictions,
-    };
   }
 
   /** `whole`: `-only` names the namespace, or one above it. */
@@ -129,16 +133,19 @@ class InventoryReader {
       const [child, name] = [namespace + key, key.slice(0, -1)];
       const all = this.#selection.includes(child) || whole;
       const enters = all || this.#selection.mayInclude((place) => place.startsWith(child));
+      if (!all) this.inventory.isPartial = true;
       if (!enters && !listed) continue;
       await this.#item(NAMESPACES, { namespace, mount: `${namespace}sys/`, name, path: `${folder}/${name}` }, true);
       if (enters) await this.#unread.attempt(child, () => this.readNamespace(child, all));
     }
+    if (!listed && failures.reasons.size > 0) this.inventory.isPartial = true;
   }
 
   async #mounts(namespace: string, kind: Kind, selects: (place: string) => boolean, whole: boolean): Promise<void> {
     const isWhole = whole || this.#selection.isEverything;
     const prefix = kind === AUTH_MOUNTS ? "auth/" : "";
     const { table, denied } = await mountTable(this.#api, kind === AUTH_MOUNTS ? "auth" : "secret", namespace);
+    if (denied !== undefined) this.inventory.isPartial = true;
     if (denied !== undefined && isWhole) this.#unread.reasons.set(denied.path, denied.reason);
     for (const [at, info] of table) {
       const isToken = prefix !== "" && at === "token/";
@@ -152,12 +159,13 @@ class InventoryReader {
       if (!selected) continue;
       const [type, mount] = [String(item.body["type"]), mountPathOf(item)];
       const versioned = item.body["version"] === "2";
-      if (type === "kv") this.#kvMounts.push({ path: mount, versioned, namespace });
       const backend = backendOfMount(this.#catalogue, item);
       for (const each of isToken ? TOKEN_KINDS : backend ? kindsIn(backend) : []) {
         if (each.restricts) this.#restrictions.set(mount + each.path, mount);
         await this.#kind(each, { namespace, mount }, true);
       }
+      const maxVersions = Number(this.inventory.items.get(`${mount}config`)?.body["max_versions"] ?? 0);
+      if (type === "kv") this.#kvMounts.push({ path: mount, versioned, namespace, maxVersions });
     }
     if (denied === undefined && isWhole) this.#covered.add(`${namespace}sys/${kind.path}`);
   }

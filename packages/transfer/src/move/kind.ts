@@ -45,6 +45,10 @@ export interface Kind {
   readonly hasRoleIdPath?: true;
   /** The path that deletes an object, if it is not the object's own. */
   readonly deletionPath?: (item: Place) => string;
+  /** Lifts the protection of a copy that must go. */
+  readonly allowDeletion?: (target: PacedApi, item: Place) => Promise<unknown>;
+  /** An object of this name at the destination stays as it is. The report only notes that of the source. */
+  readonly keepsNamesake?: true;
   /** True for the settings that a server has before an operator changes them. */
   readonly isDefault?: (body: Body, name: string) => boolean;
   /** True for an object that the bridge has made in place of the source's. `write` completes it, and loses nothing of it. */
@@ -117,6 +121,8 @@ export interface Item extends Place {
   readonly selected: boolean;
   /** The names of the settings that have a value, and that `body` lacks. */
   readonly lost?: readonly string[];
+  /** Why Strongroom cannot take the object under its name, with the remedy. */
+  readonly refusal?: string;
 }
 
 export interface Write {
@@ -126,6 +132,8 @@ export interface Write {
   readonly body: Body;
   /** The object at the destination. */
   readonly found: Item | undefined;
+  /** `found` has come from a snapshot, and is still as it was imported. */
+  readonly isCopy: boolean;
   /** The field that gives a new object the source's ID, if it is to keep that. */
   readonly keptId: Body;
 }

@@ -18,7 +18,7 @@ export class LoginEntities {
   constructor(items: Map<string, Item>, record: ImportRecord) {
     this.#items = items;
     const all = [...items.values()];
-    const imported = new Set(record.entries().map(([path, entry]) => entry.path ?? path));
+    const imported = record.sourcePaths();
     const used = new Set(all.flatMap(({ body }) => REFERENCES.flatMap((field) => strings(body[field]))));
     for (const item of all) {
       const isPlain = item.kind === ENTITIES && item.body["made_by_login"] === true;

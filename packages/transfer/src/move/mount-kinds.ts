@@ -2,8 +2,10 @@
  * The kinds of objects in secrets engines and auth methods. They come from the catalogue. This file adds what Vault's API
  * needs: reads that are spelled unlike their writes, members that only Vault shows, and objects that cannot be copied.
  */
+import { unescape as percentDecoded } from "node:querystring";
 import { type BackendEntry, backendOf, type Catalogue } from "@strongroom/catalogue";
-import { kindsOf, type Particulars, unreadableOf } from "./declared-kinds.ts";
+import { canonicalJson } from "@strongroom/runtime";
+import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { type Body, type Item, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
 import { command, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
@@ -26,9 +28,13 @@ export function kindsIn(backend: BackendEntry): readonly Kind[] {
 }
 
 /** Returns the paths below a mount that an operator must write again, each with its fields. */
-export function unreadableIn(backend: BackendEntry): ReturnType<typeof unreadableOf> {
+export function unreadableIn(backend: BackendEntry): readonly (readonly [path: string, fields: readonly string[]])[] {
   // Vault has one CA in an SSH mount, and no list of issuers.
-  return backend.type === "ssh" ? [["config/ca", ["private_key", "public_key"]]] : unreadableOf(backend);
+  if (backend.type === "ssh") return [["config/ca", ["private_key", "public_key"]]];
+  const routes = backend.routes.filter(
+    ({ object, operations }) => object !== undefined && !operations.includes("read"),
+  );
+  return routes.map(({ pattern, required = [] }) => [pattern, required]);
 }
 
 const unexportable = (what: string, path: string, advice: (item: Place) => string): Kind => ({
@@ -62,6 +68,8 @@ const staticRoles = (credentials: string, handsOut: readonly [string, ...string[
 function typedDetail(name: string, value: unknown): unknown {
   if (name === "socket_keep_alive") return String(value);
   if (typeof value !== "string") return value;
+  // Its read takes a connection in keyword form for the path of a URL, and encodes it.
+  if (name === "connection_url") return /^\w+(?:%20)*=\S*$/.test(value) ? percentDecoded(value) : value;
   if (/^(?:(?:insecure_)?tls|tls_skip_verify|skip_verification|disable_escaping)$/.test(name))
     return /^[1t]/i.test(value);
   const isNumber = /^(?:port|protocol_version|connect_timeout|max_\w+_connections)$/.test(name);
@@ -114,11 +122,18 @@ const LDAP: Particulars = {
 const provisioned = (body: Body, { path }: Place): string =>
   `Creating it changes the cloud. When the mount has its credentials: ${writeCommand(path, body)}`;
 
+const importPath: NonNullable<Kind["resumePath"]> = ({ path }) => `${path}/import`;
+
 const googleAccounts = (computed: string): Partial<Kind> => ({
   obstacle: provisioned,
+  resumePath: importPath,
+  computed: ["paused"],
   body: ({ bindings, ...data }) => {
-    const resources = Object.entries((bindings ?? {}) as Body).map(([name, roles]) => [name, { roles }]);
-    const text = JSON.stringify({ resource: Object.fromEntries(resources) });
+    const resources = Object.entries(bindings ?? {}).map(([name, roles]) => [
+      name,
+      { roles: strings(roles).toSorted() },
+    ]);
+    const text = canonicalJson({ resource: Object.fromEntries(resources) });
     return { ...without(data, [computed]), ...(resources.length > 0 && { bindings: text }) };
   },
 });
@@ -134,6 +149,8 @@ const AZURE: Particulars = {
   config: { computed: [...ROOT_ROTATION, "root_password_expiration_date"], connects: true },
   "roles/": {
     isLookedUp: true,
+    resumePath: importPath,
+    computed: ["paused"],
     // Vault shows the application of such a role as if an operator had named it.
     body: (data) => ({
       ttl: 0,
@@ -147,6 +164,8 @@ const ISSUER_SETTINGS = [
   "issuer_name",
   "leaf_not_after_behavior",
   "usage",
+  "manual_chain",
+  "revocation_signature_algorithm",
   "enable_aia_url_templating",
   "issuing_certificates",
   "crl_distribution_points",
@@ -160,20 +179,16 @@ export const ISSUERS: Kind = {
   id: "issuer_id",
   takesId: true,
   byId: { path: "issuers/import/cert", key: ({ certificate }) => String(certificate).trim() },
-  computed: ["has_key"],
+  computed: ["key_id", "revocation_time"],
   deletionPath: ({ mount, name }) => `${mount}issuer/${name}`,
   more: async (read, name) => (await read(`issuer/${name}`)) ?? {},
-  // The copy builds its own chain, and signs with the algorithm that follows from its key.
-  harmless: ["manual_chain", "revocation_signature_algorithm"],
-  lost: ({ manual_chain: chain, revocation_signature_algorithm: algorithm }) => [
-    ...(isSet(chain) ? ["manual_chain"] : []),
+  body: ({ manual_chain: chain, revocation_signature_algorithm: algorithm, ...data }) => ({
+    ...pick(data, ["certificate", "issuer_id", "key_id", "revoked", "revocation_time", ...ISSUER_SETTINGS]),
+    usage: String(data["usage"]).split(",").sort().join(),
+    manual_chain: strings(chain).map((id) => (id === data["issuer_id"] ? "self" : id)),
     // The other algorithms are those that follow from the key.
-    ...(/PSS|SHA(?:384|512)WithRSA/.test(String(algorithm)) ? ["revocation_signature_algorithm"] : []),
-  ],
-  body: (data) => {
-    const usage = String(data["usage"]).split(",").sort().join();
-    return { ...pick(data, ["certificate", "issuer_id", ...ISSUER_SETTINGS]), usage, has_key: isSet(data["key_id"]) };
-  },
+    revocation_signature_algorithm: /PSS|SHA(?:384|512)WithRSA/.test(String(algorithm)) ? algorithm : "",
+  }),
   obstacle: (body) => (String(body["usage"]).includes("undefined") ? "It could not be read" : undefined),
   write: async ({ target, item, body, found, keptId }) => {
     const imported = found
@@ -181,10 +196,14 @@ export const ISSUERS: Kind = {
       : await put(target, `${item.mount}issuers/import/cert`, { pem_bundle: body["certificate"], ...keptId });
     const id = found?.id ?? Object.keys(imported["mapping"] ?? {})[0];
     await put(target, `${item.mount}issuer/${id}`, pick(body, ISSUER_SETTINGS));
+    if (body["revoked"] !== true) return id;
+    const revocation_time = new Date(1000 * Number(item.body["revocation_time"])).toISOString();
+    await put(target, `${item.mount}certs/import`, { certificate: body["certificate"], revocation_time });
+    await put(target, `${item.mount}crl/advance`, {});
     return id;
   },
   credential: (body, { mount }) =>
-    body["has_key"] === true
+    isSet(body["key_id"])
       ? `The issuer signs nothing without its private key: ${writeCommand(`${mount}keys/import`, {}, ["pem_bundle"])}`
       : undefined,
 };
@@ -201,7 +220,7 @@ const PKI: Particulars = {
   "eab/": unexportable("keys of ACME accounts", "eab/", () => "Issue new ones"),
 };
 
-const KV_SETTINGS = ["max_versions", "cas_required", "delete_version_after"];
+export const KV_SETTINGS: readonly string[] = ["max_versions", "cas_required", "delete_version_after"];
 
 const ENGINES: Readonly<Record<string, Particulars>> = {
   aws: {
@@ -256,13 +275,10 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
     config: {
       ...CONNECTION,
       // A read shows the delays in nanoseconds, and a write takes seconds.
-      body: (data) =>
-        Object.fromEntries(
-          Object.entries(data).map(([name, value]) => [
-            name,
-            name.endsWith("retry_delay") ? Number(value) / 1e9 : value,
-          ]),
-        ),
+      body: (data) => {
+        const delays = Object.keys(data).filter((name) => name.endsWith("retry_delay"));
+        return { ...data, ...Object.fromEntries(delays.map((name) => [name, Number(data[name]) / 1e9])) };
+      },
     },
   },
   cert: {

@@ -1,18 +1,20 @@
 /** The plan and the result of an import from a server, as text and as data. They show names, but never secrets. */
 import { verdictOf } from "@strongroom/runtime";
+import { isComplete, type Plan } from "../copy-secrets.ts";
 import type { LeftOut } from "../items.ts";
 import { listed, outcomeReport, type PlanReport, planReport, type Report, reasonLines, type Table } from "../report.ts";
-import { isComplete, type Plan } from "../transfer.ts";
-import type { Difference } from "./compare-access.ts";
-import type { Copier, Ends, State } from "./copier.ts";
+import type { AccessReport, Difference } from "./compare-access.ts";
+import type { Copier, State } from "./copier.ts";
 import { credentialsOf } from "./credentials.ts";
 import type { Deletion } from "./deletions.ts";
-import { lostOf } from "./find-gaps.ts";
+import { lostSettings } from "./find-gaps.ts";
+import type { ImportRun } from "./import-run.ts";
 import { LIFETIMES, unknownSettings } from "./inherited.ts";
 import { mountPathOf } from "./inventory.ts";
 import type { Item } from "./kind.ts";
-import type { MoveOutcome, MovePlan } from "./move.ts";
 import type { Affected } from "./other-effects.ts";
+import type { MoveOutcome } from "./outcome.ts";
+import type { MovePlan } from "./plan.ts";
 import { command, isSet } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 
@@ -23,41 +25,28 @@ const OTHER_EFFECTS = "Equal, but a client may have more access here. Change eac
 const GAPS = "Gaps, which hold up the cut-over until they are mended or dismissed";
 const KEEP_SOURCE = `\nKeep the old server until \`${command("bridge", "status")}\` lists no gap.\n`;
 
-export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
-  const { ends, copier, secrets, certificates } = plan;
-  // An entity arrives all the same, disabled.
-  const arrives = ({ kind, path }: Item): boolean => kind.stage !== "login" || !plan.withheld.has(path);
-  const arriving = having(ends, copier, "new", "changed", "equal", "different").filter(arrives);
-  const counted = Map.groupBy(arriving, ({ kind }) => kind.what);
-  const counts = [...counted].map(([what, items]) => {
-    const created = items.filter(({ path }) => copier.results.get(path)?.state === "new").length;
+/** `outcome` is the one that `foresee` has returned. */
+export function movePlanReport(plan: MovePlan, outcome: MoveOutcome, table: Table): PlanReport {
+  const [{ secrets, certificates }, { run, copier }] = [plan, outcome];
+  const arriving = having(run, copier, "equal", "different");
+  const counts = [...Map.groupBy(arriving, ({ kind }) => kind.what)].map(([what, items]) => {
+    const created = items.filter(({ path }) => copier.writes.get(path) === "new").length;
     return { what, new: created, existing: items.length - created };
   });
   for (const { mount, revoked, issued, existing } of certificates) {
     counts.push({ what: `certificates in ${mount}`, new: revoked.length + issued.length, existing });
   }
-  const unread = new Map([...secrets.unread, ...certificates.flatMap((one) => [...one.unread])]);
-  const report = planReport(withSettings({ ...secrets, unread }, ends, copier), table, counts);
-  const changed = having(ends, copier, "changed")
-    .filter(arrives)
-    .map(({ path }) => path);
-  const withheld = withheldOf(ends, copier, plan.withheld);
-  const kept = reasons(ends, copier, "different");
-  const credentials = commandsOf(ends, copier);
-  const doomed = doomedBy(plan);
-  const staying = plan.deletions.filter(({ kept: reason }) => !plan.deletes || reason !== undefined);
-  const uncompared = notCompared(ends, copier);
-  const effects = effectsReport(plan);
+  const unread = new Map([...outcome.secrets.failed, ...certificates.flatMap((one) => [...one.unread])]);
+  const report = planReport(withSettings({ ...secrets, unread }, run, copier), table, counts);
+  const changed = arriving.map(({ path }) => path).filter((path) => copier.writes.get(path) === "changed");
+  const { withheld, kept, effects, ...shared } = sharedSections(plan, outcome);
   const data = {
     ...report.body.data,
-    ...effects.data,
+    ...shared.data,
     will_change: changed,
-    will_delete: doomed.map(({ path }) => path),
+    will_delete: [...outcome.deleter.deleted],
     will_withhold: Object.fromEntries(withheld),
-    deleted_at_source: staying.map(({ path }) => path),
     different: Object.fromEntries(kept),
-    not_compared: Object.fromEntries(uncompared),
-    credentials: Object.fromEntries(credentials),
   };
   const actions = listed("Will change", changed) + deletionsText(plan);
   const text = (): string =>
@@ -65,19 +54,16 @@ export function movePlanReport(plan: MovePlan, table: Table): PlanReport {
     actions +
     listed("Will withhold, so that no client gains access", reasonLines(withheld)) +
     listed("Different, and will be kept", reasonLines(kept)) +
-    listed(STILL_HERE, staying.map(deletionLine)) +
+    shared.text +
     effects.text +
-    listed("Not compared", reasonLines(uncompared));
+    listed(GAPS, reasonLines(run.gaps.open));
   return { body: { data }, table: text, preview: () => report.preview() + actions };
 }
 
 /** Lists all that the import will delete. Empty if that is nothing. */
-export function deletionsText(plan: MovePlan): string {
-  return listed("Will delete, as the source has", doomedBy(plan).map(deletionLine), ALL);
-}
-
-function doomedBy({ deletions, deletes }: MovePlan): readonly Deletion[] {
-  return deletes ? deletions.filter(({ kept }) => kept === undefined) : [];
+export function deletionsText({ deletions, run }: MovePlan): string {
+  const doomed = deletions.filter(({ kept }) => run.deletes && kept === undefined);
+  return listed("Will delete, as the source has", doomed.map(deletionLine), ALL);
 }
 
 function deletionLine({ item, path, kept }: Deletion): string {
@@ -88,22 +74,24 @@ function deletionLine({ item, path, kept }: Deletion): string {
 
 export function moveReport(
   movePlan: MovePlan,
-  { copier, secrets, certificates, deleter, bridge, access, disabled, exposed, carriage }: MoveOutcome,
-): { readonly report: Report; readonly complete: boolean; readonly gained: boolean } {
-  const { ends, secrets: secretsPlan, deletions } = movePlan;
-  const effects = effectsReport(movePlan);
-  const plan = withSettings({ ...secretsPlan, leftOut: certificates.leftOut }, ends, copier);
-  const withheld = withheldOf(ends, copier, disabled);
-  const kept = reasons(ends, copier, "different");
-  const removed = deletions.filter(({ path }) => !deleter.deleted.has(path));
+  done: MoveOutcome & { readonly access: AccessReport },
+): { readonly report: Report } & Record<"complete" | "failed" | "gained", boolean> {
+  const { copier, secrets, certificates, deleter, bridge, access, disabled, exposed, completeMove } = done;
+  const shared = sharedSections(movePlan, done, access.doubts);
+  const { withheld, kept, effects, removed, uncompared, credentials } = shared;
+  const { run, secrets: secretsPlan } = movePlan;
+  const plan = withSettings(
+    { ...secretsPlan, leftOut: [...secretsPlan.leftOut, ...certificates.leftOut] },
+    run,
+    copier,
+  );
   const usable = new Map([
     ...exposed,
     ...removed.filter(({ login }) => login).map(({ path }) => [path, "it was deleted at the source"] as const),
   ]);
-  const equal = having(ends, copier, "equal");
-  const uncompared = new Map([...notCompared(ends, copier), ...Object.entries(access.doubts)]);
+  const equal = having(run, copier, "equal");
   const isWhole = (item: Item): boolean =>
-    !disabled.has(item.path) && !uncompared.has(item.path) && lostOf(item, ends, copier).length === 0;
+    !disabled.has(item.path) && !uncompared.has(item.path) && lostSettings(item, run, copier).length === 0;
   const renamed = secretsPlan.mounts.flatMap(({ mount, names }) =>
     names.filter((name) => copier.ids.occurIn(name)).map((name) => mount.path + name),
   );
@@ -111,29 +99,20 @@ export function moveReport(
     ...secrets,
     verified: secrets.verified + equal.filter(isWhole).length,
     different: [...kept.keys(), ...secrets.different],
-    failed: new Map([
-      ...plan.unread,
-      ...reasons(ends, copier, "failed"),
-      ...certificates.failed,
-      ...deleter.failures.reasons,
-      ...secrets.failed,
-    ]),
+    failed: new Map([...plan.unread, ...certificates.failed, ...deleter.failures.reasons, ...secrets.failed]),
     warnings: new Map([
       ...secrets.warnings,
       ...bridge,
       ...renamed.map((path) => [path, "Its name has the ID of an object that has another ID here."] as const),
-      ...(ends.record.problem === undefined
-        ? []
-        : [["the record for -replace was not kept", ends.record.problem] as const]),
-      ...(ends.gaps.problem === undefined
-        ? []
-        : [["the gaps were not stored, so cut-over will not know them", ends.gaps.problem] as const]),
     ]),
   };
+  if (run.record.problem) outcome.warnings.set("the record for -replace was not kept", run.record.problem);
+  if (run.gaps.problem)
+    outcome.warnings.set("the gaps were not stored, so cut-over will not know them", run.gaps.problem);
   const gained = access.gains.length + usable.size > 0;
   // Credentials of unknown lifetime may last far longer here. KV has none, and a server's lockouts need a token of its root.
   const hidesLifetimes = equal.some(
-    (item) => item.body["type"] !== "kv" && unknownOf(item).some((name) => LIFETIMES.includes(name)),
+    (item) => item.body["type"] !== "kv" && hiddenSettings(item, run).some((name) => LIFETIMES.includes(name)),
   );
   const open = withheld.size + removed.length + Object.keys(access.doubts).length + effects.open.length;
   const complete =
@@ -141,34 +120,29 @@ export function moveReport(
     open === 0 &&
     !gained &&
     !hidesLifetimes &&
-    (carriage === undefined || ends.gaps.open.size === 0);
-  const base = outcomeReport(plan, outcome, { complete, reasons: kept });
-  const credentials = commandsOf(ends, copier);
-  const paused = [...ends.from.items.values()]
+    (completeMove === undefined || run.gaps.open.size === 0);
+  const base = outcomeReport(plan, outcome, complete, kept);
+  const paused = [...run.from.items.values()]
     .filter((item) => item.selected && copier.found(item)?.body["paused"] === true)
     .map(({ path }) => path);
   const paths = (test: (item: Item) => boolean): string[] =>
-    equal.filter((item) => test(item) && !ends.gaps.isMended(item.path)).map(({ path }) => path);
+    equal.filter((item) => test(item) && !run.gaps.isMended(item.path)).map(({ path }) => path);
   const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
     `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
   const verdict = verdictOf({
     against: [...access.gains.map(line), ...reasonLines(usable)],
-    doubts: [...effects.open, ...reasonLines(uncompared), ...reasonLines(ends.from.unread)],
+    doubts: [...effects.open, ...reasonLines(uncompared), ...reasonLines(run.from.unread)],
   });
   const data = {
     ...base.body.data,
-    ...effects.data,
+    ...shared.data,
     users_without_password: paths(({ kind }) => kind.what === "users" && kind.secrets !== undefined),
     roles_without_secret_ids: paths(({ body }) => body["bind_secret_id"] === true),
     reasons: Object.fromEntries(kept),
     withheld: Object.fromEntries(withheld),
-    deleted_at_source: removed.map(({ path }) => path),
     deleted: [...deleter.deleted],
-    not_compared: Object.fromEntries(uncompared),
     certificates: certificates.copied,
-    credentials: Object.fromEntries(credentials),
     paused,
-    gaps: Object.fromEntries(ends.gaps.open),
     access: { ...access, unrestricted: Object.fromEntries(usable), verdict },
   };
   const subjects = access.by_source + access.by_evaluator;
@@ -178,10 +152,9 @@ export function moveReport(
     [
       base.table(),
       certificates.copied === 0 ? "" : `\n${certificates.copied} certificates were copied, with their revocations.\n`,
-      listed("Not compared", reasonLines(uncompared)),
       listed("Deleted here, as at the source", [...deleter.deleted]),
       listed("Withheld, so that no client gains access. Remove the cause, and import again", reasonLines(withheld)),
-      listed(STILL_HERE, removed.map(deletionLine)),
+      shared.text,
       listed("Credentials to enter again, unless you did so after an earlier import", reasonLines(credentials), ALL),
       listed(`Static roles and root credentials that do not rotate until \`${command("cut-over")}\``, paused),
       subjects === 0
@@ -191,17 +164,41 @@ export function moveReport(
       listed("Access lost", access.losses.map(line)),
       listed("ERROR: access gained", access.gains.map(line)),
       listed("ERROR: logins and issuers that work here without a restriction of the source", reasonLines(usable)),
-      carriage === undefined ? "" : listed(GAPS, [...ends.gaps.open.keys()]),
-      ends.gaps.open.size + credentials.size + plan.leftOut.length === 0 ? "" : KEEP_SOURCE,
+      completeMove === undefined ? "" : listed(GAPS, reasonLines(run.gaps.open)),
+      run.addsOnly || run.gaps.open.size + credentials.size + plan.leftOut.length === 0 ? "" : KEEP_SOURCE,
     ].join("");
-  return { report: { body: { data }, table }, complete, gained };
+  const failed = gained || withheld.size + outcome.failed.size + outcome.different.length > 0;
+  return { report: { body: { data }, table }, complete, gained, failed };
+}
+
+/** The parts that a plan and a result have in common. */
+function sharedSections(plan: MovePlan, { run, copier, deleter, disabled }: MoveOutcome, doubts = {}) {
+  const named = [...disabled].map(([path, reason]) => [labelOf(run.from.items.get(path), path), reason] as const);
+  const withheld = new Map([...named, ...reasons(run, copier, "withheld")]);
+  const removed = plan.deletions.filter(({ path }) => !deleter.deleted.has(path));
+  const uncompared = new Map([...notCompared(run, copier), ...Object.entries<string>(doubts)]);
+  const missing = credentialsOf(run, copier).filter(({ isMended }) => !isMended);
+  const credentials = new Map(missing.map((each) => [each.path, each.command]));
+  const noted = new Map(plan.leftovers);
+  for (const [path, { note }] of copier.results) if (note !== undefined) noted.set(path, note);
+  for (const { path, body } of having(run, copier, "equal"))
+    if (isSet(body["temporary_members"])) noted.set(path, "Its members with an end must ask for access again");
+  const effects = effectsReport(plan);
+  const maps = { not_compared: uncompared, credentials, noted, gaps: run.gaps.open };
+  const objects = Object.entries(maps).map(([name, map]) => [name, Object.fromEntries(map)] as const);
+  const data = { ...effects.data, deleted_at_source: removed.map(({ path }) => path), ...Object.fromEntries(objects) };
+  const text =
+    listed(STILL_HERE, removed.map(deletionLine)) +
+    listed("Not compared", reasonLines(uncompared)) +
+    listed("Noted, and no gap", reasonLines(noted));
+  return { withheld, kept: reasons(run, copier, "different"), effects, removed, uncompared, credentials, data, text };
 }
 
 /** Sorts the objects that have another effect here into those that the operator has accepted, and the open ones. */
-function effectsReport({ ends, affected, accepted }: MovePlan) {
+function effectsReport({ run, affected, accepted }: MovePlan) {
   const isAccepted = ({ path }: Affected): boolean => accepted.includes(path);
   const linesOf = (some: readonly Affected[]): string[] =>
-    some.map(({ path, reason }) => `${labelOf(ends.from.items.get(path), path)}: ${reason}`);
+    some.map(({ path, reason }) => `${labelOf(run.from.items.get(path), path)}: ${reason}`);
   const open = linesOf(affected.filter((one) => !isAccepted(one)));
   return {
     open,
@@ -212,22 +209,16 @@ function effectsReport({ ends, affected, accepted }: MovePlan) {
   };
 }
 
-function having({ from }: Ends, copier: Copier, ...states: readonly State[]): readonly Item[] {
+function having({ from }: ImportRun, copier: Copier, ...states: readonly State[]): readonly Item[] {
   return [...from.items.values()].filter(
     ({ path, selected }) => selected && states.some((state) => state === copier.results.get(path)?.state),
   );
 }
 
-function reasons(ends: Ends, copier: Copier, state: State): ReadonlyMap<string, string> {
+function reasons(run: ImportRun, copier: Copier, state: State): ReadonlyMap<string, string> {
   return new Map(
-    having(ends, copier, state).map((item) => [labelOf(item, item.path), copier.results.get(item.path)?.reason ?? ""]),
+    having(run, copier, state).map((item) => [labelOf(item, item.path), copier.results.get(item.path)?.reason ?? ""]),
   );
-}
-
-/** The objects that the copier withholds, and the `further` ones, with the reasons. */
-function withheldOf(ends: Ends, copier: Copier, further: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
-  const named = [...further].map(([path, reason]) => [labelOf(ends.from.items.get(path), path), reason] as const);
-  return new Map([...reasons(ends, copier, "withheld"), ...named]);
 }
 
 /** Adds the name to a path that has only an ID. */
@@ -236,11 +227,11 @@ function labelOf(item: Item | undefined, path: string): string {
 }
 
 /** Adds to the plan of the secrets what the other objects leave out. */
-function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
+function withSettings(secrets: Plan, run: ImportRun, copier: Copier): Plan {
   const whatOf = ({ kind, mount }: Item): string =>
     mount === "sys/" || mount === "identity/" ? kind.what : `${kind.what} of ${mount}`;
   const groups = Map.groupBy(
-    having(ends, copier, "left out").filter(({ path }) => !ends.gaps.isMended(path)),
+    having(run, copier, "left out").filter(({ path }) => !run.gaps.isMended(path)),
     (item) => `${whatOf(item)}\n${copier.results.get(item.path)?.reason}`,
   );
   const leftOut: LeftOut[] = [...groups].map(([key, items]) => {
@@ -251,27 +242,38 @@ function withSettings(secrets: Plan, ends: Ends, copier: Copier): Plan {
     const unexportable = items.every(({ kind }) => kind.unexportable);
     return { what, names, reason: reason.join(" "), ...(unexportable && { unexportable }) };
   });
-  for (const item of having(ends, copier, "new", "changed", "equal", "default")) {
-    const names = lostOf(item, ends, copier);
+  for (const item of having(run, copier, "equal", "default")) {
+    const names = lostSettings(item, run, copier);
     const reason = names.includes("id")
       ? "It was created here with another ID. To keep the source's, delete it and sys/import-record, and import again"
       : "The copy does not have them";
     if (names.length > 0) leftOut.push({ what: `settings of ${labelOf(item, item.path)}`, names, reason });
   }
-  leftOut.push(...secrets.leftOut);
-  const refused = new Map([...secrets.refused, ...reasons(ends, copier, "failed")]);
-  return { ...secrets, leftOut, refused, unread: new Map([...ends.from.unread, ...secrets.unread]) };
+  leftOut.push(...secrets.leftOut, ...(run.addsOnly ? lostRules(run, copier) : []));
+  const unread = new Map([...run.from.unread, ...secrets.unread, ...reasons(run, copier, "failed")]);
+  return { ...secrets, leftOut, unread };
+}
+
+/** The rules of exported policies that match nothing here, because the export lacks the auth methods that they name. */
+function lostRules(run: ImportRun, copier: Copier): readonly LeftOut[] {
+  const here = new Set([...run.to.items.values()].map(({ id }) => id));
+  const reason = "The auth methods have other accessors at the destination. Edit these rules of the copy";
+  return having(run, copier, "equal").flatMap((item) => {
+    const used = String(copier.found(item)?.body["policy"]).match(/(?<=\{\{\s{0,8}identity\.entity\.aliases\.)[\w-]+/g);
+    const names = [...new Set(used)].filter((accessor) => !here.has(accessor));
+    return names.length === 0 ? [] : { what: `accessors in the templates of ${item.path}`, names, reason };
+  });
 }
 
 /** The settings of a mount whose effect at the source is unknown. */
-function unknownOf({ kind, body }: Item): readonly string[] {
-  return kind.stage !== "mount" ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
+function hiddenSettings({ kind, body }: Item, { addsOnly }: ImportRun): readonly string[] {
+  return addsOnly || kind.stage !== "mount" ? [] : unknownSettings(body, kind === AUTH_MOUNTS);
 }
 
 /** What the import could not look at although it may matter, with the reasons. What it should have copied is listed as failed. */
-function notCompared(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
-  const mounts = having(ends, copier, "new", "changed", "equal", "default", "different").flatMap((item) => {
-    const names = unknownOf(item);
+function notCompared(run: ImportRun, copier: Copier): ReadonlyMap<string, string> {
+  const mounts = having(run, copier, "equal", "default", "different").flatMap((item) => {
+    const names = hiddenSettings(item, run);
     const hidden = [
       ...(names.some((name) => LIFETIMES.includes(name))
         ? [`${item.namespace}sys/mounts/${mountPathOf(item).slice(item.namespace.length)}tune`]
@@ -282,12 +284,6 @@ function notCompared(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
     return names.length === 0 ? [] : [[item.path, reason] as const];
   });
   const above = "The import sees no group and no MFA enforcement there, which may restrict the clients of this one";
-  const parents = ends.source.inNamespace ? [[`the namespaces above ${ends.source.namespace}/`, above] as const] : [];
-  return new Map([...mounts, ...parents, ...ends.from.unknown, ...ends.to.unknown, ...ends.to.unread]);
-}
-
-/** The command for each credential that an operator must enter, by the path here. */
-function commandsOf(ends: Ends, copier: Copier): ReadonlyMap<string, string> {
-  const missing = credentialsOf(ends, copier).filter(({ isMended }) => !isMended);
-  return new Map(missing.map(({ path, command: text }) => [path, text]));
+  const parents = run.source.inNamespace ? [[`the namespaces above ${run.source.namespace}/`, above] as const] : [];
+  return new Map([...mounts, ...parents, ...run.from.unknown, ...run.to.unknown, ...run.to.unread]);
 }

@@ -1,7 +1,7 @@
 /** The state of a complete move at the destination, `sys/move`. */
 import type { Api } from "@strongroom/client/commands";
 import { trimEnd } from "@strongroom/runtime";
-import type { Ends } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 
 /** The snapshot of an import that has reached its end. */
 export interface MoveProof {
@@ -33,7 +33,7 @@ interface ListedNode {
  */
 export async function openMove(
   root: Pick<Api, "call">,
-  { source, target, clusterId }: Pick<Ends, "source" | "target" | "clusterId">,
+  { source, target, clusterId }: Pick<ImportRun, "source" | "target" | "clusterId">,
   { nodes, caCertificate = "" }: OldCluster,
 ): Promise<void> {
   await write(root, "sys/move", {
@@ -60,7 +60,7 @@ export function recordProof(root: Pick<Api, "call">, proof: MoveProof): Promise<
  * down, the token may not read it, and all nodes may announce one load balancer. Such a node is asked at its cluster address,
  * where it listens only while it is unsealed.
  */
-async function addressesOf(source: Ends["source"], nodes: readonly string[]): Promise<readonly string[]> {
+async function addressesOf(source: ImportRun["source"], nodes: readonly string[]): Promise<readonly string[]> {
   const { json } = await source.call({ method: "GET", path: "sys/ha-status", inRoot: true }, [403, 404]);
   const listed = (json?.data?.["nodes"] ?? json?.data?.["Nodes"] ?? []) as readonly ListedNode[];
   // A single node is the one that the command has reached, whatever address it announces.

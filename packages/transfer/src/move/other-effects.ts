@@ -13,12 +13,13 @@ import {
   type TemplateSelector,
   widestPattern,
 } from "@strongroom/policy";
-import { RowError } from "../snapshot/errors.ts";
+import { tryRow } from "../snapshot/errors.ts";
 import { AccessModel, policiesOf, policyPath } from "./access-model.ts";
 import { subjectsOf } from "./compare-access.ts";
-import type { Copies, Ends } from "./copier.ts";
+import type { Copies } from "./copier.ts";
 import { FurtherEndpoints, type Mounted } from "./further-endpoints.ts";
 import { Guard } from "./guard.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { type Body, type Item, strings } from "./kind.ts";
 import { backendOfMount } from "./mount-kinds.ts";
@@ -44,7 +45,7 @@ export interface Affected {
 }
 
 interface Scope {
-  readonly ends: Pick<Ends, "catalogue" | "from" | "source">;
+  readonly run: Pick<ImportRun, "catalogue" | "from" | "source">;
   readonly copies: Copies;
   readonly guard: Guard;
   readonly model: AccessModel;
@@ -77,24 +78,23 @@ const FINDERS: Readonly<Record<OtherEffect, (scope: Scope) => Found | Promise<Fo
 };
 
 export async function otherEffects(
-  ends: Pick<Ends, "catalogue" | "from" | "snapshot" | "source" | "to">,
+  run: Pick<ImportRun, "catalogue" | "from" | "snapshot" | "source" | "to">,
   copies: Copies,
 ): Promise<readonly Affected[]> {
-  if (await ends.source.isStrongroom()) return [];
-  const model = new AccessModel(ends.from.items);
-  const held = new Set([...ends.from.items.values()].filter(({ selected }) => selected).flatMap(policiesOf));
+  const model = new AccessModel(run.from.items);
+  const held = new Set([...run.from.items.values()].filter(({ selected }) => selected).flatMap(policiesOf));
   const policies = model
     .all(POLICY)
     .filter(({ path, selected }) => selected || held.has(path))
     .map(({ path }) => ({ path, rules: model.policy(path)?.rules ?? [] }));
   const methods = new Map(model.all(AUTH_MOUNTS).map((method) => [method.id, method]));
-  const combined = subjectsOf(model, ends).map(({ login, principal }) =>
+  const combined = subjectsOf(model, run).map(({ login, principal }) =>
     [...(login ? [login] : []), ...model.withGroups(principal ? [principal] : [])].flatMap(policiesOf).toSorted(),
   );
-  const all = [...policies.map(({ path }) => [path]), ...combined, ...setsOfTokens(ends)];
+  const all = [...policies.map(({ path }) => [path]), ...combined, ...setsOfTokens(run)];
   const sets = new Map(all.map((paths) => [paths.join(), paths]));
   const holders = [...sets.values()].map((paths) => ({ paths, acl: model.access(paths, []).acl }));
-  const scope = { ends, copies, guard: new Guard(ends, copies), model, policies, methods, holders };
+  const scope = { run, copies, guard: new Guard(run, copies), model, policies, methods, holders };
   const affected: Affected[] = [];
   for (const [effect, find] of Object.entries(FINDERS)) {
     for (const [path, reason] of new Map(await find(scope)))
@@ -104,20 +104,13 @@ export async function otherEffects(
 }
 
 /** A token that moves may combine policies that no role and no entity does. */
-function setsOfTokens({ snapshot }: Pick<Ends, "snapshot">): readonly (readonly string[])[] {
+function setsOfTokens({ snapshot }: Pick<ImportRun, "snapshot">): readonly (readonly string[])[] {
   const sets = new Map<string, readonly string[]>();
   for (const { namespace, rows } of snapshot?.mounts.filter(({ type }) => type === "auth/token") ?? []) {
     for (const row of rows.folder("id/").all()) {
-      try {
-        const paths = row
-          .roundedJson()
-          .texts("policies")
-          .map((name) => policyPath(namespace.path, name));
-        sets.set(paths.join(), paths);
-      } catch (error) {
-        // Such a token does not move, and its carrier reports it.
-        if (!(error instanceof RowError)) throw error;
-      }
+      // A token whose row is not understood does not move, and is a gap.
+      const paths = tryRow(() => row.roundedJson().texts("policies"))?.map((name) => policyPath(namespace.path, name));
+      if (paths !== undefined) sets.set(paths.join(), paths);
     }
   }
   return [...sets.values()];
@@ -181,9 +174,9 @@ function orphans({ model, policies }: Scope): Found {
   });
 }
 
-function longSecretIds({ ends, methods }: Scope): Found {
+function longSecretIds({ run, methods }: Scope): Found {
   const limits = new Map([...methods.values()].map((method) => [mountPathOf(method), method.body["max_lease_ttl"]]));
-  return [...ends.from.items.values()].flatMap(({ path, mount, body }) => {
+  return [...run.from.items.values()].flatMap(({ path, mount, body }) => {
     const [ttl, max] = [Number(body["secret_id_ttl"]), Number(limits.get(mount))];
     const reason = `Its secret IDs last ${ttl}s here. The source ends them after the mount's max_lease_ttl, ${max}s`;
     return ttl > max ? [[path, reason] as const] : [];
@@ -191,15 +184,15 @@ function longSecretIds({ ends, methods }: Scope): Found {
 }
 
 /** The source matches all aliases in any case. Names that a machine makes up have only one spelling. */
-async function caseOfAliases({ ends, model, methods, guard }: Scope): Promise<Found> {
-  const roleIds = [...ends.from.items.values()].map(({ mount, body }) => mount + String(body["role_id"]));
+async function caseOfAliases({ run, model, methods, guard }: Scope): Promise<Found> {
+  const roleIds = [...run.from.items.values()].map(({ mount, body }) => mount + String(body["role_id"]));
   const spellings = new Map(roleIds.map((id) => [id.toLowerCase(), id]));
   const mayEscape = ({ body }: Item): boolean => {
     const method = methods.get(body["mount_accessor"]);
     if (method?.selected !== true) return false;
     const [mount, type] = [mountPathOf(method), method.body["type"]];
     const name = mount + String(body["name"]);
-    const isExactDirectory = ends.from.items.get(`${mount}config`)?.body["case_sensitive_names"] === true;
+    const isExactDirectory = run.from.items.get(`${mount}config`)?.body["case_sensitive_names"] === true;
     return type === "cert" || isExactDirectory || (spellings.get(name.toLowerCase()) ?? name) !== name;
   };
   const found: [string, string][] = [];
@@ -240,8 +233,8 @@ async function firstLogins({ model, copies, guard, policies }: Scope): Promise<F
   return found;
 }
 
-async function furtherEndpoints({ ends, model, holders }: Scope): Promise<Found> {
-  const finder = new FurtherEndpoints(ends.source, mountsOf(ends, model));
+async function furtherEndpoints({ run, model, holders }: Scope): Promise<Found> {
+  const finder = new FurtherEndpoints(run.source, mountsOf(run, model));
   const found: (readonly [string, string])[] = [];
   for (const { paths, acl } of holders) {
     for (const { wildcard, exception, endpoint } of await finder.bypassesOf(acl)) {
@@ -281,7 +274,7 @@ function ownersOf({ sources }: MergedRule, paths: readonly string[], model: Acce
   return paths.filter((path) => sources.some(({ policy }) => policy === model.policy(path)?.name));
 }
 
-function mountsOf({ catalogue }: Scope["ends"], model: AccessModel): readonly Mounted[] {
+function mountsOf({ catalogue }: Scope["run"], model: AccessModel): readonly Mounted[] {
   const items = [...model.all(MOUNTS), ...model.all(AUTH_MOUNTS)];
   const own = catalogue.filter(({ category }) => category === "system");
   return [

@@ -1,8 +1,7 @@
 /** What earlier imports have written (docs/formats/import-record.md). It tells a change at the source from one made here. */
 import { createHash } from "node:crypto";
-import { RemoteError } from "@strongroom/client/commands";
 import { canonicalJson } from "@strongroom/runtime";
-import { RefusedError } from "../failures.ts";
+import { refusalReason } from "../failures.ts";
 import type { PacedApi } from "../paced-api.ts";
 import { put, strings } from "./kind.ts";
 
@@ -35,28 +34,40 @@ export interface Imported {
 export class ImportRecord {
   /** Why the record cannot be read or kept. `-replace` then keeps what it cannot judge. */
   problem: string | undefined;
-  readonly #api: PacedApi;
+  readonly #api: PacedApi | undefined;
   /** The beginning of the names of this source's parts. */
   readonly #prefix: string;
   readonly #shards = new Map<string, Map<string, Imported>>();
   readonly #changed = new Set<string>();
   readonly #added = new Set<string>();
 
-  /** `source` names the source and its namespace. Each source has a record of its own. */
-  constructor(api: PacedApi, source: string) {
+  /** `source` names the source and its namespace. Each source has a record of its own. Without `api` it is only in memory. */
+  constructor(api: PacedApi | undefined, source: string) {
     this.#api = api;
     this.#prefix = `${createHash("sha256").update(source).digest("hex").slice(0, 16)}-`;
   }
 
   read(): Promise<void> {
-    return this.#attempt(async () => {
-      const parts = strings((await put(this.#api, RECORD, {}))["parts"]);
+    return this.#attempt(async (api) => {
+      const parts = strings((await put(api, RECORD, {}))["parts"]);
       for (const part of parts.filter((name) => name.startsWith(this.#prefix))) {
-        const { content } = await put(this.#api, RECORD, { part });
+        const { content } = await put(api, RECORD, { part });
         const rows = JSON.parse(String(content) || "{}") as Record<string, Imported>;
         this.#shards.set(part.slice(this.#prefix.length), new Map(Object.entries(rows)));
       }
     });
+  }
+
+  /** Returns a copy in memory, for a plan. */
+  draft(): ImportRecord {
+    const draft = new ImportRecord(undefined, "");
+    for (const [name, shard] of this.#shards) draft.#shards.set(name, new Map(shard));
+    return draft;
+  }
+
+  /** Forgets the contents of a mount or a namespace. */
+  forget(prefix: string): void {
+    for (const [name] of this.entries()) if (name.startsWith(prefix)) this.set(name, undefined);
   }
 
   /** New entities and groups get the IDs that they have at the source. */
@@ -79,13 +90,13 @@ export class ImportRecord {
   }
 
   /** The paths of the mounts that imports have brought from a snapshot. */
-  get carriedMounts(): readonly string[] {
+  get snapshotMounts(): readonly string[] {
     return this.entries().flatMap(([name]) => (name.startsWith(CARRIED) ? name.slice(CARRIED.length) : []));
   }
 
-  set carriedMounts(paths: readonly string[]) {
+  set snapshotMounts(paths: readonly string[]) {
     const kept = new Set(paths);
-    for (const path of [...this.carriedMounts, ...paths])
+    for (const path of [...this.snapshotMounts, ...paths])
       this.set(CARRIED + path, kept.has(path) ? { digest: "" } : undefined);
   }
 
@@ -121,24 +132,24 @@ export class ImportRecord {
     return [...this.#shards.values()].flatMap((shard) => [...shard]);
   }
 
+  /** Returns the path of each object at the source, by that of its copy. */
+  sourcePaths(): ReadonlyMap<string, string> {
+    return new Map(this.entries().map(([key, { path = key }]) => [path, key]));
+  }
+
   save(): Promise<void> {
-    return this.#attempt(async () => {
+    return this.#attempt(async (api) => {
       for (const name of this.#changed) {
         this.#changed.delete(name);
         const content = JSON.stringify(Object.fromEntries(this.#shards.get(name) ?? []));
-        await put(this.#api, `${RECORD}/${this.#prefix}${name}`, { content });
+        await put(api, `${RECORD}/${this.#prefix}${name}`, { content });
       }
     });
   }
 
-  async #attempt(work: () => Promise<void>): Promise<void> {
-    if (this.problem !== undefined) return;
-    try {
-      await work();
-    } catch (error) {
-      if (!(error instanceof RemoteError) || error.status === 0 || error.status >= 500) throw error;
-      this.problem = error instanceof RefusedError ? error.reason : error.message;
-    }
+  async #attempt(work: (api: PacedApi) => Promise<void>): Promise<void> {
+    if (this.problem !== undefined || this.#api === undefined) return;
+    this.problem = (await work(this.#api).catch(refusalReason)) ?? undefined;
   }
 }
 

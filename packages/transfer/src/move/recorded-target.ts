@@ -6,35 +6,59 @@ import { SecretReader } from "@strongroom/client/commands";
 import { nodeClock } from "@strongroom/runtime/node";
 import { forEachAtOnce } from "../at-once.ts";
 import { Failures } from "../failures.ts";
-import { digestOf, type KvMount, kvPath, type Secret, type Stamp, stampOf } from "../items.ts";
+import {
+  digestOf,
+  type KvMount,
+  kvPath,
+  type Secret,
+  type Source,
+  type Stamp,
+  stampOf,
+  type Target,
+} from "../items.ts";
 import { ServerSource, secretWithoutVersions } from "../server-source.ts";
 import { ServerTarget } from "../server-target.ts";
-import type { Ends } from "./copier.ts";
+import type { ImportRun } from "./import-run.ts";
 import type { ImportRecord } from "./record.ts";
 
 /** Checks are small, and should reach the rate also at a distant source. */
 const CHECKS_AT_ONCE = 32;
 
 export class RecordedTarget extends ServerTarget {
-  readonly #ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">;
+  readonly #run: ImportRun;
   readonly #source: ServerSource;
   readonly #copies: SecretReader;
 
-  constructor(ends: Pick<Ends, "record" | "replace" | "snapshot" | "target">, source: ServerSource) {
-    super(ends.target);
+  constructor(run: ImportRun, source: ServerSource) {
+    super(run.target);
     this.#source = source;
-    this.#copies = new SecretReader(ends.target);
-    this.#ends = ends;
+    this.#copies = new SecretReader(run.target);
+    this.#run = run;
   }
 
-  /** A mount in a locked namespace counts as absent. Each write to it then fails with the reason. */
-  override namesIn(mount: KvMount): Promise<ReadonlySet<string> | undefined> {
-    const list = (): Promise<ReadonlySet<string> | undefined> => super.namesIn(mount);
-    return mount.namespace ? new Failures().attempt(mount.path, list) : list();
+  /** Returns a target that decides as this one does, and writes nothing. What it would keep counts as different. */
+  planned(): Target {
+    const [kept, source] = [new Set<string>(), this.#source];
+    const secrets: Source["secrets"] = (mount, names) =>
+      source.secrets(
+        mount,
+        names.filter((name) => !kept.has(mount.path + name)),
+      );
+    return {
+      unchangedAmong: (mount, names) => this.unchangedAmong(mount, names),
+      putSecret: async (mount, secret, exists) => {
+        const path = mount.path + secret.name;
+        const found = exists ? await new ServerSource(this.#run.target).secret(mount, secret.name) : undefined;
+        if (found === undefined || this.#mayReplace(path, found) || digestOf(found) === digestOf(secret)) return [];
+        if ("data" in secret || (await this.continuable(mount, secret)) === undefined) kept.add(path);
+        return [];
+      },
+      finish: async () => ({ secrets }),
+    };
   }
 
   async unchangedAmong(mount: KvMount, names: readonly string[]): Promise<readonly string[]> {
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const stamped = names.flatMap((name) => {
       const { there, here, until = Number.POSITIVE_INFINITY } = record.get(secretKey(mount.path + name)) ?? {};
       return there === undefined || nodeClock.wallMs() >= until ? [] : { name, there, here };
@@ -56,30 +80,35 @@ export class RecordedTarget extends ServerTarget {
   }
 
   override async putSecret(mount: KvMount, secret: Secret, exists: boolean): Promise<readonly string[]> {
-    const { record, replace, snapshot, target } = this.#ends;
+    const { record, snapshot, target } = this.#run;
     const path = mount.path + secret.name;
     const earlier = record.get(secretKey(path))?.digest;
     // The secret was deleted here, and the comparison lists it.
-    if (earlier !== undefined && !exists) return [];
-    if (earlier === undefined) return super.putSecret(mount, secret, exists);
+    if (earlier !== undefined && !exists && snapshot === undefined) return [];
+    if (earlier === undefined || !exists) return super.putSecret(mount, secret, exists);
     // The digest does not tell deleted versions from destroyed ones, which only a snapshot can keep apart.
     if (snapshot === undefined && earlier === record.digest(path, digestOf(secret))) return [];
     const found = await new ServerSource(target).secret(mount, secret.name);
-    if (replace && found !== undefined && isAsImported(record, path, found)) {
-      return this.replaceSecret(mount, secret, found);
-    }
+    if (found !== undefined && this.#mayReplace(path, found)) return this.replaceSecret(mount, secret, found);
     // New versions continue only a history that is the same at both ends.
     return super.putSecret(mount, secret, exists);
   }
 
+  /** In a complete move the source also wins over values that were written here, but only `-delete` destroys them. */
+  #mayReplace(path: string, found: Secret): boolean {
+    const { record, replace, snapshot, deletes } = this.#run;
+    if (snapshot !== undefined && deletes) return record.get(secretKey(path)) !== undefined;
+    return replace && isAsImported(record, path, found);
+  }
+
   override putNewSecrets(mount: KvMount, secrets: readonly Secret[]): Promise<ReadonlyMap<string, readonly string[]>> {
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const neverImported = secrets.filter(({ name }) => record.get(secretKey(mount.path + name))?.digest === undefined);
     return super.putNewSecrets(mount, neverImported);
   }
 
   verified(path: string, copy: Secret, original: Stamp): void {
-    const { record } = this.#ends;
+    const { record } = this.#run;
     const stamp = stampOf(copy);
     const until = Math.min(stamp.expiresMs, original.expiresMs);
     record.set(secretKey(path), {

@@ -4,6 +4,18 @@ import type { Body } from "./kind.ts";
 
 const DURATION = /^(?:\d{1,12}h)?(?:\d{1,12}m)?(?:\d{1,12}s)?$/;
 
+/** Older names of a role's or user's settings, with the current ones. A server shows one only if it was written last. */
+const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
+  ...["policies", "ttl", "max_ttl", "explicit_max_ttl", "period", "num_uses", "bound_cidrs"].map(
+    (name) => [name, `token_${name}`] as const,
+  ),
+  ["bound_cidr_list", "secret_id_bound_cidrs"],
+]);
+
+export function withoutOlderNames(body: Body): Body {
+  return Object.fromEntries(Object.entries(body).filter(([name]) => !Object.hasOwn(body, OLDER_NAMES.get(name) ?? "")));
+}
+
 /** The fields of `wanted` that have another value in `found`. */
 export function differences(found: Body, wanted: Body): readonly string[] {
   return Object.keys(wanted).filter((name) => {
@@ -21,14 +33,14 @@ export function isSet(value: unknown): boolean {
   return normal(value, "") !== undefined;
 }
 
-/** Undefined for an empty value. Durations become seconds, and lists other than those of statements are sorted. */
+/** Undefined for an empty value. Durations become seconds, and lists other than chains and statements are sorted. */
 export function normal(value: unknown, name: string): unknown {
   if (!value) return undefined;
   if (typeof value === "string") return DURATION.test(value) ? parseDuration(value) || undefined : value.trim();
   if (typeof value !== "object") return value;
   if (Array.isArray(value)) {
     const items = value.filter((item) => item !== "").map((item) => canonicalJson(item).replace(/(?:\\n)?"$/, '"'));
-    return items.length === 0 ? undefined : name.endsWith("statements") ? items : [...new Set(items)].sort();
+    return items.length === 0 ? undefined : /(?:statements|chain)$/.test(name) ? items : [...new Set(items)].sort();
   }
   // The members of a map count even if they are empty, as the extensions of SSH certificates are.
   return Object.keys(value).length === 0 ? undefined : value;

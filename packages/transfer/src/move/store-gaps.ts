@@ -1,11 +1,13 @@
 /** Keeps the gaps at the destination in step with what an import finds (docs/formats/import-record.md). */
-import { RemoteError } from "@strongroom/client/commands";
+
 import { trimEnd } from "@strongroom/runtime";
-import { RefusedError } from "../failures.ts";
-import type { Ends } from "./copier.ts";
-import { type Copied, type FoundGap, findDivergences, findGaps, type Planned } from "./find-gaps.ts";
+import { refusalReason } from "../failures.ts";
+import { type FoundGap, findDivergences, findGaps } from "./find-gaps.ts";
+import type { ImportRun } from "./import-run.ts";
 import { mountPathOf } from "./inventory.ts";
 import { put } from "./kind.ts";
+import type { MoveOutcome } from "./outcome.ts";
+import type { MovePlan } from "./plan.ts";
 
 /** The last segment of the gap that stands for an import which has begun. It concerns everything beside it. */
 export const UNFINISHED = "unfinished-import";
@@ -24,38 +26,38 @@ interface Stored {
 }
 
 /** An import that is interrupted stores no other gap, so this one precedes its first write. */
-export function markUnfinished({ ends, selection }: Planned): Promise<void> {
+export function markUnfinished({ run, selection }: MovePlan): Promise<void> {
   const reason = "An import has not reached its end: repeat it";
   const places = selection.isEverything ? [""] : selection.places.map((place) => `${trimEnd(place, "/")}/`);
   const open = places.map((place) => ({ path: place + UNFINISHED, reason }));
-  return attempt(ends, () => send(ends, sourceOf(ends), "open", open));
+  return attempt(run, () => send(run, sourceOf(run), "open", open));
 }
 
 /** Opens the gaps that the import has found, and withdraws those that it no longer finds in the places that it covers. */
-export function storeGaps(plan: Planned, outcome: Copied): Promise<void> {
-  const { ends } = plan;
-  return attempt(ends, async () => {
-    const listed = (await put(ends.target, `${GAPS}/list`, {}))["gaps"] as readonly Stored[];
+export function storeGaps(plan: MovePlan, outcome: MoveOutcome): Promise<void> {
+  const { run } = plan;
+  return attempt(run, async () => {
+    const listed = (await put(run.target, `${GAPS}/list`, {}))["gaps"] as readonly Stored[];
     const stored = new Map(listed.map((gap) => [gap.path, gap]));
     const { open, mended } = await findGaps(plan, outcome);
-    const [own, ofSnapshot] = [sourceOf(ends), `${sourceOf(ends)} snapshot`];
+    const [own, ofSnapshot] = [sourceOf(run), `${sourceOf(run)} snapshot`];
     // Only an import with a snapshot can tell that such a gap is gone.
     const found = new Map([[own, merged(open)]]);
-    if (ends.snapshot !== undefined)
-      found.set(ofSnapshot, merged([...ends.gaps.reported, ...findDivergences(plan, outcome)]));
+    if (run.snapshot !== undefined)
+      found.set(ofSnapshot, merged([...run.gaps.reported, ...findDivergences(plan, outcome)]));
     const names = new Set([...found.values()].flatMap((gaps) => gaps.map(({ path }) => path)));
     const closes = mended.filter((path) => !names.has(path) && stored.get(path)?.state !== "mended");
-    await send(ends, own, "mended", closes);
+    await send(run, own, "mended", closes);
     for (const [source, gaps] of found) {
       const opens = gaps.filter((gap) => isOpen(gap, stored.get(gap.path)));
-      for (const { path, reason } of opens) ends.gaps.open.set(path, reason);
+      for (const { path, reason } of opens) run.gaps.open.set(path, reason);
       const bodies = opens.map(({ path, reason, mendedBy }) => ({ path, reason, mended_by: mendedBy }));
-      await send(ends, source, "open", bodies);
+      await send(run, source, "open", bodies);
     }
     const covers = coverage(plan);
     const gone = listed.filter(({ path, state, source }) => state === "open" && found.has(source) && covers(path));
     const paths = gone.map(({ path }) => path).filter((path) => !names.has(path));
-    await send(ends, own, "withdrawn", paths);
+    await send(run, own, "withdrawn", paths);
   });
 }
 
@@ -76,31 +78,30 @@ function merged(gaps: readonly FoundGap[]): readonly FoundGap[] {
   }));
 }
 
-function coverage({ ends, selection }: Planned): (path: string) => boolean {
+function coverage({ run, selection }: MovePlan): (path: string) => boolean {
   if (selection.isEverything) return () => true;
-  const mounts = [...ends.from.items.values()].filter(({ kind, selected }) => selected && kind.stage === "mount");
-  const places = [OUTDATED, ...selection.places, ...mounts.map(mountPathOf), ...ends.from.covered];
+  const mounts = [...run.from.items.values()].filter(({ kind, selected }) => selected && kind.stage === "mount");
+  const places = [OUTDATED, ...selection.places, ...mounts.map(mountPathOf), ...run.from.covered];
   const folders = places.map((place) => `${trimEnd(place, "/")}/`);
   return (path) => folders.some((folder) => `${path}/`.startsWith(folder));
 }
 
-async function send({ target }: Ends, source: string, field: string, values: readonly unknown[]): Promise<void> {
-  for (let at = 0; at < values.length; at += GAPS_PER_REQUEST)
+async function send(
+  { target, plans }: ImportRun,
+  source: string,
+  field: string,
+  values: readonly unknown[],
+): Promise<void> {
+  for (let at = 0; !plans && at < values.length; at += GAPS_PER_REQUEST)
     await put(target, `${GAPS}/store`, { source, [field]: values.slice(at, at + GAPS_PER_REQUEST) });
 }
 
-function sourceOf({ clusterId, source }: Ends): string {
+function sourceOf({ clusterId, source }: ImportRun): string {
   return `${clusterId}/${source.namespace}`;
 }
 
 /** A plain import goes on with a warning if the destination refuses. An earlier release has no gaps. */
-async function attempt({ gaps, snapshot }: Ends, work: () => Promise<void>): Promise<void> {
-  if (gaps.problem !== undefined) return;
-  try {
-    await work();
-  } catch (error) {
-    if (snapshot !== undefined || !(error instanceof RemoteError) || error.status === 0 || error.status >= 500)
-      throw error;
-    gaps.problem = error instanceof RefusedError ? error.reason : error.message;
-  }
+async function attempt({ gaps, snapshot, addsOnly }: ImportRun, work: () => Promise<void>): Promise<void> {
+  if (gaps.problem !== undefined || addsOnly) return;
+  gaps.problem = (await (snapshot === undefined ? work().catch(refusalReason) : work())) ?? undefined;
 }

@@ -9,7 +9,7 @@ import { isEditedDefault, withExplanations } from "../default-policy.ts";
 import { casFor, policySettings } from "../policy-settings.ts";
 import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { inEffect, LIFETIMES, LOCKOUT, ownLockout, standardFor, tuningFor } from "./inherited.ts";
-import { type Body, get, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
+import { type Body, get, type Item, type Kind, pick, put, strings, type Write, without } from "./kind.ts";
 import { command, differences, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { reachOfEnforcement } from "./vault-behaviour.ts";
 
@@ -70,9 +70,8 @@ async function writeMount({ target, item, body, found, keptId }: Write): Promise
   const cleared = (name: string): unknown =>
     /keys|headers/.test(name) ? [] : name === "token_type" ? "default-service" : name.startsWith("trim_") ? false : "";
   const config = Object.fromEntries(changed.map((name) => [name, body[name] ?? cleared(name)]));
-  const unlike = (settings: Body): readonly string[] => differences(settings, pick(body, INHERITED));
   const correcting = (settings: Body): Body => {
-    const names = unlike(settings);
+    const names = differences(settings, pick(body, INHERITED));
     // The maximum also caps the default, so the two change together.
     return tuningFor(body, names.some((name) => LIFETIMES.includes(name)) ? [...names, ...LIFETIMES] : names);
   };
@@ -80,19 +79,21 @@ async function writeMount({ target, item, body, found, keptId }: Write): Promise
     await put(target, `${item.path}/tune`, { ...config, ...correcting(found.body), ...pick(body, ["description"]) });
     return;
   }
-  const own = ownOfMount(item.body);
+  await put(target, item.path, { ...newMount(item), ...keptId });
+  const correction = correcting(await inEffect(target, item, (await get(target, item.path)) ?? {}));
+  if (isSet(correction)) await put(target, `${item.path}/tune`, correction);
+}
+
+/** Returns the request that creates a mount. */
+export function newMount({ body }: Item): Body {
+  const own = ownOfMount(body);
   const named = [
     ...LIFETIMES.filter((name) => isSet(own[name])),
     ...Object.keys(ownLockout(own["user_lockout_config"])),
   ];
-  await put(target, item.path, {
-    ...without(body, [...TUNING, ...INHERITED, "version"]),
-    ...keptId,
-    options: item.body["options"] ?? {},
-    config: { ...config, ...tuningFor(body, [...named, ...unlike(standardFor(body))]) },
-  });
-  const correction = correcting(await inEffect(target, item, (await get(target, item.path)) ?? {}));
-  if (isSet(correction)) await put(target, `${item.path}/tune`, correction);
+  const inherited = tuningFor(body, [...named, ...differences(standardFor(body), pick(body, INHERITED))]);
+  const config = { ...pick(body, otherSettings(pick(body, TUNING), [])), ...inherited };
+  return { ...pick(body, ["type", "description", "local", "seal_wrap"]), options: body["options"] ?? {}, config };
 }
 
 export const MOUNTS: Kind = mounts("mounts", "mounts/");
@@ -111,13 +112,20 @@ export const NAMESPACES: Kind = {
   },
 };
 
+/** In a stored policy a bare CR is a blank. A write would make it end a comment, and so turn the rest into rules. */
+function policyText({ name, policy }: Body): unknown {
+  if (typeof policy !== "string") return policy;
+  const text = policy.replaceAll(/\r(?!\n)/g, "\t");
+  return name === DEFAULT_POLICY ? withExplanations(text) : text;
+}
+
 export const POLICY: Kind = {
   what: "policies",
   path: "policies/acl/",
   stage: "identity",
   // Settings that the source has removed are compared too.
   body: (data) => ({
-    policy: data["name"] === DEFAULT_POLICY ? withExplanations(String(data["policy"])) : data["policy"],
+    policy: policyText(data),
     expiration: "",
     cas_required: false,
     ...policySettings(data),
@@ -154,6 +162,7 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
     builtIn: ["correlation-id", "x-correlation-id", "user-agent"],
   },
   "audit/": {
+    keepsNamesake: true,
     table: (data) => data as Readonly<Record<string, Body>>,
     body: (data) => without(data, ["path"]),
     obstacle: (body, { path }) =>
@@ -243,10 +252,20 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
   }),
   "group/id/": byId("group", byName, {
     // Logins decide the members of an external group.
-    computed: ["login_members"],
+    computed: ["login_members", "temporary_members"],
     withId: { path: "import/group", fields: ["name", "type"] },
     body: (data) => ({
-      ...pick(data, ["name", "type", "metadata", "policies", "member_group_ids"]),
+      ...pick(data, [
+        "name",
+        "type",
+        "metadata",
+        "policies",
+        "member_group_ids",
+        "required_approvals",
+        "max_access_ttl",
+      ]),
+      approver_group_ids: data["approver_group_ids"] ?? [],
+      temporary_members: data["temporary_members"],
       [data["type"] === "external" ? "login_members" : "member_entity_ids"]: data["member_entity_ids"],
     }),
   }),

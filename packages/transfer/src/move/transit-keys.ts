@@ -1,8 +1,10 @@
 /** Transit keys. They move as backups, which keep the number of each version, so that old ciphertexts open. */
+
 import { createPrivateKey } from "node:crypto";
 import { RemoteError } from "@strongroom/client/commands";
 import { parseExactly } from "@strongroom/runtime";
 import { type Body, get, type Kind, pick, put, type Write, without } from "./kind.ts";
+import { differences } from "./settings.ts";
 
 /** The types of keys that can be rebuilt from an export, with their numbers in a backup. */
 const TYPE_CODES: Readonly<Record<string, number>> = {
@@ -19,7 +21,8 @@ const TYPE_CODES: Readonly<Record<string, number>> = {
   "xchacha20-poly1305": 11,
 };
 const KDF_HKDF = 1;
-const FLAGS = ["derived", "exportable", "allow_plaintext_backup", "deletion_allowed", "soft_deleted"];
+const EXPORT_FLAGS = ["exportable", "allow_plaintext_backup"];
+const FLAGS = ["derived", ...EXPORT_FLAGS, "deletion_allowed", "soft_deleted"];
 const VERSIONS = ["latest_version", "min_decryption_version", "min_encryption_version"];
 
 export const TRANSIT_KEYS: Kind = {
@@ -27,6 +30,7 @@ export const TRANSIT_KEYS: Kind = {
   path: "keys/",
   computed: ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version", "paused"],
   resumePath: ({ path }) => `${path}/config`,
+  allowDeletion: (target, { path }) => put(target, `${path}/config`, { deletion_allowed: true }),
   body: (data) => ({
     ...pick(data, [
       "type",
@@ -68,8 +72,15 @@ export const TRANSIT_KEYS: Kind = {
         ? (await get(source, `${item.mount}backup/${item.name}`))?.["backup"]
         : await rebuiltBackup(write);
     await put(target, `${item.mount}restore/${item.name}`, { backup, force: found !== undefined });
+    await keepFlags(write);
   },
 };
+
+/** A restore does not make the bridge's own version exportable. That takes the right to configure the key. */
+export async function keepFlags({ target, item, body, found }: Write): Promise<void> {
+  if (found !== undefined && differences(found.body, pick(body, EXPORT_FLAGS)).length > 0)
+    await put(target, `${item.path}/config`, pick(body, EXPORT_FLAGS));
+}
 
 /** The version that the bridge has made is no difference between the servers. */
 function withoutOwnVersion(data: Body): Body {

@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import type { Progress } from "../transfer.ts";
+import type { Progress } from "../copy-secrets.ts";
 import { alteredError, RowError, SnapshotError } from "./errors.ts";
 import { cutError, Input } from "./input.ts";
 import { MEBIBYTE, MEMBER_BYTES_MAX, PATH_BYTES_MAX, ROW_BYTES_MAX } from "./limits.ts";

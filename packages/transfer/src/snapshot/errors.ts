@@ -18,3 +18,13 @@ export class SnapshotError extends LocalError {
 export function alteredError(detail: string, options?: ErrorOptions): SnapshotError {
   return new SnapshotError(`The snapshot was altered or damaged: ${detail}. Save a new one.`, options);
 }
+
+/** Returns the result of `read`. For a row of an unknown form, it returns that of `otherwise`, which gets a clause. */
+export function tryRow<T, U = undefined>(read: () => T, otherwise?: (problem: string) => U): T | U | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof RowError)) throw error;
+    return otherwise?.(`a row was not understood: ${error.message}`);
+  }
+}

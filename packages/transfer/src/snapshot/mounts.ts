@@ -14,7 +14,7 @@ export function mountsOf(namespace: SnapshotNamespace): readonly SnapshotMount[]
   });
 }
 
-function entriesOf(rows: Folder, path: string): readonly StoredJson[] {
+export function entriesOf(rows: Folder, path: string): readonly StoredJson[] {
   const single = Array.from(rows.folder(`${path}/`).all(), (row) => row.json());
   return single.length > 0 ? single : (rows.get(path)?.json().objects("entries") ?? []);
 }

@@ -1,8 +1,8 @@
 /** Gets the snapshot of a running source, and makes sure that it is that source's. It writes to neither server. */
 import { createReadStream } from "node:fs";
 import { RemoteError } from "@strongroom/client/commands";
+import type { Progress } from "../copy-secrets.ts";
 import type { PacedApi } from "../paced-api.ts";
-import type { Progress } from "../transfer.ts";
 import { type Archive, readArchive } from "./archive.ts";
 import { SnapshotError } from "./errors.ts";
 import { openSnapshot } from "./open-snapshot.ts";

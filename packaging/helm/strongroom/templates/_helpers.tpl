@@ -18,11 +18,6 @@
 {{ regexReplaceAll "[^A-Za-z0-9_.-]" . "_" | trunc 63 | trimAll "_.-" | quote }}
 {{- end -}}
 
-{{/* The server's StatefulSet as it is in the cluster, in JSON. Empty for a new release, and for "helm template". */}}
-{{- define "strongroom.running" -}}
-{{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "strongroom.fullname" .) | toJson }}
-{{- end -}}
-
 {{/* A command of the operator for this release. Takes the root context and the command's name. */}}
 {{- define "strongroom.command" -}}
 strongroom kubernetes {{ .name }} -namespace={{ .root.Release.Namespace }} -release={{ .root.Release.Name }}
@@ -99,6 +94,16 @@ httpGet:
 {{ .Values.server.tls.secretName | default (printf "%s-tls" (include "strongroom.fullname" .)) }}
 {{- end -}}
 
+{{/* Not empty if the release has a CA of its own. The key is in SERVICE-tls-ca, which no pod mounts. */}}
+{{- define "strongroom.issuesCertificate" -}}
+{{- $tls := .Values.server.tls -}}
+{{- if not (or .Values.global.externalVaultAddr .Values.global.tlsDisable $tls.secretName $tls.certManager.enabled) }}yes{{ end -}}
+{{- end -}}
+
+{{- define "strongroom.joinSecret" -}}
+{{ .Values.server.ha.joinSecretName | default (printf "%s-join" (include "strongroom.fullname" .)) }}
+{{- end -}}
+
 {{/* The names of the server's certificate, as a YAML list. */}}
 {{- define "strongroom.certificateNames" -}}
 {{- $fullname := include "strongroom.fullname" . -}}
@@ -147,6 +152,22 @@ runAsGroup: 10001
 fsGroup: 10001
 fsGroupChangePolicy: OnRootMismatch
 {{- end }}
+{{- end -}}
+
+{{/* Where and as whom the pods of the server and of the Job run. */}}
+{{- define "strongroom.server.pod" -}}
+securityContext: {{ .Values.server.statefulSet.securityContext.pod | default (include "strongroom.podSecurity" . | fromYaml) | toJson }}
+{{- range $key, $value := pick .Values.server "priorityClassName" "imagePullSecrets" "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ $key }}: {{ toJson $value }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "strongroom.server.container" -}}
+image: {{ include "strongroom.image" . | quote }}
+imagePullPolicy: {{ .Values.server.image.pullPolicy }}
+securityContext: {{ .Values.server.statefulSet.securityContext.container | default (include "strongroom.containerSecurity" . | fromYaml) | toJson }}
 {{- end -}}
 
 {{/* Delays SIGTERM. The image has no sleep command, and the kubelet's own action needs Kubernetes 1.30. */}}

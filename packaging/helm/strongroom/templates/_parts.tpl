@@ -13,7 +13,7 @@ An upgrade with --reuse-values lacks the values that are newer than the release,
 {{- end -}}
 
 {{- define "strongroom.part.namespace" -}}
-{{ (get .root.Values .part).namespace | default .root.Release.Namespace }}
+{{ (get .root.Values .part | default dict).namespace | default .root.Release.Namespace }}
 {{- end -}}
 
 {{/* The server's selectors match none of these pods. */}}
@@ -152,14 +152,25 @@ volumeMounts: {{ toYaml . | nindent 2 }}
 {{- end }}
 {{- end -}}
 
-{{/* The "volumes" and "mounts" for the CA in a secret, if one is named. The server's key in the same secret is left out. */}}
+{{/* The "volumes" and "mounts" for the CA, without the server's key. While SERVICE-trust exists, its ca.crt wins. */}}
 {{- define "strongroom.caVolume" -}}
-{{- if . -}}
-volumes: [{ name: ca, secret: { secretName: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] } }]
-mounts: [{ name: ca, mountPath: /etc/strongroom-ca, readOnly: true }]
+{{- with include "strongroom.caSecret" . -}}
+volumes:
+  - name: strongroom-ca
+    projected:
+      sources:
+        - secret: { name: {{ quote . }}, items: [{ key: ca.crt, path: ca.crt }] }
+        - secret: { name: {{ include "strongroom.fullname" $ }}-trust, optional: true }
+mounts: [{ name: strongroom-ca, mountPath: /etc/strongroom-ca, readOnly: true }]
 {{- else -}}
 { volumes: [], mounts: [] }
 {{- end -}}
+{{- end -}}
+
+{{/* A pod mounts only secrets of its own namespace. So csi in another one gets a copy of the CA, under this name. */}}
+{{- define "strongroom.caCopy" -}}
+{{- $isApart := ne (.Values.csi.namespace | default .Release.Namespace) .Release.Namespace }}
+{{- if and .Values.csi.enabled $isApart (include "strongroom.caSecret" .) }}{{ include "strongroom.fullname" . }}-csi-ca{{ end -}}
 {{- end -}}
 
 {{/* The address of the probes and metrics of kms, in the host's network. */}}

@@ -120,7 +120,7 @@ bitnami.com: [sealedsecrets]
 {{- $args = concat $args $sealing (include "strongroom.addressFlags" $ | fromYamlArray) }}
 {{- end }}
 {{- end }}
-{{- $pod := merge (dict "args" $args) (include "strongroom.caVolume" $ca | fromYaml) $part }}
+{{- $pod := merge (dict "args" $args) (include "strongroom.caVolume" . | fromYaml) $part }}
 {{ include "strongroom.part.account" $part }}
 {{ include "strongroom.part.grant" (merge (dict "namespace" $values.watchNamespace "rules" (include "strongroom.controller.rules" .)) $part) }}
 {{ include "strongroom.part.grant" (merge (dict "namespace" .Release.Namespace "suffix" "-own" "rules" (include "strongroom.controller.ownRules" $part)) $part) }}

@@ -8,25 +8,19 @@
 {{- if $values.requestTokens }}
 {{ include "strongroom.part.grant" (merge (dict "rules" "- { apiGroups: [\"\"], resources: [serviceaccounts/token], verbs: [create] }") $part) }}
 {{- end }}
-{{- $ca := include "strongroom.caSecret" . }}
-{{- if and $ca (ne (include "strongroom.part.namespace" $part) .Release.Namespace) }}
-{{- /* A pod mounts only secrets of its own namespace, so the CA is copied there. */}}
-{{- $source := (lookup "v1" "Secret" .Release.Namespace $ca).data | default dict }}
-{{- if include "strongroom.createsCertificate" . }}{{ $source = (include "strongroom.certificate" . | fromYaml).tls }}{{ end }}
-{{- $ca = print (include "strongroom.part.name" $part) "-ca" }}
-{{- with get $source "ca.crt" }}
+{{- $files := include "strongroom.caVolume" . | fromYaml }}
+{{- with include "strongroom.caCopy" . }}
+{{- $secret := dict "secretName" . "items" (list (dict "key" "ca.crt" "path" "ca.crt")) }}
+{{- $_ := set $files "volumes" (list (dict "name" "strongroom-ca" "secret" $secret)) }}
 ---
+# The Job fills this secret, and so needs no right to create one in that namespace.
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ $ca }}
+  name: {{ . }}
   namespace: {{ quote $values.namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
-data:
-  ca.crt: {{ . }}
 {{- end }}
-{{- end }}
-{{- $files := include "strongroom.caVolume" $ca | fromYaml }}
 {{- $volumes := prepend $files.volumes (dict "name" "provider" "hostPath" (dict "path" $values.providersDir "type" "DirectoryOrCreate")) }}
 {{- $mounts := prepend $files.mounts (dict "name" "provider" "mountPath" "/provider") }}
 {{- $pod := merge (dict "args" $args "volumes" $volumes "mounts" $mounts) $part }}

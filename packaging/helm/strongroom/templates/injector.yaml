@@ -16,7 +16,7 @@
 {{- $args = append $args (printf "-agent-%s=%v" $flag (get $defaults $key)) }}
 {{- end }}
 {{- end }}
-{{- $files := include "strongroom.caVolume" (include "strongroom.caSecret" .) | fromYaml }}
+{{- $files := include "strongroom.caVolume" . | fromYaml }}
 {{- $pod := merge (dict "args" $args "health" (print ":" $metricsPort)) $files $part }}
 {{- $rule := "- { apiGroups: [%q], resources: [%s], resourceNames: [%s], verbs: [get, update] }" }}
 {{ include "strongroom.part.account" $part }}
@@ -33,6 +33,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
 ---
 apiVersion: v1

@@ -5,6 +5,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: sealed-secrets-controller
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
 spec:
   selector: {{ include "strongroom.part.selector" $part | nindent 4 }}
@@ -17,6 +18,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
 rules:
   - { apiGroups: [""], resources: [services], resourceNames: [sealed-secrets-controller], verbs: [get] }
@@ -29,6 +31,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: {{ $name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects:

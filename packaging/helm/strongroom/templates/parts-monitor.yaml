@@ -32,6 +32,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "strongroom.fullname" . }}-parts
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "strongroom.labels" . | nindent 4 }}
     {{- with $monitor.selectors }}

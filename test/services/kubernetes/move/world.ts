@@ -11,7 +11,7 @@ import { freePort } from "@strongroom/network/testing";
 import { until } from "@strongroom/runtime/testing";
 import { runScript } from "../../docs/guide.ts";
 import { createCluster } from "../../local-cluster.ts";
-import { CHART, installChart, NAMESPACE, podOf } from "../installed-chart.ts";
+import { CHART, installChart, NAMESPACE, podOf, runJob } from "../installed-chart.ts";
 import { tool } from "../kubernetes-clients.ts";
 
 const SERVICE = "https://strongroom.secrets.svc:8200";
@@ -84,6 +84,7 @@ export class World {
   /** Replaces the process of a part by one with the present flags of its Deployment, and under its account. */
   async roll(part: "controller" | "injector"): Promise<ControllerProcess> {
     await this.#parts.get(part)?.stop();
+    await runJob(this.plane);
     const { args, kubeconfig } = await podOf(this.plane, part);
     const jwt = join(this.plane.folder, "jwt");
     writeFileSync(jwt, await this.plane.tokenOf({ namespace: NAMESPACE, name: `strongroom-${part}` }));

@@ -33,7 +33,7 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
       const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
       const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
       const response = await api.call(about(path, id, fields));
-      const held: HeldRequest & { readonly change?: Change | null } = heldRequestOf(response);
+      const held = heldRequestOf(response) as HeldRequest & { readonly change?: Change | null };
       const { change, request_operation: operation = "" } = held;
       const changes = change ? (await import("./change-text.ts")).changeText(change, operation) : "";
       return print(context, format, { body: response.json ?? {}, table: () => detailsOf(held) + changes });

@@ -4,10 +4,11 @@ import { type HeldRequest, nameOf } from "../../http/held-request.ts";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
-export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Parameters"];
+export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Details"];
 
 export function rowOf(held: HeldRequest): readonly string[] {
-  const { id, state, reason } = held;
+  const { id, reason } = held;
+  const state = (held.outdated ?? held.change?.outdated) ? "needs new approvals" : held.state;
   return [id, state, requesterOf(held), subjectOf(held), reason, parametersOf(held)].map(withoutControls);
 }
 
@@ -17,9 +18,13 @@ export function detailsOf(held: HeldRequest): string {
   const more = [
     ["Approved by", held.authorizations.map(nameOf).join(", ")],
     ["Needs", held.needs],
+    ["Waits for", held.waits_for ?? ""],
     ended === null
       ? ["Expires", held.expire_time]
-      : ["Ended by", [nameOf(ended), ended.reason].filter(Boolean).join(": ")],
+      : [
+          ended.entity_id === "" ? "Ended because" : "Ended by",
+          [nameOf(ended), ended.reason].filter(Boolean).join(": "),
+        ],
   ];
   const rows = [...COLUMNS.map((name, i) => [name, cells[i] ?? ""]), ...more.map((row) => row.map(withoutControls))];
   return table(
@@ -35,15 +40,17 @@ function requesterOf({ request_entity: { id, name, alias_names, created_by } }: 
 
 function subjectOf({
   group,
+  secret,
   request_operation: operation,
   request_path: path,
   request_data: data,
 }: HeldRequest): string {
   return group === undefined
-    ? `${operation} ${path}`
+    ? (secret?.title ?? `${operation} ${path}`)
     : `join ${group.name} for ${formatDuration(Number(data?.["ttl"]))}`;
 }
 
-function parametersOf({ group, request_data: data }: HeldRequest): string {
+function parametersOf({ group, secret, request_data: data }: HeldRequest): string {
+  if (secret?.keys?.length) return `keys: ${secret.keys.join(", ")}`;
   return group !== undefined || data === null || Object.keys(data).length === 0 ? "" : JSON.stringify(data);
 }

@@ -2,6 +2,7 @@ import {
   describeGap,
   EVERY_REQUEST,
   type FoundRequest,
+  mergePages,
   parseSearchQuery,
   positionOf,
   type SearchGap,
@@ -44,7 +45,7 @@ With files or directories it needs no server: it searches what a file device wro
 
 Exit codes: 0 if all records of the period were searched, 3 if a node did not answer or records are missing, 1 and 2 for errors, such as an unknown or ambiguous client.
 
-  strongroom audit search -path=secret/data/app/db -since=24h
+  strongroom audit search -path=secret/app/db -since=24h
   strongroom audit search -client=ldap-ann -operation=read -format=csv
   strongroom audit search -source=10.1.0.0/16 -errors /var/log/strongroom`,
   flags: {
@@ -57,7 +58,11 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
       default: "table",
       variable: "VAULT_FORMAT",
     },
-    path: { kind: "string", value: "PATH", help: "An exact API path, a folder that ends in /, or a pattern with *." },
+    path: {
+      kind: "string",
+      value: "PATH",
+      help: "A secret, a path of the API, a folder that ends in /, or a pattern with *.",
+    },
     client: {
       kind: "string",
       value: "NAME",
@@ -103,9 +108,8 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);
     if (isEmpty) {
-      const hint = path === "" || path.includes("/data/") ? "" : " The path of a versioned secret is MOUNT/data/NAME.";
       context.terminal.error(
-        `No request matches${verdict.answer === "yes" ? "" : " among those that were searched"}.${hint}\n`,
+        `No request matches${verdict.answer === "yes" ? "" : " among those that were searched"}.\n`,
       );
     }
     return exitCodeOf(verdict);
@@ -175,10 +179,10 @@ function fileSource(paths: readonly string[], given: SearchQuery): Source {
   const nowMs = nodeClock.wallMs();
   return async (after, wanted) => {
     try {
-      const page = await searchFiles(
-        paths,
-        parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs),
-      );
+      const query = parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs);
+      const pages: SearchPage[] = [];
+      for (const path of readingsOf(query.path)) pages.push(await searchFiles(paths, { ...query, path }));
+      const page = mergePages(pages, query.limit);
       const gaps = given.path !== "" && page.requests.some(isReadByReference) ? [...page.gaps, FOLLOWED] : page.gaps;
       if (given.client === "" || page.requests.length > 0) return { ...page, gaps, isUnknown: false };
       const { requests } = await searchFiles(paths, { ...EVERY_REQUEST, client: given.client });
@@ -191,4 +195,16 @@ function fileSource(paths: readonly string[], given: SearchQuery): Source {
 
 function isReadByReference({ operation, client, via }: FoundRequest): boolean {
   return operation === "read" && (client === "reference" || via.includes("/references/"));
+}
+
+/** Returns the path, and those that it has if it is the name of a secret. Without a server, any slash may end its mount. */
+function readingsOf(path: string): readonly string[] {
+  if (/^(?:sys|auth|identity)\//.test(path)) return [path];
+  const [start = ""] = path.split("*");
+  // In secret/data/app the mount has ended, but secret/shop/data/app may be a name.
+  const [mount = ""] = start.split("/data/");
+  const ends = [...mount.matchAll(/\//g)].map(({ index }) => index + 1);
+  const isCovered = (end: number): boolean =>
+    end === path.length || (start !== path && "data/".startsWith(start.slice(end)));
+  return [path, ...ends.flatMap((end) => (isCovered(end) ? [] : `${path.slice(0, end)}data/${path.slice(end)}`))];
 }

@@ -72,7 +72,9 @@ describe("the text of a ceremony", () => {
     expect(ceremonyChanges(GIVEN, { ...RUNNING, wrong_shares: 2 })).toEqual(["Share 2 withdrew the share"]);
     const verifying = { ...GIVEN, state: "verifying", nonce: "n2", custodians: RUNNING.custodians };
     expect(ceremonyChanges(GIVEN, verifying)).toEqual(["The new shares exist. Their custodians verify them."]);
-    expect(ceremonyChanges(GIVEN, { ...GIVEN, state: "complete" })).toEqual(["Complete."]);
+    expect(ceremonyChanges(GIVEN, { ...GIVEN, state: "complete" })).toEqual([
+      expect.stringMatching(/^Complete. Backups from before this rekey still need the old shares/),
+    ]);
   });
 });
 

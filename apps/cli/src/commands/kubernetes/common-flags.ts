@@ -36,7 +36,7 @@ export const ACCESS_FLAGS: TextFlags<"kubeconfig" | "context"> = {
     kind: "string",
     value: "FILE",
     help: "The kubeconfig to use.",
-    default: "the pod's service account, or else ~/.kube/config",
+    default: "~/.kube/config, or else the pod's service account",
     variable: "KUBECONFIG",
   },
   context: { kind: "string", value: "NAME", help: "The context of the kubeconfig.", default: "its current one" },

@@ -3,7 +3,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { table } from "../../output/output.ts";
 import { Steps } from "../../output/steps.ts";
-import { releaseHost, setupPhaseOf } from "../../pods/release-host.ts";
+import { earlierClusterText, releaseHost, setupPhaseOf } from "../../pods/release-host.ts";
 import type { SetupPlan } from "../../setup/plan.ts";
 import { setUpCluster } from "../../setup/set-up-cluster.ts";
 import { amendSetup } from "../common/setup-again.ts";
@@ -59,7 +59,10 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
       const host = releaseHost(cluster, { ...options, steps: new Steps(terminal) });
       return setUpCluster(terminal, host, {
         askPlan,
-        amend: (connection) => amendSetup(context, setupFlags, connection),
+        async amend(connection) {
+          terminal.out(await earlierClusterText(cluster));
+          return amendSetup(context, setupFlags, connection);
+        },
       });
     });
   },

@@ -33,7 +33,7 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
     "accept-unsigned": { kind: "switch", help: "Accept a snapshot without a signature, such as a survivor's." },
     hold: {
       kind: "switch",
-      help: "Hold revocations and scheduled jobs, and copy the audit records for `hold reconcile`.",
+      help: "Hold revocations and scheduled jobs until `operator raft hold release`.",
     },
     folder: {
       kind: "string",
@@ -65,7 +65,7 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
       });
       if (!(await carryOut(terminal, plan, flags))) return EXIT.ok;
       const reconcile = `strongroom operator raft hold reconcile ${join(folder, "audit", "*")}`;
-      terminal.out(`\nThe new cluster serves.${plan.hold ? ` It is on hold. Next: ${reconcile}` : ""}\n`);
+      terminal.out(`\nThe new cluster serves.${plan.hold ? " It is on hold." : ""} Next: ${reconcile}\n`);
       return EXIT.ok;
     });
   },

@@ -1,6 +1,7 @@
 /** The flags of the commands that work on a release of the chart, and the way to its pods. */
 import { findAccess, Release } from "@strongroom/kubernetes/release";
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
+import { LocalError } from "../../errors.ts";
 import { storedToken } from "../../http/token-file.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
@@ -52,6 +53,12 @@ export const PLAN_FLAGS: Flags<"plan" | "yes", "switch"> = {
   plan: { kind: "switch", help: "Print the steps, and do nothing." },
   yes: { kind: "switch", help: "Do not ask on a terminal." },
 };
+
+const DAYS_MAX = 36_500;
+
+export function checkDays(days: number): void {
+  if (days < 1 || days > DAYS_MAX) throw new LocalError(`-days must be from 1 to ${DAYS_MAX}.`);
+}
 
 /** Finds the release, and prints its name. */
 export async function openRelease(context: Context, flags: FlagValues<typeof RELEASE_FLAGS>): Promise<Release> {

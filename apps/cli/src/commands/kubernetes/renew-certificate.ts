@@ -1,11 +1,9 @@
-import { planRenewal } from "@strongroom/kubernetes/release";
+import { planRenewal, trustSecretOf } from "@strongroom/kubernetes/release";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { readPem } from "../../input/text-input.ts";
 import { carryOut } from "../../pods/plan.ts";
-import { openRelease, PLAN_FLAGS, RELEASE_FLAGS } from "./release-flags.ts";
-
-const DAYS_MAX = 36_500;
+import { checkDays, openRelease, PLAN_FLAGS, RELEASE_FLAGS } from "./release-flags.ts";
 
 export const kubernetesRenewCertificate: Command = defineCommand({
   usage: "[options]",
@@ -15,6 +13,8 @@ export const kubernetesRenewCertificate: Command = defineCommand({
   strongroom kubernetes renew-certificate -n secrets -new-ca -pause
 
 With -new-ca it changes the CA in three steps: all pods trust both, the servers present the new one, and the old one is dropped. It looks into each pod of the release and each agent before the second step. Pods that release 0.4.0 has injected cannot follow, so it lists them and waits for their restart. Clients outside Kubernetes need the new ca.crt between the first two steps: use -pause, and then run the command again.
+
+For a certificate from another source, -trust begins such a change, and a run without flags ends it.
 
 It needs no token of Strongroom, prints its plan first, and can be repeated.`,
   flags: {
@@ -33,14 +33,13 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
   positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { days, pause: pauses, "new-ca": newCa } = flags;
-    if (days !== undefined && (days < 1 || days > DAYS_MAX))
-      throw new LocalError(`-days must be from 1 to ${DAYS_MAX}.`);
+    if (days !== undefined) checkDays(days);
     if (flags.trust !== undefined && (newCa || pauses || days !== undefined))
       throw new LocalError("-trust changes no certificate, so it excludes -new-ca, -pause and -days.");
     if (pauses && !newCa) throw new LocalError("-pause needs -new-ca.");
     const trust = flags.trust === undefined ? undefined : readPem(flags.trust, "the CA certificate");
     const release = await openRelease(context, flags);
-    const { steps, fixedPods, changesTrust } = await planRenewal(release, {
+    const { steps, fixedPods, changesTrust, warning } = await planRenewal(release, {
       newCa,
       days,
       trust,
@@ -48,8 +47,9 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
       skipped: flags.skip,
     });
     const restarts = `These pods have a fixed CA from release 0.4.0. Restart them while the first step waits:\n${fixedPods.map((pod) => `  ${pod}\n`).join("")}\n`;
-    const outside = `Clients outside Kubernetes need the new ca.crt of the secret ${release.secretOf("tls")}.`;
-    const notice = `${fixedPods.length > 0 ? restarts : ""}${changesTrust ? outside : ""}`;
+    const secret = trust !== undefined && release.hasGate ? trustSecretOf(release) : release.secretOf("tls");
+    const outside = `Clients outside Kubernetes need the new ca.crt of the secret ${secret}.`;
+    const notice = `${fixedPods.length > 0 ? restarts : ""}${changesTrust ? outside : ""}\n${warning ?? ""}`.trim();
     if (!(await carryOut(context.terminal, { steps, notice }, flags))) return EXIT.ok;
     if (pauses) context.terminal.out(`\n${outside} Then run: ${release.command("renew-certificate")}\n`);
     if (days !== undefined) context.terminal.out(`\nSet server.tls.days=${days} in the values of the release.\n`);

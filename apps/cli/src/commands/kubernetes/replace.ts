@@ -10,7 +10,7 @@ export const kubernetesReplace: Command = defineCommand({
 
   strongroom kubernetes replace -n secrets -username=admin strongroom-1
 
-It refuses if the others cannot do without the pod. It prints its plan first, and can be repeated.`,
+It refuses if the others cannot do without the pod, or if the claim has the only recovery key. It prints its plan first, with what only this claim has, and can be repeated.`,
   flags: { ...POD_FLAGS, ...LOGIN_FLAGS, ...PLAN_FLAGS },
   positional: { min: 1, max: 1 },
   run: (context, { flags, positional: [pod = ""] }) =>

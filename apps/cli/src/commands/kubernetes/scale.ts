@@ -18,8 +18,10 @@ It prints its plan first, and can be repeated. Afterwards set server.ha.replicas
       throw new LocalError("Give a number of pods from 1 to 99. To stop all pods, set server.ha.replicas=0.");
     return withPods(context, flags, async (cluster) => {
       const replicas = Number(given);
-      if (!(await carryOut(context.terminal, await planScale(cluster, replicas), flags))) return EXIT.ok;
+      const plan = await planScale(cluster, replicas);
+      if (!(await carryOut(context.terminal, plan, flags))) return EXIT.ok;
       await cluster.release.fitBudget(replicas);
+      context.terminal.out((await plan.finish?.()) ?? "");
       context.terminal.out(`\nSet server.ha.replicas=${replicas} in the values of the release.\n`);
       return EXIT.ok;
     });

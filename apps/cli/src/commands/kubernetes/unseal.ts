@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { describe } from "../../pods/pod-cluster.ts";
+import { noteCluster } from "../../pods/release-host.ts";
 import { POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
 
 export const kubernetesUnseal: Command = defineCommand({
@@ -18,6 +19,8 @@ Custodians on different machines each give their share, and end the command with
       const { release } = cluster;
       const views = await unsealerOf(context, cluster).all();
       const others = views.filter(({ state }) => state !== "serving");
+      // A custodian need not have the right to write notes.
+      if (others.length < views.length) await noteCluster(release).catch(() => {});
       if (views.length > 0 && others.length === 0) {
         context.terminal.out(`All pods serve: ${views.map(({ pod }) => pod).join(", ")}.\n`);
         return EXIT.ok;

@@ -29,7 +29,11 @@ const ROUTES: Routes = {
       data: {
         current_version: 2,
         cas_required: false,
-        versions: { 1: { created_time: "t", deletion_time: "", destroyed: true } },
+        versions: {
+          1: { created_time: "t", deletion_time: "", destroyed: true },
+          2: VERSION,
+          3: { ...VERSION, deletion_time: VERSION.created_time },
+        },
       },
     },
   ],
@@ -66,7 +70,7 @@ describe("kv get", () => {
     const { code, out } = await harness.run(["kv", "get", "secret/app"]);
     expect(code).toBe(0);
     expect(out).toBe(`== Secret Path ==
-secret/data/app
+secret/app
 
 ====== Metadata ======
 Key       Value
@@ -109,7 +113,7 @@ name   x
 
   it("exits 2 if there is nothing", async () => {
     const { code, err } = await harness.run(["kv", "get", "-mount=secret", "team/app"]);
-    expect([code, err]).toEqual([2, "No value found at secret/data/team/app\n"]);
+    expect([code, err]).toEqual([2, "No value found at secret/team/app\n"]);
   });
 
   it("shows the metadata of a deleted version, which has no fields", async () => {
@@ -121,7 +125,7 @@ name   x
     expect(await harness.run(["kv", "get", "-field=name", "secret/app"])).toEqual({
       code: 2,
       out: "",
-      err: "No data found at secret/data/app\n",
+      err: "No data found at secret/app\n",
     });
   });
 
@@ -136,7 +140,7 @@ name   x
       err: expect.stringMatching(/^No secrets engine is mounted at nowhere\/app, or no policy of this token/),
     });
     harness.routes = refused("permission denied");
-    expect((await harness.run(["kv", "get", "nowhere/app"])).err).toContain("Is the right token in VAULT_TOKEN");
+    expect((await harness.run(["kv", "get", "nowhere/app"])).err).toContain("strongroom login");
     harness.routes = {
       "GET /v1/sys/internal/ui/mounts/secret/app": [200, { data: { path: "secret/", options: null } }],
     };
@@ -151,7 +155,7 @@ describe("kv put", () => {
       input: "piped",
     });
     expect([code, err]).toEqual([0, ""]);
-    expect(out).toContain("== Secret Path ==\nsecret/data/app\n");
+    expect(out).toContain("== Secret Path ==\nsecret/app\n");
     expect(last()).toMatchObject({
       method: "PUT",
       url: "/v1/secret/data/app",
@@ -243,7 +247,7 @@ describe("versions", () => {
 
   it("shows metadata with its versions", async () => {
     const { out } = await harness.run(["kv", "metadata", "get", "secret/app"]);
-    expect(out).toContain("== Metadata Path ==\nsecret/metadata/app");
+    expect(out).toContain("== Secret Path ==\nsecret/app");
     expect(out).toContain("current_version   2");
     expect(out).toContain("====== Version 1 ======");
   });
@@ -265,7 +269,7 @@ describe("kv patch", () => {
   const patch = (...args: string[]) => harness.run(["kv", "patch", ...args]);
 
   it("sends a merge patch, and removes fields with null", async () => {
-    expect((await patch("-cas=2", "-remove-data=old", "secret/app", "n=1")).out).toContain("secret/data/app");
+    expect((await patch("-cas=2", "-remove-data=old", "secret/app", "n=1")).out).toContain("secret/app");
     expect([last()?.method, last()?.headers["content-type"]]).toEqual(["PATCH", "application/merge-patch+json"]);
     expect(last()?.body).toBe('{"data":{"n":"1","old":null},"options":{"cas":2}}');
     await patch("-remove-data=old", "secret/app");

@@ -1,9 +1,9 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
+import { kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { printDone } from "../../output/output.ts";
+import { remove } from "./removal.ts";
 
 export const kvDelete: Command = defineCommand({
   usage: "[options] PATH",
@@ -23,11 +23,6 @@ export const kvDelete: Command = defineCommand({
     const versions = versionsFrom(flags.versions);
     const api = new ServerApi(connectionFrom(context, flags));
     const target = await kvPath(api, positional[0] ?? "", flags.mount, versions.length === 0 ? undefined : "versions");
-    const path = endpoint(target, versions.length === 0 ? "data" : "delete");
-    const { json } = await api.call(
-      versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
-    );
-    for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
-    return printDone(context, format, `Success! Data deleted (if it existed) at: ${endpoint(target, "data")}`);
+    return remove(context, api, { target, section: versions.length === 0 ? "data" : "delete", versions, format });
   },
 });

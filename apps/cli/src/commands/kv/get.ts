@@ -1,16 +1,15 @@
+import { envLines, folderVariables, loadsCodeInShell, shellLines, variablesOf } from "@strongroom/runtime/env-file";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
-import { ServerApi } from "../../http/server-api.ts";
+import { endpoint, holdsSecrets, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
+import { readSecrets } from "../../http/kv-secret.ts";
+import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
-import { loadsCodeInShell } from "../../output/code-variables.ts";
-import { envLines, shellLines } from "../../output/env-lines.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
 import { display, keyValueTable, print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
-import { variablesOf } from "../../output/variables.ts";
 
 type Lines = (variables: ReadonlyMap<string, string>) => string;
 
@@ -24,10 +23,11 @@ export const kvGet: Command = defineCommand({
   usage: "[options] PATH",
   description: `Reads a secret: its newest version, or the one given with -version.
 
--format=env prints the keys as lines for a .env file, and -format=shell as export commands. Both refuse keys such as PATH or LD_PRELOAD, which make programs run other code. If you do not trust the authors of the secret, use -prefix or -field.
+-format=env prints the keys as lines for a .env file, and -format=shell as export commands. For all secrets of a folder, end PATH with /. Both refuse keys such as PATH or LD_PRELOAD, which make programs run other code. If you do not trust the authors of the secret, use -prefix or -field.
 
   strongroom kv get secret/app
   strongroom kv get -mount=secret -field=password -version=3 app
+  strongroom kv get -format=env secret/shop/ > .env
   eval "$(strongroom kv get -format=shell secret/app)"`,
   flags: {
     ...CONNECTION_FLAGS,
@@ -57,17 +57,24 @@ export const kvGet: Command = defineCommand({
     if (lines === undefined && (flags.prefix !== undefined || flags["allow-variable"].length > 0)) {
       throw new LocalError("-prefix and -allow-variable need -format=env or -format=shell.");
     }
-    const api = new ServerApi(connectionFrom(context, flags));
+    const connection = connectionFrom(context, flags);
+    const api = new ServerApi(connection);
     const target = await kvPath(api, positional[0] ?? "", flags.mount);
+    if (lines !== undefined && positional[0]?.endsWith("/") && (await holdsSecrets(api, target))) {
+      if ((flags.version ?? connection.wrapTtl ?? connection.preview) !== undefined)
+        throw new LocalError("-version, -wrap-ttl and the -output options need one secret, not a folder.");
+      const folder = { ...target, name: target.name.replace(/(?<=[^/])$/, "/") };
+      return printLines(context, lines, folderVariables(await readSecrets(api, folder), flags), flags);
+    }
     const path = endpoint(target, "data");
     if (!target.versioned) {
       if (flags.version !== undefined)
         throw new LocalError(`The secrets of ${target.mount} are not versioned, so -version does not apply.`);
       const plain = await api.call({ method: "GET", path }, [404]);
-      if (plain.status === 404) throw notFound(path, plain);
+      if (plain.status === 404) throw await missing(api, target, plain);
       const body = plain.json ?? {};
       if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-      if (lines !== undefined) return printLines(context, lines, body.data ?? {}, flags);
+      if (lines !== undefined) return printLines(context, lines, variablesOf(body.data ?? {}, flags), flags);
       return print(
         context,
         format,
@@ -81,10 +88,10 @@ export const kvGet: Command = defineCommand({
     if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
     const data = body.data?.["data"] as Record<string, unknown> | null | undefined;
     const metadata = body.data?.["metadata"] as Record<string, unknown> | undefined;
-    if (response.status === 404 && metadata === undefined) throw notFound(path, response);
+    if (response.status === 404 && metadata === undefined) throw await missing(api, target, response);
     if (data == null && (flags.field !== undefined || lines !== undefined))
-      throw new RemoteError(`No data found at ${path}`, 404);
-    if (lines !== undefined) return printLines(context, lines, data ?? {}, flags);
+      throw new RemoteError(`No data found at ${nameOf(target)}`, 404);
+    if (lines !== undefined) return printLines(context, lines, variablesOf(data ?? {}, flags), flags);
     const section = (title: string, table: string) => `${title}\n${table}`;
     const table = () =>
       `${section("====== Metadata ======", keyValueTable(metadata ?? {}))}${data == null ? "" : `\n${section("====== Data ======", keyValueTable(data, displayStored))}`}`;
@@ -92,11 +99,21 @@ export const kvGet: Command = defineCommand({
     return print(
       context,
       format,
-      { body, fields: data ?? {}, table: () => `== Secret Path ==\n${path}\n\n${table()}` },
+      { body, fields: data ?? {}, table: () => `== Secret Path ==\n${nameOf(target)}\n\n${table()}` },
       flags.field,
     );
   },
 });
+
+async function missing(api: ServerApi, target: KvPath, response: ApiResponse): Promise<RemoteError> {
+  const error = notFound(nameOf(target), response);
+  if (target.isCounted || !(await holdsSecrets(api, target))) return error;
+  const folder = nameOf(target).replace(/\/?$/, "/");
+  return new RemoteError(
+    `${error.message}\nIt is a folder. See its secrets with: strongroom kv list ${folder}\nOr their values with: strongroom kv get -format=env ${folder}`,
+    404,
+  );
+}
 
 /** Shows stored values unchanged, even if a key looks like the name of a duration. */
 function displayStored(_name: string, value: unknown): string {
@@ -106,13 +123,9 @@ function displayStored(_name: string, value: unknown): string {
 function printLines(
   context: Context,
   lines: Lines,
-  data: Readonly<Record<string, unknown>>,
-  {
-    prefix,
-    "allow-variable": allowed,
-  }: { readonly prefix: string | undefined; readonly "allow-variable": readonly string[] },
+  variables: ReadonlyMap<string, string>,
+  { "allow-variable": allowed }: { readonly "allow-variable": readonly string[] },
 ): number {
-  const variables = variablesOf(data, { prefix });
   for (const [name, value] of variables) {
     if (!loadsCodeInShell(name, value) || allowed.includes(name)) continue;
     throw new LocalError(

@@ -2,7 +2,7 @@ import { type Scan, scan } from "@strongroom/client/commands";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { listNotFound } from "../../output/not-found.ts";
@@ -27,9 +27,10 @@ export const kvList: Command = defineCommand({
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
-    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount), "metadata");
+    const folder = await kvPath(api, positional[0] ?? "", flags.mount);
+    const path = endpoint(folder, "metadata");
     const { answer, body } = flags.recursive || flags.tree ? await scan(api, path) : await list(api, path);
-    if (answer.status === 404) return listNotFound(context, format, path, answer);
+    if (answer.status === 404) return listNotFound(context, format, nameOf(folder), answer);
     if (!flags.tree || format !== "table") return printKeys(context, format, body);
     context.terminal.out(tree((body.data?.["keys"] ?? []) as readonly string[]));
     return EXIT.ok;

@@ -1,6 +1,6 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { notFound } from "../../output/not-found.ts";
@@ -8,14 +8,16 @@ import { keyValueTable, print } from "../../output/output.ts";
 
 export const kvMetadataGet: Command = defineCommand({
   usage: "[options] PATH",
-  description: "Shows a secret's metadata: its settings and its versions, without their data.",
+  description:
+    "Shows a secret's metadata: its settings and its versions, without their data.\n\n  strongroom kv metadata get secret/app",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...MOUNT_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
-    const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), "metadata");
-    const response = await api.call({ method: "GET", path }, [404]);
+    const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
+    const path = nameOf(target);
+    const response = await api.call({ method: "GET", path: endpoint(target, "metadata") }, [404]);
     if (response.status === 404) throw notFound(path, response);
     const body = response.json ?? {};
     const { versions, ...settings } = (body.data ?? {}) as {
@@ -25,7 +27,7 @@ export const kvMetadataGet: Command = defineCommand({
       const sections = Object.entries(versions ?? {}).map(
         ([version, data]) => `\n====== Version ${version} ======\n${keyValueTable(data)}`,
       );
-      return `== Metadata Path ==\n${path}\n\n========== Metadata ==========\n${keyValueTable(settings)}${sections.join("")}`;
+      return `== Secret Path ==\n${path}\n\n========== Metadata ==========\n${keyValueTable(settings)}${sections.join("")}`;
     };
     return print(context, format, { body, table }, flags.field);
   },

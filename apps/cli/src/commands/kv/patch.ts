@@ -2,7 +2,7 @@ import { exactSource, parseExactly } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
@@ -19,7 +19,9 @@ interface Change {
 
 export const kvPatch: Command = defineCommand({
   usage: "[options] PATH [K=V… | @FILE | -]",
-  description: `Writes a new version of a secret with the given keys changed. The server merges them. If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless another client has changed it meanwhile. -method=rw always works this way, and replaces each value as a whole.
+  description: `Changes the given keys of a secret, and keeps the others.
+
+If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless another client has changed it meanwhile. -method=rw always works this way, and replaces each value as a whole.
 
   strongroom kv patch secret/app password=-
   strongroom kv patch -remove-data=old_password secret/app
@@ -45,20 +47,31 @@ export const kvPatch: Command = defineCommand({
     const data = parseExactly((await givenData(context, args, flags)) ?? "{}") as Members;
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
-    const target = endpoint(await kvPath(api, path, flags.mount, "versions"), "data");
+    const found = await kvPath(api, path, flags.mount, "versions");
+    const target = endpoint(found, "data");
     const change = { data, removed, cas };
     const replaceMembers = (old: Members): Members => ({ ...old, ...data });
     const send =
       method === "rw" ? () => readAndWrite(api, target, change, replaceMembers) : () => merge(api, target, change);
     const body = await send().catch((error: unknown) => {
-      if (method !== undefined || !(error instanceof RemoteError) || error.status !== 403) throw error;
+      if (!(error instanceof RemoteError)) throw error;
+      if (error.status === 404 && error.refusal?.code !== "namespace_not_found")
+        throw new RemoteError(
+          `No value found at ${nameOf(found)}. Create it with: strongroom kv put ${nameOf(found)} KEY=VALUE`,
+          404,
+        );
+      // A gate, or an approver's refusal, would stop the other way too.
+      const isDenied =
+        error.status === 403 && error.refusal !== undefined && error.refusal.subcode !== "approval_required";
+      if (method !== undefined || !isDenied) throw error;
       context.terminal.error(
         'This token may not patch, so the secret is read and written back instead. To avoid this, grant the "patch" capability.\n',
       );
       return readAndWrite(api, target, change, (old) => mergePatch(old, data));
     });
     if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-    const table = () => `== Secret Path ==\n${target}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
+    const table = () =>
+      `== Secret Path ==\n${nameOf(found)}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
     return print(context, format, { body, table }, flags.field);
   },
 });

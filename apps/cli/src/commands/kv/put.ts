@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { endpoint, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { DATA_FLAGS, givenData } from "../../input/data-flags.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
@@ -10,7 +10,7 @@ import { printSecret } from "../../output/secret-output.ts";
 
 export const kvPut: Command = defineCommand({
   usage: "[options] PATH (K=V… | @FILE | - | -ask=KEY…)",
-  description: `Writes a new version of a secret. It replaces the previous data completely; \`kv patch\` changes single keys. FILE is a JSON object or a .env file.
+  description: `Writes a new version of a secret. It replaces the previous data completely; \`kv patch\` changes single keys. FILE is a JSON, YAML or .env file.
 
   strongroom kv put secret/app @app.json
   strongroom kv put secret/app @.env
@@ -47,7 +47,8 @@ export const kvPut: Command = defineCommand({
     const options = flags.cas === undefined ? "" : `,"options":{"cas":${flags.cas}}`;
     const body = (await api.call({ method: "PUT", path: target, body: `{"data":${data}${options}}` })).json ?? {};
     if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-    const table = () => `== Secret Path ==\n${target}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
+    const table = () =>
+      `== Secret Path ==\n${nameOf(found)}\n\n======= Metadata =======\n${keyValueTable(body.data ?? {})}`;
     return print(context, format, { body, table }, flags.field);
   },
 });

@@ -1,7 +1,7 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
+import { endpoint, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { keyValueTable, print } from "../../output/output.ts";
@@ -42,12 +42,13 @@ export async function prepareRollback(
   const read = { method: "GET", preflight: true } as const;
   const metadata = await api.call({ ...read, path: endpoint(target, "metadata") }, [404]);
   const current = metadata.json?.data?.["current_version"];
-  if (metadata.status === 404 || current === undefined) throw new RemoteError(`No value found at ${path}`, 404);
+  if (metadata.status === 404 || current === undefined)
+    throw new RemoteError(`No value found at ${nameOf(target)}`, 404);
   const old = await api.call({ ...read, path, query: { version: String(version) } }, [404]);
   const data = old.json?.data?.["data"];
   if (data == null)
     throw new RemoteError(
-      `Version ${version} of ${path} has no data: it was deleted or destroyed, or never existed.`,
+      `Version ${version} of ${nameOf(target)} has no data: it was deleted or destroyed, or never existed.`,
       404,
     );
   const body = JSON.stringify({ options: { cas: current }, data });

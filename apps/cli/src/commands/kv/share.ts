@@ -29,7 +29,7 @@ export const kvShare: Command = defineCommand({
   usage: "[options] FOLDER [NAME viewer|editor]",
   description: `Shares a folder with a person or a group, or with -app with an application. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
 
-A share only adds: it takes no right away, and the denies, gates and limits of the recipient's policies still hold. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME.
+Sharing never removes access. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME.
 
   strongroom kv share secret/shop ann editor
   strongroom kv share -for=8h secret/shop support viewer

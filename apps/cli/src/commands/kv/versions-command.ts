@@ -3,10 +3,10 @@
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { endpoint, kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
+import { kvPath, MOUNT_FLAG, versionsFrom } from "../../http/kv-path.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { printDone } from "../../output/output.ts";
+import { remove } from "./removal.ts";
 
 export function kvVersionsCommand(section: "undelete" | "destroy", description: string): Command {
   return defineCommand({
@@ -24,9 +24,8 @@ export function kvVersionsCommand(section: "undelete" | "destroy", description: 
       const versions = versionsFrom(flags.versions);
       if (versions.length === 0) throw new LocalError("No versions given. Give them, such as -versions=1,2.");
       const api = new ServerApi(connectionFrom(context, flags));
-      const path = endpoint(await kvPath(api, positional[0] ?? "", flags.mount, "versions"), section);
-      await api.call({ method: "PUT", path, body: JSON.stringify({ versions }) });
-      return printDone(context, format, `Success! Data written to: ${path}`);
+      const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
+      return remove(context, api, { target, section, versions, format });
     },
   });
 }

@@ -33,6 +33,9 @@ export const kvWatch: Command = defineCommand({
     const path = fullPath(positional[0] ?? "", flags.mount);
     const connection = connectionFrom(context, flags);
     if (connection.preview?.as === "policy") throw await policyPreview(new ServerApi(connection), path);
+    // This warns of a path of the API. The watch itself reports errors, and outlasts an outage.
+    if (path.includes("data/"))
+      await kvPath(new ServerApi(connection), positional[0] ?? "", flags.mount).catch(() => undefined);
     const output = new StreamOutput(context.terminal);
     const { after, values } = flags;
     const messages = watchSecrets(connection, {

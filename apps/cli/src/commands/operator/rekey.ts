@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { OLDER_BACKUPS } from "../../output/ceremony-text.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 import { newSharesText } from "../common/new-shares-text.ts";
@@ -162,7 +163,8 @@ function approvedText(answer: Answer, command: string): string {
 }
 
 function verifiedText(answer: Answer): string {
-  if (answer["complete"] === true) return "Success! The new shares are valid now, and the old ones no longer are.\n";
+  if (answer["complete"] === true)
+    return `Success! The new shares are valid now, and the old ones no longer are.\n${OLDER_BACKUPS}\n`;
   if (answer["complete"] === false) {
     return "It is not known whether the new shares are valid. Keep both the old and the new ones until one set has unsealed a node.\n";
   }

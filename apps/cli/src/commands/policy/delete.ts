@@ -6,7 +6,7 @@ import { ServerApi } from "../../http/server-api.ts";
 export const policyDelete: Command = defineCommand({
   usage: "[options] NAME",
   description:
-    "Deletes a policy. Tokens with this policy lose the access that it granted. For 30 days, policy rollback can restore it.",
+    "Deletes a policy. Tokens with this policy lose the access that it granted. For 30 days, policy rollback can restore it.\n\n  strongroom policy delete shop",
   flags: CONNECTION_FLAGS,
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {

@@ -20,8 +20,8 @@ export const policyExplain: Command = defineCommand({
 
 Exit codes: 0 if it is allowed, 2 if it is denied.
 
-  strongroom policy explain secret/data/app
-  strongroom policy explain -accessor=… secret/data/app update`,
+  strongroom policy explain secret/app
+  strongroom policy explain -accessor=… secret/app update`,
   flags: {
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,

@@ -17,8 +17,9 @@ export const policyFmt: Command = defineCommand({
     const text = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     let formatted: string;
     try {
-      parsePolicy("policy", text);
-      formatted = formatPolicy(text);
+      const lines = text.replaceAll(/\r(?!\n)/g, "\n");
+      parsePolicy("policy", lines);
+      formatted = formatPolicy(lines);
     } catch (cause) {
       throw new LocalError(`${file === "-" ? "The policy" : file}: ${asError(cause).message}`, { cause });
     }

@@ -40,12 +40,12 @@ const LAST_LINE = {
 
 export const policyWhoCan: Command = defineCommand({
   usage: "[options] OPERATION PATH",
-  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the path of the API, as in policies. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
+  description: `Lists the entities, groups, tokens, login roles, links and webhooks that may perform OPERATION at PATH, each with the rule that grants it. OPERATION is read, list, scan, create, update, patch or delete. PATH is the name of a secret, or a path of the API. For a folder that ends in /, or a pattern with + and *, it lists everything that reaches a path of it, and which part. The token needs update and sudo on sys/policies/who-can.
 
 Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for errors.
 
-  strongroom policy who-can read secret/data/app/db
-  strongroom policy who-can -client=userpass-mia read 'secret/data/*'
+  strongroom policy who-can read secret/app/db
+  strongroom policy who-can -client=userpass-mia read secret/shop/
   strongroom policy who-can update sys/policies/acl/admin`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...CLIENT_FLAG },
   positional: { min: 2, max: 2 },

@@ -27,8 +27,8 @@ export function QuestionForm({ verb, onSubmit, children }: QuestionFormProps): R
       <TextField
         grow
         required
-        label="API path"
-        placeholder="secret/data/app/database"
+        label="Secret or API path"
+        placeholder="secret/app/database"
         value={path}
         onChange={setPath}
       />

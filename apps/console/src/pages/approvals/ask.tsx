@@ -52,8 +52,8 @@ function AskDialog({ call, onClose }: { readonly call: Call; readonly onClose: (
     <Dialog title="Ask for approval" onClose={onClose}>
       <Form onSubmit={asking.mutate}>
         <p>
-          The approvers see your name, your reason and the request for <code>{call.path}</code>, without secret values.
-          Once they agree, you run it from its page under Approvals.
+          The approvers see your name, your reason and what you ask for. Once they agree, open the request on your start
+          page to finish it.
         </p>
         <TextField label="Reason" required maxLength={REASON_LENGTH} value={reason} onChange={setReason} />
         {asking.error && <Notice tone="bad">{asking.error.message}</Notice>}

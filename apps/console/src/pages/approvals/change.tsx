@@ -29,7 +29,7 @@ interface Holders {
 
 /** Give it the change's ID as its key, so that values do not outlast the state that they belong to. */
 export function ChangeCard({ request, change }: ChangeProps): ReactNode {
-  const { outdated, has_values: hasValues, policy } = change;
+  const { has_values: hasValues, policy } = change;
   const values = useAction(() => write<HeldRequest>(SHOW, { accessor: request.id, values: true }));
   const entries = values.data?.change?.entries ?? change.entries ?? [];
   const summary = summaryOf({ request, change });
@@ -41,13 +41,10 @@ export function ChangeCard({ request, change }: ChangeProps): ReactNode {
   return (
     <Card title="What changes" actions={button}>
       <div className="stack padded">
-        {outdated && (
-          <Notice tone="warn">The object has changed since the approval. The request needs new approvals.</Notice>
-        )}
         {summary && <p>{summary}</p>}
         {entries.length > 0 && <Entries entries={entries} masked={hasValues} />}
         {entries.some(({ kind }) => kind === "written") && (
-          <p className="muted small">written: gets a value, which is not compared with the old one.</p>
+          <p className="muted small">“Written” means that it gets a value, which may be the same as before.</p>
         )}
         {button && <p className="muted small">Reading the values is audited as a read of the secret.</p>}
         <Failure error={values.error} />
@@ -60,8 +57,9 @@ export function ChangeCard({ request, change }: ChangeProps): ReactNode {
 
 function summaryOf({ request, change: { exists, entries, policy } }: ChangeProps): string {
   if (entries === null) return "The changes of this request are not listed: see its parameters.";
-  if (request.request_operation === "delete") return exists ? "It deletes the object." : "The object does not exist.";
-  if (!exists) return "The object does not exist yet.";
+  const noun = request.secret ? "secret" : "object";
+  if (request.request_operation === "delete") return exists ? `It deletes the ${noun}.` : `The ${noun} does not exist.`;
+  if (!exists) return `The ${noun} does not exist yet.`;
   return entries.length === 0 && policy === undefined ? "No key or field changes." : "";
 }
 

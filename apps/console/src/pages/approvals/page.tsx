@@ -26,7 +26,7 @@ export default function ApprovalsPage({ path }: SectionProps): ReactNode {
 
 function Overview(): ReactNode {
   return (
-    <Page title="Approvals" lead="A policy can hold a request until other people approve it.">
+    <Page title="Approvals" lead="Some changes and reads wait here until another person agrees.">
       <Card flush title="Waiting for your approval">
         <Loaded query={useHeldRequests("waiting")}>
           {({ requests, next }) =>

@@ -13,15 +13,23 @@ const TONES: Readonly<Record<HeldRequest["state"], Tone>> = {
   withdrawn: "neutral",
 };
 
-export function StateBadge({ request: { state } }: { readonly request: HeldRequest }): ReactNode {
-  return <Badge tone={TONES[state]}>{state}</Badge>;
+/** True if the request's approvals no longer count, because its object has changed. */
+export function isOutdated({ outdated, change }: HeldRequest): boolean {
+  return outdated ?? change?.outdated ?? false;
+}
+
+export function StateBadge({ request }: { readonly request: HeldRequest }): ReactNode {
+  const state = isOutdated(request) ? "pending" : request.state;
+  return <Badge tone={TONES[state]}>{request.ended?.entity_id === "" ? "ended" : state}</Badge>;
 }
 
 export function RequestList(props: { readonly label: string; readonly requests: readonly HeldRequest[] }): ReactNode {
   const rows = props.requests.map((request) => ({
     href: requestHref(request.id),
     icon: request.group ? UserPlus : Stamp,
-    text: subjectOf(request),
+    text:
+      subjectOf(request) +
+      (request.request_operation === "patch" && request.secret?.keys ? `: ${request.secret.keys.join(", ")}` : ""),
     detail: (
       <>
         {requesterOf(request)}, <Ago time={request.creation_time} />

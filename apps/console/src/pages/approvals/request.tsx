@@ -1,14 +1,16 @@
 /** One request: what it does, who has decided, and the steps that the user can take. */
 import { Check, Play, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
+import { Link } from "wouter";
 import { type Decision, type HeldRequest, isOpen, REASON_LENGTH, requesterOf, subjectOf } from "../../api/approvals.ts";
-import { type Json, textOf } from "../../api/json.ts";
+import { isObject, type Json, textOf } from "../../api/json.ts";
+import { encodePath, queryString } from "../../api/paths.ts";
 import { shownName } from "../../api/people.ts";
 import { useAction, useLoad } from "../../api/queries.ts";
 import { hasStatus, request as send, write } from "../../api/request.ts";
 import { refreshRules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { Command } from "../../components/copy.tsx";
+import { FoldedCommand } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
@@ -19,7 +21,7 @@ import { Ago } from "../../components/time.tsx";
 import { durationText } from "../../forms/values.ts";
 import { useSession } from "../../session/store.ts";
 import { ChangeCard } from "./change.tsx";
-import { StateBadge } from "./request-list.tsx";
+import { isOutdated, StateBadge } from "./request-list.tsx";
 
 const CRUMBS = [{ text: "Approvals", href: "/approvals" }];
 const AUTHORIZE = "sys/control-group/authorize";
@@ -45,32 +47,51 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
     if (hasJoined) refreshRules();
   }, [isOver, hasJoined]);
 
+  // The error of a run must not return with the new approvals.
+  const [isStale, { reset }] = [data !== undefined && isOutdated(data), run];
+  useEffect(() => {
+    if (isStale) reset();
+  }, [isStale, reset]);
+
   const isRead = data?.request_operation === "read" || data?.request_operation === "list";
   const runButton = (
-    <Button look="primary" icon={Play} busy={run.isPending} onClick={() => run.mutate()}>
-      {isRead ? "Get the result" : "Run the request"}
+    <Button
+      look="primary"
+      icon={Play}
+      busy={run.isPending}
+      onClick={() => run.mutate(undefined, { onError: () => void query.refetch() })}
+    >
+      {isRead ? "Get the result" : data?.secret?.keys ? "Save the change" : "Run the request"}
     </Button>
   );
   return (
     <Page title={data ? subjectOf(data) : "Request"} crumbs={CRUMBS}>
-      {run.isSuccess && (
-        <Card title="Result">
-          <OneTimeResult response={run.data} />
-        </Card>
-      )}
+      {run.isSuccess &&
+        (data?.secret && !isRead && !Object(run.data).wrap_info ? (
+          <Saved name={data.secret.name} response={run.data} />
+        ) : (
+          <Card title="Result">
+            <OneTimeResult response={run.data} />
+          </Card>
+        ))}
       <Loaded query={query}>
         {(request) => (
           <>
             <Details request={request} />
             {request.change && <ChangeCard key={request.change.id} request={request} change={request.change} />}
-            <Failure error={run.error} />
+            {isOutdated(request) && (
+              <Notice tone="warn">
+                Someone has changed the same values since the approval, so the request needs new approvals.
+              </Notice>
+            )}
+            {!isOutdated(request) && request.ended?.entity_id !== "" && <Failure error={run.error} />}
             {isOpen(request) &&
               (request.request_entity.id === entityId ? (
                 <RequesterSteps request={request}>{runButton}</RequesterSteps>
               ) : (
                 <ApproverSteps request={request} />
               ))}
-            <Command
+            <FoldedCommand
               words={[
                 "approvals",
                 request.state === "approved" && request.request_entity.id === entityId ? "run" : "show",
@@ -84,9 +105,25 @@ export function RequestPage({ id }: { readonly id: string }): ReactNode {
   );
 }
 
+function Saved({ name, response }: { readonly name: string; readonly response: Json }): ReactNode {
+  const { data, warnings } = isObject(response) ? response : ({} as Record<string, Json>);
+  const version = isObject(data) ? data["version"] : undefined;
+  const query = queryString({ namespace: useSession()?.namespace });
+  return (
+    <Notice tone="good">
+      <p>
+        {version === undefined ? "Done." : `Saved as version ${textOf(version)}.`}{" "}
+        <Link href={`/secrets/${encodePath(name)}${query}`}>Open {name}</Link>
+      </p>
+      {Array.isArray(warnings) && <p>{warnings.map(textOf).join(" ")}</p>}
+    </Notice>
+  );
+}
+
 function Details({ request }: { readonly request: HeldRequest }): ReactNode {
   const { group, request_data: data, authorizations, ended, state } = request;
-  const parameters = group ? [] : Object.entries(data ?? {});
+  const keys = request.secret?.keys;
+  const parameters = group || keys ? [] : Object.entries(data ?? {});
   return (
     <Card title="Request" actions={<StateBadge request={request} />}>
       <Facts
@@ -98,6 +135,7 @@ function Details({ request }: { readonly request: HeldRequest }): ReactNode {
           ),
           Reason: request.reason || <span className="muted">None was given</span>,
           Membership: group && `${durationText(Number(data?.["ttl"]))} from the last approval`,
+          Keys: keys && !request.change?.entries && <Visible text={keys.join(", ")} />,
           Parameters:
             parameters.length > 0 &&
             parameters.map(([name, value]) => (
@@ -109,8 +147,11 @@ function Details({ request }: { readonly request: HeldRequest }): ReactNode {
               </pre>
             )),
           "Approved by":
-            authorizations.length > 0 && authorizations.map((each) => <Decider key={each.entity_id} decision={each} />),
+            authorizations.length > 0 &&
+            !isOutdated(request) &&
+            authorizations.map((each) => <Decider key={each.entity_id} decision={each} />),
           "Still needs": request.needs,
+          "Waits for": request.waits_for,
           "Refused by": state === "refused" && ended && <Decider decision={ended} />,
           Because: ended?.reason,
           Expires: isOpen(request) && <Ago time={request.expire_time} />,
@@ -130,20 +171,21 @@ function Decider({ decision }: { readonly decision: Decision }): ReactNode {
 }
 
 function RequesterSteps({ request, children }: { request: HeldRequest; children: ReactNode }): ReactNode {
-  const { id, state } = request;
+  const { id } = request;
+  const state = isOutdated(request) ? "pending" : request.state;
   return (
     <>
       {state === "pending" ? (
         <Notice>The approvers find this request on their start page. This page shows their decision.</Notice>
       ) : (
-        <Notice tone="good">The request is approved. It runs once, with your token's rights of that moment.</Notice>
+        <Notice tone="good">The request is approved. Nothing happens until you finish it with the button below.</Notice>
       )}
       <div className="row end">
         <ActionButton
           dangerous
           verb="Withdraw"
           title="Withdraw the request?"
-          command={["approvals", "withdraw", id]}
+          command={[]}
           run={() => write("sys/approvals/withdraw", { accessor: id })}
         >
           <p>It ends without running, and its approvals are lost.</p>
@@ -173,7 +215,7 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
           verb="Refuse"
           icon={X}
           title="Refuse the request?"
-          command={["approvals", "refuse", `-reason=${reason}`, id]}
+          command={[]}
           run={() => write("sys/approvals/refuse", { accessor: id, reason })}
         >
           <p>This ends the request, whatever approvals it has.</p>
@@ -193,7 +235,7 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
             verb="Approve"
             icon={Check}
             title="Approve the request?"
-            command={["approvals", "approve", id]}
+            command={[]}
             run={() => write(AUTHORIZE, { accessor: id, ...(change && { change_id: change.id }) })}
           >
             <p>
@@ -201,9 +243,7 @@ function ApproverSteps({ request }: { readonly request: HeldRequest }): ReactNod
               {group ? (
                 `becomes a member of ${group.name} for ${durationText(Number(request.request_data?.["ttl"]))}.`
               ) : (
-                <>
-                  can {request.request_operation} <code>{request.request_path}</code> once.
-                </>
+                <>may do this once: {subjectOf(request)}</>
               )}
             </p>
           </ActionButton>

@@ -41,6 +41,7 @@ const BATCH_MS = 300;
 export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode {
   const [requests, setRequests] = useState<readonly AuditedRequest[]>([]);
   const [gaps, setGaps] = useState<Readonly<Record<string, string | undefined>>>({});
+  const [hasSkipped, setSkipped] = useState(false);
   const [isPaused, setPaused] = useState(false);
   const received = useRef({ requests, cursor: "" });
   const { operation: operations, ...same } = filter;
@@ -53,6 +54,7 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
       const { current } = received;
       if (message.type === "record") current.requests = [requestOf(message), ...current.requests.slice(0, KEPT - 1)];
       else if (message.type === "bookmark") current.cursor = message.cursor;
+      else if (message.type === "resync") setSkipped(true);
       else if ("node" in message) setGaps((known) => ({ ...known, [message.node]: message.message }));
     },
   });
@@ -67,9 +69,10 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
   }, [isPaused]);
 
   if (probe.isError && state !== "live") return <Failure error={probe.error} />;
+  const isLive = state === "live" && !isPaused;
   const controls = (
     <>
-      <Badge tone={state === "live" ? "good" : "warn"}>{state}</Badge>
+      <Badge tone={isLive ? "good" : "warn"}>{isLive ? "live" : "not live"}</Badge>
       <Button icon={isPaused ? Play : Pause} onClick={() => setPaused(!isPaused)}>
         {isPaused ? "Resume" : "Pause"}
       </Button>
@@ -85,6 +88,7 @@ export function LiveRequests({ filter }: { readonly filter: Filter }): ReactNode
             </Notice>
           ),
       )}
+      {hasSkipped && <Notice tone="warn">Some requests are missing from this list. Look for them under Search.</Notice>}
       <Card flush title={`The newest ${KEPT} requests`} actions={controls}>
         {requests.length === 0 ? <Empty icon={Radio} title="Waiting for requests" /> : <Requests requests={requests} />}
       </Card>

@@ -92,7 +92,7 @@ function FilterForm(props: { initial: Filter; isSearch: boolean; onSubmit: (filt
         </div>
       )}
       <div className="row bottom">
-        <TextField grow label="Path" placeholder="secret/data/app/" {...input("path")} />
+        <TextField grow label="Path" placeholder="secret/app/" {...input("path")} />
         <TextField grow label="Client" placeholder="Person, role or token" {...input("client")} />
         <SelectField<string> label="Operation" options={OPERATIONS} {...input("operation")} />
         <Checkbox

@@ -97,7 +97,10 @@ export function useCeremony(id: string): Followed {
     ...(stream !== "live" && !isGone && { everyMs: POLL_MS }),
   });
   if (latest === undefined) return { ceremony: isGone ? null : undefined, error };
-  return { ceremony: isGone && !hasEnded ? { ...latest, state: "interrupted" } : latest, error: null };
+  return {
+    ceremony: isGone && !hasEnded ? { ...latest, state: "interrupted" } : latest,
+    error: stream === "live" || hasEnded ? null : error,
+  };
 }
 
 /** Follows the seal of each node during an unseal, and afterwards until all are open. */

@@ -47,7 +47,12 @@ export function Room({ id }: { readonly id: string }): ReactNode {
   }, [isVoid, password, id]);
   if (ceremony === undefined) return error ? <Failure error={error} /> : <Loading />;
   if (ceremony === null) return <Missing />;
-  return ceremony.kind === "unseal" ? <UnsealRoom ceremony={ceremony} /> : <Live ceremony={ceremony} members={[]} />;
+  return (
+    <>
+      {error && <Notice tone="warn">This page is not live. Reconnecting…</Notice>}
+      {ceremony.kind === "unseal" ? <UnsealRoom ceremony={ceremony} /> : <Live ceremony={ceremony} members={[]} />}
+    </>
+  );
 }
 
 export function Missing(): ReactNode {

@@ -30,6 +30,7 @@ export default function ClusterPage(): ReactNode {
   const state = useStream<Message>({
     path: hasStatus(first.error, 400, 403, 404) ? undefined : "sys/overview",
     query: { follow: true },
+    isSteady: true,
     onMessage: (message) =>
       setFollowed((known) => {
         if (message.type !== "overview") return { ...known, hasLeader: false };
@@ -53,7 +54,10 @@ export default function ClusterPage(): ReactNode {
     </>
   );
   return (
-    <Page title="Cluster" actions={<Badge tone={state === "live" ? "good" : "warn"}>{state}</Badge>}>
+    <Page
+      title="Cluster"
+      actions={<Badge tone={state === "live" ? "good" : "warn"}>{state === "live" ? state : "not live"}</Badge>}
+    >
       <Conditions />
       {newest ? content(newest) : <Loaded query={first}>{content}</Loaded>}
     </Page>

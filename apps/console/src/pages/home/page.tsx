@@ -125,7 +125,8 @@ function Folders({ stores, rules }: { readonly stores: readonly Mount[]; readonl
         }),
       ),
     );
-  if (rows.length === 0) return <p className="muted padded">Your policies name no secret.</p>;
+  if (rows.length === 0)
+    return <p className="muted padded">Nothing is shared with you yet. Ask the person who invited you.</p>;
   return <LinkList label="Your folders" rows={rows} />;
 }
 
@@ -158,7 +159,9 @@ function Credentials(): ReactNode {
             {rows.length > 0 && <LinkList label="Credentials you can get" rows={rows} />}
             {!isComplete && <p className="muted padded">Not all roles could be listed.</p>}
             {isComplete && rows.length === 0 && (
-              <p className="muted padded">No role issues a database user, a certificate or a cloud key to you.</p>
+              <p className="muted padded">
+                None yet. An administrator can let you get database users, certificates or cloud keys.
+              </p>
             )}
           </>
         );

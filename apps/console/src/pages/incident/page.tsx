@@ -15,20 +15,21 @@ import { Offboarding } from "./offboarding.tsx";
 import { Readers } from "./readers.tsx";
 import { Replacement, secretHref } from "./replacement.tsx";
 
-export default function IncidentPage({ path }: SectionProps): ReactNode {
+export default function IncidentPage({ path: given }: SectionProps): ReactNode {
   const rules = useRules();
   const client = useParameter("offboard");
   const { data: mounts, isPending } = useMounts();
   if (!rules.isKnown || isPending) return <Loading />;
-  if (path === "") {
+  if (given === "") {
     return (
       <Empty icon={Siren} title="Which secret has leaked?" action={<Link href="/secrets">Open the secrets</Link>}>
         The page of a secret leads here.
       </Empty>
     );
   }
-  const store = mountOf(mounts?.stores ?? [], path);
+  const store = mountOf(mounts?.stores ?? [], given);
   const prefix = store && store.path + (store.options?.version === "2" ? "data/" : "");
+  const path = store && prefix && !given.startsWith(prefix) ? prefix + given.slice(store.path.length) : given;
   const isOne = prefix !== undefined && path.startsWith(prefix) && !/[/*]$/.test(path);
   const secret = store && isOne ? { mount: store, name: path.slice(prefix.length) } : undefined;
   const name = secret ? secret.mount.path + secret.name : path;

@@ -126,9 +126,6 @@ function lossesOf({ entry, snapshot }: PlannedWrite, { metadata, config }: Store
   return [
     replaced,
     erased.length > 0 && `This erases ${versionsText(erased)} for good`,
-    !isNew &&
-      kept === undefined &&
-      "Your token may not read how many versions are kept, so this may erase the oldest one",
     seconds > 0 && `The new version is deleted automatically after ${durationText(seconds)}`,
   ].filter((text) => text !== false);
 }

@@ -60,7 +60,7 @@ export function Compare({ folder }: { readonly folder: Entry }): ReactNode {
   return (
     <Page
       title="Compare"
-      lead="Which secrets and keys are missing or differ. No value is shown."
+      lead="Which secrets and keys are missing or differ. No value is shown. Reload the page to see later changes."
       crumbs={placesTo(folder)}
     >
       <Card>

@@ -25,18 +25,8 @@ export function FileText({ label, text, onChange }: FileTextProps): ReactNode {
   };
   // After a failure the earlier text goes too, so that it is not saved in place of the file.
   const take = (files: readonly File[]): void =>
-    void textOf(files).then(change, (problem: Error) => change("", problem));
-  const onDrag = useEffectEvent((event: DragEvent) => {
-    if (!event.dataTransfer?.types.includes("Files")) return;
-    // The browser would otherwise show the file in place of the console.
-    event.preventDefault();
-    if (event.type === "drop" && document.querySelector("[role=dialog]") === null) take([...event.dataTransfer.files]);
-  });
-  useEffect(() => {
-    const ending = new AbortController();
-    for (const type of ["dragover", "drop"] as const) addEventListener(type, onDrag, { signal: ending.signal });
-    return () => ending.abort();
-  }, []);
+    void textOfFile(files).then(change, (problem: Error) => change("", problem));
+  useDroppedFiles(take);
   return (
     <div className="stack tight">
       <Field label={label} hint="Paste the lines, or drop the file on this page. Nothing is sent before you save.">
@@ -74,7 +64,22 @@ export function FileText({ label, text, onChange }: FileTextProps): ReactNode {
   );
 }
 
-async function textOf([file, ...others]: readonly File[]): Promise<string> {
+/** Passes on the files that are dropped anywhere on the page. */
+export function useDroppedFiles(take: (files: readonly File[]) => void): void {
+  const onDrag = useEffectEvent((event: DragEvent) => {
+    if (!event.dataTransfer?.types.includes("Files")) return;
+    // The browser would otherwise show the file in place of the console.
+    event.preventDefault();
+    if (event.type === "drop" && document.querySelector("[role=dialog]") === null) take([...event.dataTransfer.files]);
+  });
+  useEffect(() => {
+    const ending = new AbortController();
+    for (const type of ["dragover", "drop"] as const) addEventListener(type, onDrag, { signal: ending.signal });
+    return () => ending.abort();
+  }, []);
+}
+
+export async function textOfFile([file, ...others]: readonly File[]): Promise<string> {
   if (file === undefined || others.length > 0) throw new Error("Choose one file at a time.");
   if (file.size === 0 || file.size > MAX_BYTES) throw new Error(`${file.name} is empty or larger than 1 MiB.`);
   try {

@@ -1,4 +1,4 @@
-import { Columns3, FileKey, FileUp, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
+import { Columns3, FileKey, Folder as FolderIcon, Plus, SearchX } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
 import { Link } from "wouter";
 import { useRules } from "../../api/rules.ts";
@@ -10,6 +10,7 @@ import { matching, NameList } from "../../components/name-list.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { headingOf } from "./crumbs.ts";
 import { FilterInput } from "./filter-input.tsx";
+import { ImportLink } from "./import-link.tsx";
 import { useNames } from "./names.ts";
 import { OpenPath } from "./open-path.tsx";
 import { Report } from "./report.tsx";
@@ -33,10 +34,7 @@ export function Folder({ entry }: { readonly entry: Entry }): ReactNode {
       <TransferButton source={entry} />
       {pathsBelow(data, "create").includes("") && (
         <>
-          <Link className="button" href={`${hrefOf(entry.path)}?view=import`}>
-            <FileUp />
-            Import .env
-          </Link>
+          <ImportLink entry={entry} />
           <Link className="button primary" href={`${hrefOf(entry.path)}?view=new`}>
             <Plus />
             Create secret
@@ -96,9 +94,9 @@ function Contents({ entry }: { readonly entry: Entry }): ReactNode {
         </search>
         <Loaded query={query}>
           {({ names }) => {
-            if (names.length === 0 && !isListed) return <Empty title="Your policies name no secret here" />;
+            if (names.length === 0 && !isListed) return <Empty title="Nothing here is shared with you" />;
             if (names.length === 0)
-              return <Empty title="This folder is empty">A folder exists while it holds a secret.</Empty>;
+              return <Empty title="This folder is empty">It appears in lists once it has a secret.</Empty>;
             if (shown.length === 0) return <Empty icon={SearchX} title="No name matches the filter" />;
             const iconOf = (name: string) => (name.endsWith("/") ? FolderIcon : FileKey);
             return (

@@ -3,17 +3,16 @@ import { Archive, KeyRound } from "lucide-react";
 import type { ReactNode } from "react";
 import { useParameter } from "../../api/location.ts";
 import { type Mount, mountOf, useMounts } from "../../api/node.ts";
-import { queries } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
-import { useStream } from "../../api/stream.ts";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
 import { Empty, Loaded, Loading, Notice } from "../../components/states.tsx";
 import { useSession } from "../../session/store.ts";
 import type { SectionProps } from "../section-props.ts";
 import { Folder } from "./folder.tsx";
+import { Live } from "./live.tsx";
 import { OpenPath } from "./open-path.tsx";
-import { type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
+import { apiPath, type Entry, entryAt, hrefOf, isCubbyhole } from "./store.ts";
 import "./secrets.css";
 
 // A folder opens faster without the code of the other pages.
@@ -25,18 +24,27 @@ const Secret = lazy(async () => ({ default: (await import("./secret.tsx")).Secre
 export default function SecretsPage({ path }: SectionProps): ReactNode {
   const mounts = useMounts();
   const isOwned = useSession()?.isOwned === true;
-  if (!useRules().isKnown) return <Loading />;
+  const { isKnown, may, mayBelow } = useRules();
+  if (!isKnown) return <Loading />;
   return (
     <Loaded query={mounts}>
       {({ stores }) => {
         const mount = mountOf(stores, path);
         if (mount === undefined) return <Stores stores={stores} missing={path} />;
+        const entry = entryAt(mount, path.slice(mount.path.length));
         return (
           <>
+            {!isCubbyhole(mount) && (
+              <Live
+                key={entry.path}
+                path={entry.path}
+                hasValues={(entry.path.endsWith("/") ? mayBelow : may)(apiPath(entry, "data"), "read")}
+              />
+            )}
             {isOwned && isCubbyhole(mount) && (
               <Notice tone="warn">The cubbyhole is lost when this login ends, also after 15 idle minutes.</Notice>
             )}
-            <EntryPage entry={entryAt(mount, path.slice(mount.path.length))} />
+            <EntryPage entry={entry} />
           </>
         );
       }}
@@ -47,38 +55,19 @@ export default function SecretsPage({ path }: SectionProps): ReactNode {
 function EntryPage({ entry }: { readonly entry: Entry }): ReactNode {
   const view = useParameter("view");
   const isFolder = entry.path.endsWith("/");
-  useStream<{ type: string }>({
-    path: isCubbyhole(entry.mount) ? undefined : `sys/watch/${entry.path}`,
-    onMessage: ({ type }) => type !== "bookmark" && refreshSoon(),
-  });
   if (view === "import") return <Import key={entry.path} entry={entry} />;
   if (!isFolder) return <Secret key={entry.path} entry={entry} />;
   if (view === "compare") return <Compare key={entry.path} folder={entry} />;
   return view === "new" ? <NewSecret key={entry.path} folder={entry} /> : <Folder entry={entry} />;
 }
 
-const REFRESH_MS = 500;
-let isRefreshDue = false;
-
-/** Reads the page again, once for a burst of changes. */
-function refreshSoon(): void {
-  if (isRefreshDue) return;
-  isRefreshDue = true;
-  setTimeout(() => {
-    isRefreshDue = false;
-    for (const kind of ["secret", "list", "scan", "read"]) {
-      void queries.invalidateQueries({ queryKey: [kind] }, { cancelRefetch: false });
-    }
-  }, REFRESH_MS);
-}
-
 function Stores({ stores, missing }: { readonly stores: readonly Mount[]; readonly missing: string }): ReactNode {
   return (
-    <Page title="Secrets" lead="The key-value engines that your token can use.">
+    <Page title="Secrets" lead="Choose where to look. Each of these holds folders of secrets.">
       {(missing !== "" || stores.length === 0) && (
         <Card>
           <Empty title={missing === "" ? "No key-value engine" : `No key-value engine at ${missing}`}>
-            None is enabled there, or your policies grant nothing in it.
+            It does not exist, or nothing in it is shared with you. Ask an administrator.
           </Empty>
         </Card>
       )}

@@ -5,7 +5,7 @@ import { useAction, useLoad } from "../../api/queries.ts";
 import { GatedError, hasCode } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { Command } from "../../components/copy.tsx";
+import { FoldedCommand } from "../../components/copy.tsx";
 import { Dialog } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { InvisibleNote } from "../../components/invisible.tsx";
@@ -15,7 +15,7 @@ import { type Change, changesOf, changesOfPatch, patchOf, withChanges } from "./
 import { FollowedKeys } from "./references.tsx";
 import { report } from "./report.tsx";
 import { apiPath, commandFor, dataIn, type Entry, type Snapshot, writeIfUnchanged } from "./store.ts";
-import { Effects, readStored } from "./write-effects.tsx";
+import { Effects, readStored, type Stored } from "./write-effects.tsx";
 
 interface ReviewProps {
   readonly entry: Entry;
@@ -46,7 +46,9 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
         return await writeIfUnchanged(entry, rules, { base, data: sent, operation: patches ? "patch" : "update" });
       } catch (error) {
         if (hasCode(error, ["check_and_set_required"], /parameter required/)) setTypedVersion("");
-        throw error;
+        throw error instanceof GatedError && rules.may(path, "patch")
+          ? heldAsPatch(error, { base, data, isPatch }, stored.data)
+          : error;
       }
     },
     ({ newer, warnings }) => {
@@ -81,28 +83,46 @@ export function Review({ entry, base: known, data, isPatch, onRebase, onSaved, o
           onChange={setTypedVersion}
         />
       )}
-      <Command words={commandOf(entry, base, { data, changes, patches, isPatch })} />
+      <FoldedCommand words={commandOf(entry, base, { data, changes, patches, isPatch })} />
       {save.error instanceof GatedError && base.version === undefined && !isPatch && (
-        <Notice tone="warn">
-          This write has no check-and-set. Once it is approved and run, it also replaces what others have written
-          meanwhile.
-        </Notice>
+        <Notice tone="warn">This replaces the whole secret, also what others write before the approval.</Notice>
       )}
       <Failure error={save.error} />
       <div className="row end">
         <Button onClick={onClose}>Back</Button>
         {/* The new key takes the focus away, so that a second press of Enter does not confirm the merge unread. */}
-        <Button
-          key={conflict}
-          look={conflict ? "danger" : "primary"}
-          busy={save.isPending || stored.isPending}
-          onClick={(event) => event.detail < 2 && save.mutate()}
-        >
-          {conflict ? "Save anyway" : "Save"}
-        </Button>
+        {!(save.error instanceof GatedError) && (
+          <Button
+            key={conflict}
+            look={conflict ? "danger" : "primary"}
+            busy={save.isPending || stored.isPending}
+            onClick={(event) => event.detail < 2 && save.mutate()}
+          >
+            {conflict ? "Save anyway" : "Save"}
+          </Button>
+        )}
       </div>
     </Dialog>
   );
+}
+
+/**
+ * Makes the gate hold only the changed keys, so that edits of other keys can run first. The approval then guards these keys
+ * in place of the version. The call stays as it is where a version may be required, or a patch cannot express the edit.
+ */
+function heldAsPatch(
+  error: GatedError,
+  { base, data, isPatch }: Pick<ReviewProps, "base" | "data" | "isPatch">,
+  stored: Stored | undefined,
+): GatedError {
+  const needsVersion = stored?.config?.cas_required !== false || stored.metadata?.cas_required !== false;
+  if (needsVersion || (base.state !== "present" && !isPatch)) return error;
+  try {
+    const body = { data: isPatch ? data : patchOf(dataIn(base), data) };
+    return new GatedError(error.message, { ...error.gated, operation: "patch", body });
+  } catch {
+    return error;
+  }
 }
 
 /** Where the engine can keep the other keys, the command asks only for the changed ones. */

@@ -18,6 +18,7 @@ import { Rotation } from "./rotation.tsx";
 import { apiPath, type Entry, hrefOf, isCubbyhole } from "./store.ts";
 import { Values } from "./values.tsx";
 import { Versions } from "./versions.tsx";
+import { Waiting } from "./waiting.tsx";
 
 /** The tabs that need a rule below `sys/`. */
 const OF_THE_SYSTEM = ["consumers", "readers", "access"];
@@ -65,6 +66,7 @@ export function Secret({ entry }: { readonly entry: Entry }): ReactNode {
       <InvisibleNote label="The name" text={entry.name} />
       <Tabs tabs={offered.map(({ name, text }) => ({ text, href: href(name) }))} current={href(shown?.name)} />
       <Report key={view} entry={entry} />
+      <Waiting path={entry.path} />
       {shown?.content}
     </Page>
   );

@@ -1,5 +1,5 @@
 /** The values of a secret's version, and the actions on the newest one. */
-import { EyeOff, FileUp, Pencil, Trash2 } from "lucide-react";
+import { Eye, EyeOff, Pencil, Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link, Redirect } from "wouter";
 import { textOf } from "../../api/json.ts";
@@ -17,6 +17,7 @@ import { Ago, Moment } from "../../components/time.tsx";
 import { useDraft } from "../../session/drafts.ts";
 import { ValueNote } from "./changes.tsx";
 import { type Draft, draftOf, Editor } from "./editor.tsx";
+import { ImportLink } from "./import-link.tsx";
 import { isFolder } from "./names.ts";
 import { forgetReport, report } from "./report.tsx";
 import {
@@ -25,11 +26,13 @@ import {
   deleteIfUnchanged,
   type Entry,
   hrefOf,
+  isCubbyhole,
   readSecret,
   type Snapshot,
   useMayOn,
 } from "./store.ts";
 import { TransferButton } from "./transfer-dialog.tsx";
+import { UsageButton } from "./usage.tsx";
 
 export function Values({ entry }: { readonly entry: Entry }): ReactNode {
   const version = Number(useParameter("version")) || undefined;
@@ -37,6 +40,7 @@ export function Values({ entry }: { readonly entry: Entry }): ReactNode {
   const may = useMayOn(entry);
   const [draft, setDraft] = useDraft<Draft>(entry.path);
   const [toDelete, setToDelete] = useState<Snapshot>();
+  const [showsAll, setShowsAll] = useState(false);
   const query = useLoad(["secret", entry.path, version], async () => {
     const snapshot = await readSecret(entry, rules, version);
     const isAbsent =
@@ -64,12 +68,7 @@ export function Values({ entry }: { readonly entry: Entry }): ReactNode {
           </Button>
         )}
         {!isNew && <TransferButton source={entry} />}
-        {(mayWrite || (mayPatch && (isPresent || isHidden))) && (
-          <Link className="button" href={`${hrefOf(entry.path)}?view=import`}>
-            <FileUp />
-            Import .env
-          </Link>
-        )}
+        {(mayWrite || (mayPatch && (isPresent || isHidden))) && <ImportLink entry={entry} />}
         {(isPresent ? mayEdit : mayWrite) && (
           <Button
             {...(!(isHidden && mayPatch) && { look: "primary" })}
@@ -106,14 +105,28 @@ export function Values({ entry }: { readonly entry: Entry }): ReactNode {
       <section className="card pairs">
         <header className="row">
           <Summary snapshot={snapshot} />
+          {snapshot.state === "present" && (
+            <Button
+              look="quiet"
+              icon={showsAll ? EyeOff : Eye}
+              label={showsAll ? "Hide all values" : "Show all values"}
+              onClick={() => setShowsAll(!showsAll)}
+            />
+          )}
           {version === undefined && actionsFor(snapshot)}
         </header>
         <Pairs
           entry={entry}
           snapshot={snapshot}
+          showsAll={showsAll}
           onEdit={mayEdit && ((focus) => edit({ ...draftOf(snapshot), focus }))}
         />
       </section>
+      {snapshot.state === "present" && version === undefined && !isCubbyhole(entry.mount) && (
+        <div>
+          <UsageButton entry={entry} data={snapshot.data} />
+        </div>
+      )}
       {may("data", "read") && (
         <Command words={[...commandFor(entry, "get"), ...(version ? [`-version=${version}`] : []), entry.path]} />
       )}
@@ -178,10 +191,11 @@ function Summary({ snapshot }: { readonly snapshot: Snapshot }): ReactNode {
 interface PairsProps {
   readonly entry: Entry;
   readonly snapshot: Snapshot;
+  readonly showsAll: boolean;
   readonly onEdit: ((key: string) => void) | false;
 }
 
-function Pairs({ entry, snapshot, onEdit }: PairsProps): ReactNode {
+function Pairs({ entry, snapshot, showsAll, onEdit }: PairsProps): ReactNode {
   switch (snapshot.state) {
     case "present":
       return (
@@ -200,7 +214,7 @@ function Pairs({ entry, snapshot, onEdit }: PairsProps): ReactNode {
             Value: ([key, value]) => (
               <>
                 <div className="pair">
-                  <Value masked name={key} text={textOf(value)} />
+                  <Value key={String(showsAll)} masked={!showsAll} name={key} text={textOf(value)} />
                   {onEdit && <Button look="quiet" icon={Pencil} label={`Change ${key}`} onClick={() => onEdit(key)} />}
                 </div>
                 <ValueNote label="The value" value={value} />
@@ -209,8 +223,11 @@ function Pairs({ entry, snapshot, onEdit }: PairsProps): ReactNode {
           }}
         />
       );
-    case "missing":
-      return <Empty title="No secret has this path" />;
+    case "missing": {
+      const meant = entry.mount.path + entry.name.replace(/^(?:meta)?data\//, "");
+      const link = entry.hasVersions && meant !== entry.path && <Link href={hrefOf(meant)}>Did you mean {meant}?</Link>;
+      return <Empty title="No secret has this path" action={link} />;
+    }
     case "deleted":
       return (
         <Empty icon={Trash2} title="This version is deleted">

@@ -87,6 +87,7 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
     const next = erasedByWrite(metadata, versionsKept(metadata, config) ?? Number.POSITIVE_INFINITY);
     return (
       <Table
+        wraps
         label="Versions"
         rows={Object.entries(versions).map(rowOf).reverse()}
         keyOf={({ number }) => String(number)}

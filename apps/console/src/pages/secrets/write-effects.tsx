@@ -59,22 +59,10 @@ export function Effects({ entry, stored, isNew }: { entry: Entry; stored: Stored
 }
 
 function Erasure({ metadata, config }: Stored): ReactNode {
-  if (metadata === null) return null;
-  if (metadata === undefined) {
-    return <p className="muted small">This may erase the oldest version. Your token may not read how many are kept.</p>;
-  }
-  const kept = versionsKept(metadata, config);
-  const erased = erasedByWrite(metadata, kept ?? 1);
-  const [oldest] = erased;
-  if (oldest === undefined) return null;
-  if (kept === undefined) {
-    return (
-      <p className="muted small">
-        This erases version {oldest} if the engine keeps only{" "}
-        {counted(metadata.current_version + 1 - oldest, "version")}. Your token may not read that setting.
-      </p>
-    );
-  }
+  const kept = metadata ? versionsKept(metadata, config) : undefined;
+  if (!metadata || kept === undefined) return null;
+  const erased = erasedByWrite(metadata, kept);
+  if (erased.length === 0) return null;
   return (
     <Notice tone="warn">
       This erases {versionsText(erased)} for good, because the secret keeps only {counted(kept, "version")}.

@@ -85,22 +85,26 @@ export function azureApi(
   retries?: Retries,
 ): ProviderApi {
   const cloud = azureCloud(access.environment || undefined);
-  const { tenant_id: tenantId, client_id: clientId, client_secret: secret } = access;
-  const [authority, resource, usesNode] = [azureEndpoint(access, "authority"), cloud[service], secret === ""];
   return new ProviderApi({
     ...AZURE,
     name: service === "graph" ? "Microsoft Graph" : "Azure Resource Manager",
     retries,
     credentials: bearer(async (signal, http) => {
-      if (usesNode) {
+      if (access.client_secret === "") {
         checkNodeCredentials(mount, {
           field: "client_secret",
-          addresses: [authority, azureEndpoint(access, service)],
-          isProvider: (host) => host === resource || `https://${host}` === cloud.authority,
+          addresses: [azureEndpoint(access, "authority"), azureEndpoint(access, service)],
+          isProvider: (host) => host === cloud[service] || `https://${host}` === cloud.authority,
         });
       }
-      const settings = new AzureMountSettings({ tenantId, clientId, secret, usesNode });
-      return requestAzureToken({ settings, authority, resource }, signal, http);
+      return azureToken(access, service)(signal, http);
     }),
   });
+}
+
+export function azureToken(access: AzureAccess, service: "graph" | "management"): Parameters<typeof bearer>[0] {
+  const { tenant_id: tenantId, client_id: clientId, client_secret: secret, environment } = access;
+  const settings = new AzureMountSettings({ tenantId, clientId, secret, usesNode: secret === "" });
+  const [authority, resource] = [azureEndpoint(access, "authority"), azureCloud(environment || undefined)[service]];
+  return (signal, http) => requestAzureToken({ settings, authority, resource }, signal, http);
 }

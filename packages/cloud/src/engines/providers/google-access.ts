@@ -1,17 +1,20 @@
 /** A mount's credentials of Google Cloud, and the addresses of Google's APIs. */
 import {
   type Fields,
+  hasClusterVersion,
   invalidField,
   type PublicPart,
   publicAddress,
+  type RequestContext,
   type SettingsOf,
   updatedSettings,
+  warningsOf,
 } from "@strongroom/logical";
 import { bearer, GOOGLE, ProviderApi } from "@strongroom/network/provider";
 import { googleNodeSettings, googleTokenFrom, requestGoogleToken } from "../../tokens/google-credentials.ts";
 import type { CallingMount } from "./per-mount.ts";
 import { addressChanged, checkedAddress, checkNodeCredentials } from "./provider-address.ts";
-import { serviceAccountOf } from "./service-account.ts";
+import { keyFileOf, serviceAccountOf } from "./service-account.ts";
 
 export const GOOGLE_FIELDS = {
   credentials: {
@@ -43,6 +46,7 @@ const ENDPOINTS = {
 
 /** `before` with the fields of the request. Throws `LogicalError`. */
 export function changedGoogleAccess(
+  context: RequestContext,
   before: GoogleAccess | undefined,
   fields: Fields<typeof GOOGLE_FIELDS>,
 ): GoogleAccess {
@@ -56,8 +60,16 @@ export function changedGoogleAccess(
     const isKnown = address === before?.custom_endpoint[service] || (protocol === "https:" && isGoogle(hostname));
     if (credentials !== "" && !fields.has("credentials") && !isKnown) throw addressChanged("credentials");
   }
-  if (credentials !== "") checkedAddress(serviceAccountOf(credentials).token_uri, "token_uri of the credentials");
+  // Another text must not replace the only copy of a key, and a member of release 0.5.0 could not replace that text.
+  const needsKey = keyFileOf(before?.credentials ?? "") !== undefined || !hasClusterVersion(context, 11);
+  const isMalformed = !credentials.trimStart().startsWith("{");
+  const file = credentials !== "" && (needsKey || isMalformed) ? serviceAccountOf(credentials) : keyFileOf(credentials);
+  if (file !== undefined) checkedAddress(file.token_uri, "token_uri of the credentials");
   return { credentials, custom_endpoint: Object.fromEntries(endpoints) };
+}
+
+export function googleWarnings({ credentials }: GoogleAccess): readonly string[] {
+  return warningsOf("Calls to Google Cloud", () => credentials && serviceAccountOf(credentials));
 }
 
 /** Returns the address of a service, without a slash at the end. */

@@ -6,7 +6,8 @@ export {
   type GoogleAccess,
   googleApi,
   googleEndpoint,
+  googleWarnings,
 } from "./google-access.ts";
 export { PerMount } from "./per-mount.ts";
 export { addressChanged, checkedAddress } from "./provider-address.ts";
-export { serviceAccountOf } from "./service-account.ts";
+export { keyFileOf, serviceAccountOf } from "./service-account.ts";

@@ -2,7 +2,7 @@ import type { ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { serve } from "@strongroom/network/testing";
 import { beforeEach, describe, expect, it } from "vitest";
-import { EffectMount } from "../../testing/effect-mount.ts";
+import { EffectMount, WITHOUT_PAUSES } from "../../testing/effect-mount.ts";
 import { awsFactory } from "../backend.ts";
 
 /** One IAM user. `listed` is a stale listing, and `losesAnswer` fails a creation after its effect. */
@@ -15,6 +15,8 @@ function answerAsIam(form: URLSearchParams, response: ServerResponse): ServerRes
     response.writeHead(status).end(`<ErrorResponse><Error><Code>${code}</Code></Error></ErrorResponse>`);
   const answer = (result: string) =>
     response.end(`<${action}Response><${action}Result>${result}</${action}Result></${action}Response>`);
+  // The user itself has no permissions.
+  if (!form.has("UserName")) return fail(403, "AccessDenied");
   if (action === "GetUser") return answer("<User><UserId>batch-id</UserId></User>");
   if (action === "ListAccessKeys") {
     const members = (user.listed ?? user.keys).map((id) => `<member><AccessKeyId>${id}</AccessKeyId></member>`);
@@ -34,6 +36,7 @@ function answerAsIam(form: URLSearchParams, response: ServerResponse): ServerRes
 beforeEach(async () => {
   user = { keys: [], created: 0 };
   mount = Object.assign(new EffectMount(awsFactory), { nowMs: Date.UTC(2030, 0, 1), clusterVersion: 10 });
+  mount.timers = WITHOUT_PAUSES;
   const { url: iam_endpoint } = await serve((request, response) => {
     void text(request).then((body) => answerAsIam(new URLSearchParams(body), response));
   });
@@ -61,7 +64,7 @@ describe("the rotation of a static role", () => {
     Object.assign(user, { listed: ["key-1"], losesAnswer: true });
     expect((await mount.ask("POST rotate-role/batch")).error).toContain("ServiceFailure");
     Object.assign(user, { listed: undefined, losesAnswer: false });
-    mount.nowMs += 60_000;
+    mount.nowMs += 120_000;
     await mount.tick();
     expect(user.keys).toEqual(["key-2", "key-4"]);
     expect(await mount.data("GET static-creds/batch")).toMatchObject({ access_key: "key-4" });

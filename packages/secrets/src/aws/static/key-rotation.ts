@@ -3,10 +3,17 @@
  * the user's keys, claims the role, and only deletes keys that it has seen before its claim. Wherever it dies, the key that
  * clients get stays valid, and the next attempt deletes a key whose secret was lost.
  */
-import { type AwsConnection, ignoreMissing, keysOf } from "@strongroom/cloud/aws";
-import { changeIam, connectionFor, deleteAccessKeys, readIam } from "@strongroom/cloud/engines";
+import { type AwsConnection, ignoreMissing } from "@strongroom/cloud/aws";
 import {
-  boundedWait,
+  awaitAccessKey,
+  boundedWork,
+  connectionFor,
+  createAccessKey,
+  deleteAccessKeys,
+  readIam,
+  WORK_MS,
+} from "@strongroom/cloud/engines";
+import {
   type EngineTransactions,
   type JobKind,
   LogicalError,
@@ -17,7 +24,7 @@ import {
   refused,
   WAIT_LIMIT_MS,
 } from "@strongroom/logical";
-import { CONNECTION_ROWS } from "../config-rows.ts";
+import { storedConnection } from "../config-rows.ts";
 import { issuedKeys, type KeyClaim, removeRole, rotationDueMs, STATIC_ROLES, type StaticRoleRow } from "./role-row.ts";
 
 /** What AWS has said about a role's user. */
@@ -39,10 +46,11 @@ interface Claimed {
 
 /** The limit of IAM for one user. */
 const MAX_KEYS = 2;
-const CLAIM_MS = 2 * WAIT_LIMIT_MS;
+const CLAIM_MS = WORK_MS + WAIT_LIMIT_MS;
 
 export const staticRoleJob: JobKind = {
   rows: STATIC_ROLES.folder,
+  limitMs: CLAIM_MS,
   subject: (_storage, name) => ({ paths: [`static-roles/${name}`, `static-creds/${name}`] }),
   plan(storage, name) {
     const role = STATIC_ROLES.read(storage, name);
@@ -72,14 +80,14 @@ export async function rotateKey(
   if (claimed !== undefined) await createKey(context, claimed);
 }
 
-/** Makes room for a key, creates it and stores it. A new role that AWS refuses is removed. Throws `LogicalError`. */
+/** Makes room for a key, creates it, and stores it when it works. A new role that AWS refuses is removed. Throws `LogicalError`. */
 export async function createKey(
   context: EngineTransactions,
   claimed: Claimed,
   { isNew = false }: { readonly isNew?: boolean } = {},
 ): Promise<void> {
   const { name, role, user, earlier } = claimed;
-  const { signal } = boundedWait(context.signal);
+  const work = boundedWork(context);
   // The current key stays, so that clients have a period to get the next one.
   const known = user.keys.filter((id) => role.claim.knownKeys.includes(id));
   const kept = known.toSorted((a, b) => Number(a === role.key?.accessKey) - Number(b === role.key?.accessKey));
@@ -90,12 +98,9 @@ export async function createKey(
     );
   // The role is about to forget its previous key. So that one ends, even if a listing lacks it or shows no other.
   const forgotten = issuedKeys(role).filter((id) => id !== role.key?.accessKey && !surplus.includes(id));
-  await deleteKeys(claimed, [...surplus, ...forgotten], signal).orRepeated(release);
-  // A repetition could create a second key.
-  const { AccessKey: created } = await changeIam({ ...user.connection, maxRetries: 0 }, signal, (iam) =>
-    iam.createAccessKey({ UserName: role.username }),
-  ).orUndone(release);
-  const { accessKey, secretKey } = keysOf(created);
+  await deleteKeys(claimed, [...surplus, ...forgotten], work.signal).orRepeated(release);
+  const { accessKey, secretKey } = await createAccessKey(user.connection, work.signal, role.username).orUndone(release);
+  await awaitAccessKey(work, { ...user.connection, accessKey, secretKey });
   const isStored = await whileClaimed(context, claimed, (storage, { key: old, ...current }) => {
     const nowMs = context.nowMs();
     const previous = old && { accessKey: old.accessKey, issuedMs: old.issuedMs };
@@ -103,7 +108,7 @@ export async function createKey(
     STATIC_ROLES.write(storage, name, { ...current, key, previous, sinceMs: nowMs, claim: undefined });
   });
   if (isStored) return;
-  await deleteKeys(claimed, [accessKey], boundedWait(context.signal).signal).orRepeated();
+  await deleteKeys(claimed, [accessKey], context.signal).orRepeated();
   throw refused("the role was changed during the rotation");
 }
 
@@ -126,7 +131,7 @@ export async function deleteRole(context: EngineTransactions, name: string): Pro
   const own = [...new Set([...issued, ...user.keys.filter((id) => !role.claim.knownKeys.includes(id))])];
   // The current key is last, so that a refusal leaves a role that works.
   const order = own.toSorted((a, b) => Number(a === role.key?.accessKey) - Number(b === role.key?.accessKey));
-  await deleteKeys(claimed, order, boundedWait(context.signal).signal).orRepeated(() =>
+  await deleteKeys(claimed, order, context.signal).orRepeated(() =>
     whileClaimed(context, claimed, (storage, now) => STATIC_ROLES.write(storage, name, { ...now, claim: earlier })),
   );
   if (!(await whileClaimed(context, claimed, (storage, current) => removeRole(storage, name, current))))
@@ -156,7 +161,7 @@ export async function requireUser(
 }
 
 export function connectionOf(storage: RowReader, mount: MountInfo): AwsConnection {
-  return connectionFor(mount, CONNECTION_ROWS.read(storage));
+  return connectionFor(mount, storedConnection(storage));
 }
 
 export function busyError(): LogicalError {
@@ -170,7 +175,7 @@ function findUser(
   UserName: string,
   signal: AbortSignal | undefined,
 ): Promise<(UserKeys & { readonly isEngine: boolean }) | undefined> {
-  return readIam(connection, boundedWait(signal).signal, async (iam) => {
+  return readIam(connection, signal, async (iam) => {
     const userId = (await ignoreMissing(iam.getUser({ UserName })))?.User?.UserId;
     if (userId === undefined) return undefined;
     const { AccessKeyMetadata: listed = [] } = await iam.listAccessKeys({ UserName });

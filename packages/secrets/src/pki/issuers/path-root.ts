@@ -16,6 +16,7 @@ import {
   keyHashOf,
   newSerial,
   parseCertificate,
+  uselessConstraints,
   withColons,
   writeCertificate,
 } from "@strongroom/x509";
@@ -138,5 +139,5 @@ async function generateRoot(
     key_id: key.id,
     key_name: KEYS.require(storage, key.id).name,
   };
-  return { kind: "data", data, warnings: validity.warnings };
+  return { kind: "data", data, warnings: [...validity.warnings, ...uselessConstraints(request, "permitted")] };
 }

@@ -11,7 +11,7 @@ import {
   refused,
 } from "@strongroom/logical";
 import { fromHex } from "@strongroom/runtime";
-import { isEmptySubject, parseCsr, plainHex } from "@strongroom/x509";
+import { isEmptySubject, parseCsr, plainHex, uselessConstraints } from "@strongroom/x509";
 import { certify } from "../issuance/certify.ts";
 import { issuedReply, outputOf } from "../issuance/output.ts";
 import { CSR_FIELD } from "../issuance/request.ts";
@@ -76,7 +76,9 @@ async function signIntermediate(
     keyIdentifier: keyIdentifierOf(fields.get("skid")),
     extensions: [...caExtensions(request, copied?.keyUsage), ...extensions],
   };
-  return issuedReply(context, certify(context, issuer, template, request), { output: outputOf(fields), isCa: true });
+  const issued = certify(context, issuer, template, request);
+  const warnings = [...issued.warnings, ...uselessConstraints(request, "permitted")];
+  return issuedReply(context, { ...issued, warnings }, { output: outputOf(fields), isCa: true });
 }
 
 function pathLengthBelow({ maxPathLength }: Issuer, wanted: number): number {

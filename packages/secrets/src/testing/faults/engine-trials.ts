@@ -90,6 +90,7 @@ export class EngineTrials {
         this.#engine.mount.restart();
         return {
           run: () => this.must(rotate),
+          meanwhile: async () => expect(await this.must(read)).toEqual(before),
           check: async ({ hasSucceeded, fault }) => {
             // A system that stays away cannot be asked which password it has.
             if (hasSucceeded || !fault?.isLasting)
@@ -121,6 +122,7 @@ export class EngineTrials {
         this.#engine.mount.restart();
         return {
           run: () => this.must(request),
+          meanwhile: use,
           check: async () => {
             await useAnew();
             await this.#recover();

@@ -2,8 +2,10 @@
  * The contract of everything that calls another system. Each operation runs once while a proxy records its calls, and then
  * again with each fault at each call. The suites run a seeded sample of these cases, and `npm run long -- faults` all of them.
  */
+
 import assert from "node:assert/strict";
 import { asError } from "@strongroom/runtime";
+import { nodeClock } from "@strongroom/runtime/node";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
 import { FastTime } from "./fast-time.ts";
@@ -13,6 +15,8 @@ import type { Fault, FaultKind, FaultProxy, Plan } from "./fault-proxy.ts";
 interface Trial {
   /** Rejects with the reason that a client or an operator gets. */
   run(): Promise<unknown>;
+  /** The request of another client while a new credential does not work yet. It must succeed. */
+  meanwhile?(): Promise<unknown>;
   /** Lets the leader do its work without a fault. Then it asserts what works, what is dead, and that nothing is left over. */
   check(outcome: { readonly hasSucceeded: boolean; readonly fault: Fault | undefined }): Promise<void>;
 }
@@ -36,6 +40,10 @@ const SEED = Number(process.env["STRONGROOM_PROPERTY_SEED"] ?? 1);
 const HOUR_MS = 3_600_000;
 const FAILURES_SHOWN = 4;
 
+/** Each sample has these faults, at the first call that can meet them. */
+const ONCE: readonly FaultKind[] = ["late credential", "unknown credential", "only decrypts"];
+
+const UNKNOWN = /401|InvalidClientTokenId/;
 const CLOSED = /closed|reset/i;
 const REASONS: Readonly<Record<FaultKind, RegExp>> = {
   throttling: /429|throttl/i,
@@ -45,6 +53,9 @@ const REASONS: Readonly<Record<FaultKind, RegExp>> = {
   "lost answer": CLOSED,
   // The engine cannot know that an answer is stale, so it says what it has missed.
   "stale read": /\bno\b|\bnot\b|NoSuch|NotFound|NOT_FOUND|Conflict|Exists|EXISTS|LimitExceeded/,
+  "late credential": UNKNOWN,
+  "unknown credential": UNKNOWN,
+  "only decrypts": /403|AccessDenied/,
   hang: /in time|timed out|timeout/i,
 };
 
@@ -54,7 +65,9 @@ export function faultContract(subject: Subject): void {
     it.each(Object.entries(operations))("does no harm when it %s", async (name, prepare) => {
       const calls = await attempt(subject, prepare, undefined);
       const all = calls.flatMap(({ faults }, at) => faults.map((fault) => ({ at, fault })));
-      const cases = RUNS_ALL_FAULTS ? all : sampleOf(all, sample, covers + name);
+      const others = all.filter(({ fault }) => !ONCE.includes(fault.kind));
+      const once = ONCE.flatMap((kind) => all.find(({ fault }) => fault.kind === kind) ?? []);
+      const cases = [...once, ...(RUNS_ALL_FAULTS ? others : sampleOf(others, sample, covers + name))];
       const failures: string[] = [];
       let hits = 0;
       for (const { at, fault } of cases) {
@@ -66,7 +79,7 @@ export function faultContract(subject: Subject): void {
         if (failures.length === FAILURES_SHOWN) break;
       }
       if (RUNS_ALL_FAULTS)
-        process.stdout.write(`${covers} ${name}: ${calls.length} calls, ${hits} of ${all.length} faults\n`);
+        process.stdout.write(`${covers} ${name}: ${calls.length} calls, ${hits} of ${cases.length} faults\n`);
       expect(failures).toEqual([]);
       // A driver's own checks of its connections make the number of calls vary a little.
       expect(hits).toBeGreaterThan(0);
@@ -85,6 +98,8 @@ async function attempt(
     proxy.reset();
     const trial = await time.run(prepare);
     proxy.arm(plan);
+    const harm: unknown[] = [];
+    proxy.whileLate = () => time.run(async () => trial.meanwhile?.()).catch((error: unknown) => harm.push(error));
     const running = time
       .run(() => trial.run())
       .then(
@@ -93,6 +108,8 @@ async function attempt(
       );
     await time.through(running, () => proxy.hanging.size > 0);
     const [error, calls] = [await running, [...proxy.calls]];
+    if (plan?.fault.kind === "late credential") assert.ifError(error ?? harm[0]);
+    assert.ok(nodeClock.monotonicMs() >= proxy.lateUntilMs, "the operation has ended before its credential works");
     proxy.disarm();
     // A client remembers the pause that a provider has asked for.
     time.advance(5000);

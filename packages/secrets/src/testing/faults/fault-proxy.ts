@@ -7,6 +7,9 @@ import { afterAll, beforeAll } from "vitest";
 /**
  * The system does not get a call that meets `throttling`, `server error` or `cut`. It does get one that meets `late server
  * error`, `lost answer` or `hang`. A fault that is `lasting` also meets each later call of the operation.
+ *
+ * A `late credential` is one that the call issues, and that the system refuses for ten seconds. An `unknown credential` is the
+ * configured one, which it accepts only after the operation. A key that `only decrypts` refuses each encryption.
  */
 export type FaultKind =
   | "throttling"
@@ -15,6 +18,9 @@ export type FaultKind =
   | "cut"
   | "lost answer"
   | "stale read"
+  | "late credential"
+  | "unknown credential"
+  | "only decrypts"
   | "hang";
 
 export interface Fault {
@@ -40,6 +46,10 @@ export abstract class FaultProxy {
   calls: Call[] = [];
   /** Whether a call has met the fault. */
   isHit = false;
+  /** Until this monotonic time the system refuses a late credential. */
+  lateUntilMs = 0;
+  /** Is awaited before the first such refusal. */
+  whileLate: (() => Promise<unknown>) | undefined;
   /** The connections that wait for an answer which never comes. */
   readonly hanging: Set<Socket> = new Set();
   readonly #sockets = new Set<Socket>();
@@ -74,7 +84,7 @@ export abstract class FaultProxy {
   }
 
   disarm(): void {
-    this.#plan = undefined;
+    [this.#plan, this.lateUntilMs] = [undefined, 0];
     for (const socket of this.hanging) socket.destroy();
     this.hanging.clear();
   }

@@ -1,10 +1,13 @@
 /** The proxy of an HTTP API. It words its errors as AWS does for a call to AWS, and otherwise as Google and Azure do. */
+
 import { once } from "node:events";
 import { createServer, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Server } from "node:net";
 import { text } from "node:stream/consumers";
-import { type Fault, FaultProxy } from "./fault-proxy.ts";
+import { nodeClock } from "@strongroom/runtime/node";
+import { type Fault, type FaultKind, FaultProxy } from "./fault-proxy.ts";
+import { ISSUES, usesOf } from "./late-credential.ts";
 
 interface Upstream {
   readonly url: () => string;
@@ -12,6 +15,8 @@ interface Upstream {
   readonly ca?: string;
   /** The API documents that its reads may be stale. */
   readonly hasStaleReads?: boolean;
+  /** It may accept a credential only after a while (default: `hasStaleReads`). */
+  readonly hasLateCredentials?: boolean;
 }
 
 interface Answer {
@@ -36,6 +41,7 @@ export class HttpProxy extends FaultProxy {
   readonly #upstream: Upstream;
   /** The answers that each read has had in this trial. */
   readonly #past = new Map<string, Answer[]>();
+  #usesLate: (call: string) => boolean = () => false;
 
   constructor(upstream: Upstream) {
     super();
@@ -61,15 +67,21 @@ export class HttpProxy extends FaultProxy {
     const action = target ?? new URLSearchParams(body).get("Action");
     const dialect: Dialect = action === null ? "json" : target === undefined ? "aws-query" : "aws-json";
     const isRead = method === "GET" || url.includes(":getIamPolicy") || /^(?:List|Get|Describe)/.test(action ?? "");
-    const faults = isRead && this.#upstream.hasStaleReads ? [...FAULTS, { kind: "stale read" } as const] : FAULTS;
-    const fault = this.meet({ name: action ?? `${method} ${url.split("?")[0]}`, faults });
+    const name = action ?? `${method} ${url.split("?")[0]}`;
+    const fault = this.meet({ name, faults: this.#faultsOf(name, isRead) });
     const reply = ({ status, headers: all, body: sent }: Answer): void => {
       const { "content-length": _length, "transfer-encoding": _encoding, connection: _own, ...kept } = all;
       response.writeHead(status, kept).end(sent);
     };
-    if (fault === "throttling") return reply(failure(dialect, 429, "ThrottlingException"));
-    if (fault === "server error") return reply(failure(dialect, 503, "ServiceUnavailable"));
+    const isUnknown = await this.#isLate(`${headers.authorization} ${body}`);
+    const refusal = refusalOf(isUnknown ? "unknown credential" : fault, dialect, body);
+    if (refusal !== undefined) return reply(refusal);
     const answer = await this.#forward(request, body);
+    if (fault === "late credential")
+      [this.#usesLate, this.lateUntilMs] = [
+        usesOf({ request: body, answer: answer.body }),
+        nodeClock.monotonicMs() + 10_000,
+      ];
     const past = this.#past.get(url + action + body) ?? [];
     if (isRead) this.#past.set(url + action + body, [...past, answer]);
     if (fault === "late server error") reply(failure(dialect, 503, "ServiceUnavailable"));
@@ -77,6 +89,24 @@ export class HttpProxy extends FaultProxy {
     else if (fault === "hang") this.hanging.add(socket);
     else if (fault !== "stale read") reply(answer);
     else reply(past.findLast((each) => each.body !== answer.body) ?? beforeCreation(dialect, answer));
+  }
+
+  #faultsOf(name: string, isRead: boolean): readonly Fault[] {
+    const { hasStaleReads, hasLateCredentials = hasStaleReads } = this.#upstream;
+    const faults = [...FAULTS];
+    if (isRead && hasStaleReads) faults.push({ kind: "stale read" });
+    if (hasLateCredentials) faults.push({ kind: "unknown credential", isLasting: true });
+    if (ISSUES.test(name)) faults.push({ kind: "late credential" });
+    if (/\b(?:encrypt|wrapkey)\b/i.test(name)) faults.push({ kind: "only decrypts", isLasting: true });
+    return faults;
+  }
+
+  async #isLate(call: string): Promise<boolean> {
+    if (nodeClock.monotonicMs() >= this.lateUntilMs || !this.#usesLate(call)) return false;
+    const { whileLate } = this;
+    this.whileLate = undefined;
+    await whileLate?.();
+    return true;
   }
 
   async #forward({ method, url: path, headers }: IncomingMessage, body: string): Promise<Answer> {
@@ -87,6 +117,17 @@ export class HttpProxy extends FaultProxy {
     const [answer] = (await once(sent, "response")) as [IncomingMessage];
     return { status: answer.statusCode ?? 0, headers: answer.headers, body: await text(answer) };
   }
+}
+
+/** Returns the answer to a call that the system does not get. */
+function refusalOf(fault: FaultKind | undefined, dialect: Dialect, body: string): Answer | undefined {
+  if (fault === "throttling") return failure(dialect, 429, "ThrottlingException");
+  if (fault === "server error") return failure(dialect, 503, "ServiceUnavailable");
+  if (fault === "only decrypts") return failure(dialect, 403, "AccessDenied");
+  if (fault !== "unknown credential") return undefined;
+  if (dialect !== "json") return failure(dialect, 403, "InvalidClientTokenId");
+  const error = body.includes("assertion=") ? "invalid_grant" : "invalid_client";
+  return { status: 401, headers: { "content-type": "application/json" }, body: JSON.stringify({ error }) };
 }
 
 function failure(dialect: Dialect, status: number, code: string): Answer {

@@ -38,6 +38,9 @@ export function withOwnVersions(
   const minEncryptionVersion = minimum("minEncryptionVersion");
   const joined = {
     ...settings,
+    // The right to restore replaces a key, and must not reveal the versions that stay.
+    exportable: settings.exportable && existing.exportable,
+    allowPlaintextBackup: settings.allowPlaintextBackup && existing.allowPlaintextBackup,
     latestVersion: existing.latestVersion,
     rotatedMs: existing.rotatedMs,
     minAvailableVersion,

@@ -1,12 +1,5 @@
 /** `keys/:name/config`: changes the settings of a key. */
-import {
-  definePath,
-  type FieldSchemas,
-  type Fields,
-  LogicalError,
-  type PathDefinition,
-  refused,
-} from "@strongroom/logical";
+import { definePath, type FieldSchemas, type Fields, invalid, type PathDefinition, refused } from "@strongroom/logical";
 import { NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { requireSettings, writeSettings } from "./key-rows.ts";
@@ -62,10 +55,7 @@ export const pathKeyConfig: PathDefinition = definePath({
 /** Validates a period of automatic rotation. Throws `LogicalError` for one that is too short. */
 export function checkAutoRotate(seconds: number): number {
   if (seconds === 0 || seconds >= MIN_PERIOD_SECONDS) return seconds;
-  throw new LogicalError(
-    "invalid_request",
-    "auto_rotate_period is too short: give one hour or more, or 0 for no rotation",
-  );
+  throw invalid("auto_rotate_period is too short: give one hour or more, or 0 for no rotation");
 }
 
 function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySettings {
@@ -100,7 +90,7 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
 }
 
 function checkVersion({ latestVersion }: KeySettings, version: number, purpose: string): number {
-  if (version < 0) throw new LogicalError("invalid_request", `min ${purpose} version cannot be negative`);
+  if (version < 0) throw invalid(`min ${purpose} version cannot be negative`);
   if (version <= latestVersion) return version;
   const message = `cannot set min ${purpose} version of ${version}, latest key version is ${latestVersion}`;
   throw refused(message);

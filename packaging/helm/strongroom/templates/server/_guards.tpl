@@ -1,4 +1,13 @@
-{{/* Refusals of upgrades that would end the cluster or cut off its clients. They need "lookup", so "helm template" skips them. */}}
+{{/* Refusals of harmful upgrades. Only this file looks at the cluster, and no guard prints anything. "helm template" skips them. */}}
+
+{{- define "strongroom.running" -}}
+{{ lookup "apps/v1" "StatefulSet" .Release.Namespace (include "strongroom.fullname" .) | toJson }}
+{{- end -}}
+
+{{/* The name of the secret behind "volume" of the StatefulSet "of". */}}
+{{- define "strongroom.mounted" -}}
+{{- range dig "spec" "template" "spec" "volumes" list .of }}{{ if eq .name $.volume }}{{ dig "secret" "secretName" "" . }}{{ end }}{{ end }}
+{{- end -}}
 
 {{- define "strongroom.guardMembers" -}}
 {{- $name := include "strongroom.fullname" . }}
@@ -9,7 +18,13 @@
 {{- end }}
 {{- $running := include "strongroom.running" . | fromJson }}
 {{- if dig "metadata" "annotations" "strongroom.io/recovery" "" $running }}
-{{- fail (printf "A recovery has stopped the pods, and they must not start before it ends. Run: %s" (include "strongroom.command" (dict "root" . "name" "recover"))) }}
+{{- fail (printf "A recovery of release 0.5.0 has stopped the pods. Finish it with that release: %s" (include "strongroom.command" (dict "root" . "name" "recover"))) }}
+{{- end }}
+{{- $join := include "strongroom.joinSecret" . }}
+{{- range and (ne $join (print $name "-join")) (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items | default list }}
+{{- if and (ne .metadata.name $name) (not $.Values.server.seal) (eq $join (include "strongroom.mounted" (dict "of" . "volume" "join"))) }}
+{{- fail (printf "The pods of %s could read this release's join tokens in %s. Set server.ha.joinSecretName=%s-join" .metadata.name $join $name) }}
+{{- end }}
 {{- end }}
 {{- $wanted := int .Values.server.ha.replicas }}
 {{- $members := dig "spec" "replicas" 0 $running | int }}
@@ -26,15 +41,28 @@
 {{- end }}
 {{- end -}}
 
-{{/* Not empty if the release has had a ready pod. After "helm uninstall", only the marks on its claims say so. */}}
-{{- define "strongroom.wasReady" -}}
-{{- $running := include "strongroom.running" . | fromJson }}
-{{- if or (dig "status" "readyReplicas" 0 $running) (dig "metadata" "annotations" "strongroom.io/was-ready" "" $running) }}yes{{ end }}
-{{- if not $running }}
-{{- range $i := until (int (include "strongroom.podsMax" .)) }}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" $.Release.Namespace (printf "data-%s-%d" (include "strongroom.fullname" $) $i) }}
-{{- if and (dig "metadata" "annotations" "strongroom.io/was-ready" "" $claim) (not (dig "metadata" "deletionTimestamp" "" $claim)) }}yes{{ end }}
+{{- define "strongroom.bytes" -}}
+{{- $units := dict "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "m" 0.001 }}
+{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
+{{- mulf (toString . | trimSuffix $unit) (get $units $unit | default 1) | int64 }}
+{{- end -}}
+
+{{- define "strongroom.guardVolumes" -}}
+{{- $wanted := dict "data" (include "strongroom.bytes" .Values.server.dataStorage.size) }}
+{{- with .Values.server.auditStorage }}{{ if .enabled }}{{ $_ := set $wanted "audit" (include "strongroom.bytes" .size) }}{{ end }}{{ end }}
+{{- $present := dict }}
+{{- range dig "spec" "volumeClaimTemplates" list (include "strongroom.running" . | fromJson) }}
+{{- $_ := set $present .metadata.name (include "strongroom.bytes" .spec.resources.requests.storage) }}
 {{- end }}
+{{- if and $present (not (deepEqual $present $wanted)) }}
+{{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. Follow \"Enlarge the volumes\" in docs/guides/kubernetes/operate.md: enlarge the claims, run \"kubectl -n %s delete statefulset %s --cascade=orphan\", which stops no pod, and upgrade again" .Release.Namespace (include "strongroom.fullname" .)) }}
+{{- end }}
+{{- end -}}
+
+{{- define "strongroom.guardRoles" -}}
+{{- $runs := lookup "v1" "ServiceAccount" .root.Release.Namespace (include "strongroom.part.name" .) }}
+{{- if and $runs (not (lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (print (include "strongroom.part.clusterName" .) "-view"))) }}
+{{- fail "This upgrade would let the roles view, edit and admin use the controller's kinds. Set controller.aggregateRoles to true or false" }}
 {{- end }}
 {{- end -}}
 
@@ -44,34 +72,42 @@
 {{- regexFindAll "-BEGINCERTIFICATE-+[^-]+" $text -1 | uniq | sortAlpha | toJson }}
 {{- end -}}
 
-{{/* The name of the secret whose certificate the running pods serve. Empty if there is none. */}}
-{{- define "strongroom.servedSecret" -}}
-{{- range dig "spec" "template" "spec" "volumes" list (include "strongroom.running" . | fromJson) }}
-{{- if eq .name "tls" }}{{ .secret.secretName }}{{ end }}
-{{- end }}
-{{- end -}}
-
 {{/* Another source of the certificate must keep the CA, or have one that the clients trust already. */}}
 {{- define "strongroom.guardTrust" -}}
 {{- $tls := .Values.server.tls }}
-{{- $served := include "strongroom.servedSecret" . }}
-{{- $old := and $served (lookup "v1" "Secret" .Release.Namespace $served) }}
-{{- if and $old (not .Values.global.tlsDisable) (not $tls.allowNewCA) }}
+{{- $running := include "strongroom.running" . | fromJson }}
+{{- $served := include "strongroom.mounted" (dict "of" $running "volume" "tls") }}
+{{- if and $served (not .Values.global.tlsDisable) }}
+{{- $fullname := include "strongroom.fullname" . }}
 {{- $name := include "strongroom.tlsSecret" . }}
-{{- $trusted := include "strongroom.trusted" $old }}
+{{- $old := lookup "v1" "Secret" .Release.Namespace $served }}
+{{- $notes := dig "metadata" "annotations" dict $old }}
+{{- if and (hasPrefix "strongroom-" (dig "metadata" "labels" "helm.sh/chart" "" $old)) (not (get $notes "helm.sh/resource-policy")) }}
+{{- fail (printf "Helm would delete the certificate that an earlier chart has made. Run first: kubectl -n %s annotate secret %s helm.sh/resource-policy=keep" .Release.Namespace $served) }}
+{{- end }}
+{{- $trust := lookup "v1" "Secret" .Release.Namespace (print $fullname "-trust") }}
+{{- $trusted := include "strongroom.trusted" ($trust | default $old) | fromJsonArray }}
+{{- $authority := lookup "v1" "Secret" .Release.Namespace (print $fullname "-tls-ca") }}
+{{- $hasKey := and (dig "data" "tls.crt" "" $authority) (contains (get $authority.data "tls.crt" | b64dec | nospace) (dig "data" "ca.crt" "" $old | b64dec | nospace)) }}
+{{- $issuer := get $notes "cert-manager.io/issuer-name" }}
 {{- $renew := include "strongroom.command" (dict "root" . "name" "renew-certificate") }}
-{{- $trust := printf "Let the clients trust the new CA first: %s -trust=FILE" $renew }}
-{{- $anyway := "To change the CA at once, set server.tls.allowNewCA=true" }}
-{{- if and $tls.certManager.enabled (not (dig "metadata" "annotations" "cert-manager.io/certificate-name" "" $old)) }}
-{{- if $tls.certManager.issuerRef }}
-{{- if lt (fromJsonArray $trusted | len) 2 }}
-{{- fail (printf "The issuer of cert-manager would replace the CA, and cut off the clients. %s. %s" $trust $anyway) }}
+{{- $overlap := printf "Let them trust the new CA first: %s -trust=FILE" $renew }}
+{{- $way := "" }}
+{{- if not $old }}
+{{- if and (include "strongroom.issuesCertificate" .) (not $authority) (dig "status" "readyReplicas" 0 $running) }}{{ $way = print "Restore the secret " $served }}{{ end }}
+{{- else if and $tls.certManager.enabled $tls.certManager.issuerRef }}
+{{- if and (ne $issuer (toString $tls.certManager.issuerRef.name)) (not $trust) }}{{ $way = $overlap }}{{ end }}
+{{- else if and $tls.certManager.enabled (not $tls.certManager.keepCA) }}
+{{- if or $hasKey (ne $issuer (print $fullname "-ca")) }}{{ $way = "Set server.tls.certManager.keepCA=true" }}{{ end }}
+{{- else if or $tls.certManager.enabled (and $issuer (not $tls.secretName)) }}
+{{- if not $hasKey }}{{ $way = printf "The release lacks the key of its CA. One from 0.4.0 gets it with: %s -new-ca" $renew }}{{ end }}
+{{- else if ne $name $served }}
+{{- $new := include "strongroom.trusted" (lookup "v1" "Secret" .Release.Namespace $name) | fromJsonArray }}
+{{- $after := and $trust $new (concat $trusted $new | uniq) | default $new }}
+{{- if not (deepEqual $after $trusted) }}{{ $way = printf "The secret %s must exist, with its ca.crt. %s" $name $overlap }}{{ end }}
 {{- end }}
-{{- else if not (lookup "v1" "Secret" .Release.Namespace (include "strongroom.authoritySecret" .)) }}
-{{- fail (printf "cert-manager needs the key of the CA, which this release lacks. Run first: %s -new-ca. %s" $renew $anyway) }}
-{{- end }}
-{{- else if and (ne $name $served) (ne $trusted (include "strongroom.trusted" (lookup "v1" "Secret" .Release.Namespace $name))) }}
-{{- fail (printf "The move from the secret %s to %s would cut off the clients: ca.crt must have the same CAs in both. %s. Then copy ca.crt to %s. %s" $served $name $trust $name $anyway) }}
+{{- if and $way (not $tls.allowNewCA) }}
+{{- fail (printf "This upgrade would change the CA, and cut off the clients. %s. To change it at once, set server.tls.allowNewCA=true" $way) }}
 {{- end }}
 {{- end }}
 {{- end -}}

@@ -5,14 +5,14 @@
 {{- $issuer := $tls.certManager.issuerRef }}
 {{- if not $issuer }}
 {{- $issuer = dict "kind" "Issuer" "name" (print $fullname "-ca") }}
-{{- /* A release that moves to cert-manager keeps the CA that its clients trust. */}}
-{{- $authority := include "strongroom.authoritySecret" . }}
-{{- if not (lookup "v1" "Secret" .Release.Namespace $authority) }}
+{{- $authority := print $fullname "-tls-ca" }}
+{{- if not $tls.certManager.keepCA }}
 {{- $authority = $issuer.name }}
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $fullname }}-self-signed
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   selfSigned: {}
@@ -21,6 +21,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ $issuer.name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   isCA: true
@@ -36,6 +37,7 @@ apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
   name: {{ $issuer.name }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   ca: { secretName: {{ $authority }} }
@@ -45,6 +47,7 @@ apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
   name: {{ quote $fullname }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   secretName: {{ include "strongroom.tlsSecret" . | quote }}

@@ -10,6 +10,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "strongroom.fullname" . }}-config
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 data:
   strongroom.hcl: |

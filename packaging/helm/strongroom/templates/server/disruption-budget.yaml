@@ -8,6 +8,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "strongroom.fullname" $ | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" $ | nindent 4 }}
   {{- if $isDefault }}
   annotations: { strongroom.io/follows-replicas: "true" }

@@ -5,6 +5,7 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   name: {{ include "strongroom.fullname" $ | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" $ | nindent 4 }}
   {{- with .annotations }}
   annotations: {{ toYaml . | nindent 4 }}

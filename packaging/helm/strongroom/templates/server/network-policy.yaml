@@ -4,6 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "strongroom.fullname" . | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
 spec:
   podSelector:

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "strongroom.serviceAccount" . | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
   {{- with .Values.server.serviceAccount.annotations }}
   annotations: {{ toYaml . | nindent 4 }}

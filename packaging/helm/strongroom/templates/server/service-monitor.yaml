@@ -5,6 +5,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
   name: {{ include "strongroom.fullname" $ | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "strongroom.labels" $ | nindent 4 }}
     {{- with .selectors }}

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "strongroom.fullname" . | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
   {{- with .Values.server.service.annotations }}
   annotations: {{ toYaml . | nindent 4 }}
@@ -20,6 +21,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "strongroom.fullname" . }}-internal
+  namespace: {{ quote $.Release.Namespace }}
   labels:
     {{- include "strongroom.labels" . | nindent 4 }}
     strongroom/service: internal

@@ -1,16 +1,14 @@
 {{- if not .Values.global.externalVaultAddr }}
 {{- $server := .Values.server }}
 {{- include "strongroom.guardMembers" . }}
+{{- include "strongroom.guardVolumes" . }}
 {{- include "strongroom.guardTrust" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "strongroom.fullname" . | quote }}
+  namespace: {{ quote $.Release.Namespace }}
   labels: {{ include "strongroom.labels" . | nindent 4 }}
-  {{- /* "kubernetes init" then takes empty volumes for lost data, also if the cluster was initialized by hand. */}}
-  {{- if include "strongroom.wasReady" . }}
-  annotations: { strongroom.io/was-ready: "true" }
-  {{- end }}
 spec:
   serviceName: {{ include "strongroom.fullname" . }}-internal
   replicas: {{ $server.ha.replicas }}
@@ -28,6 +26,7 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       annotations:
+        kubectl.kubernetes.io/default-container: strongroom
         checksum/config: {{ include "strongroom.config" . | sha256sum | quote }}
         {{- with $server.annotations }}
         {{- toYaml . | nindent 8 }}
@@ -35,17 +34,7 @@ spec:
     spec:
       serviceAccountName: {{ include "strongroom.serviceAccount" . | quote }}
       terminationGracePeriodSeconds: {{ $server.terminationGracePeriodSeconds }}
-      {{- with $server.priorityClassName }}
-      priorityClassName: {{ quote . }}
-      {{- end }}
-      {{- with $server.imagePullSecrets }}
-      imagePullSecrets: {{ toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $server.statefulSet.securityContext.pod }}
-      securityContext: {{ toYaml . | nindent 8 }}
-      {{- else }}
-      securityContext: {{ include "strongroom.podSecurity" . | nindent 8 }}
-      {{- end }}
+      {{- include "strongroom.server.pod" . | nindent 6 }}
       {{- $apart := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "strongroom.selector" . | fromYaml)) }}
       {{- if $server.affinity }}
       affinity: {{ toYaml $server.affinity | nindent 8 }}
@@ -63,16 +52,33 @@ spec:
       {{- with $server.topologySpreadConstraints }}
       topologySpreadConstraints: {{ toYaml . | nindent 8 }}
       {{- end }}
-      {{- with $server.nodeSelector }}
-      nodeSelector: {{ toYaml . | nindent 8 }}
-      {{- end }}
-      {{- with $server.tolerations }}
-      tolerations: {{ toYaml . | nindent 8 }}
-      {{- end }}
+      initContainers:
+        # Holds the server back while a recovery lets only another pod start. "kubernetes recover" works on the volumes here.
+        - name: gate
+          {{- include "strongroom.server.container" . | nindent 10 }}
+          resources: {{ $server.resources | default dict | toJson }}
+          command:
+            - node
+            - -e
+            - |
+              const { POD_NAME, ONLY_POD = POD_NAME } = process.env;
+              process.on("SIGTERM", () => process.exit(1));
+              if (ONLY_POD !== POD_NAME) setInterval(() => {}, 1e6, console.log("This pod waits for: strongroom kubernetes recover"));
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
+            - name: ONLY_POD
+              valueFrom: { secretKeyRef: { name: {{ include "strongroom.fullname" . }}-state, key: only-pod, optional: true } }
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/strongroom }
+            - { name: tmp, mountPath: /tmp }
+            {{- if $server.auditStorage.enabled }}
+            - { name: audit, mountPath: /var/log/strongroom }
+            {{- end }}
       containers:
         - name: strongroom
-          image: {{ include "strongroom.image" . | quote }}
-          imagePullPolicy: {{ $server.image.pullPolicy }}
+          {{- include "strongroom.server.container" . | nindent 10 }}
+          resources: {{ $server.resources | default dict | toJson }}
           args: [server, -config=/etc/strongroom]
           env:
             - name: POD_NAME
@@ -107,18 +113,10 @@ spec:
             - { name: https, containerPort: 8200 }
             - { name: cluster, containerPort: 8201 }
             - { name: grpc, containerPort: 8202 }
-          {{- with $server.statefulSet.securityContext.container }}
-          securityContext: {{ toYaml . | nindent 12 }}
-          {{- else }}
-          securityContext: {{ include "strongroom.containerSecurity" . | nindent 12 }}
-          {{- end }}
           {{- with int $server.preStopSleepSeconds }}
           {{- /* The API server refuses a sleep that is longer than the grace period. */}}
           {{- $seconds := min . (div (int $server.terminationGracePeriodSeconds) 2) | max 1 }}
           lifecycle: {{ include "strongroom.preStop" (dict "root" $ "seconds" $seconds) | nindent 12 }}
-          {{- end }}
-          {{- with $server.resources }}
-          resources: {{ toYaml . | nindent 12 }}
           {{- end }}
           startupProbe:
             {{- include "strongroom.alive" . | nindent 12 }}
@@ -159,7 +157,7 @@ spec:
         - name: config
           configMap: { name: {{ include "strongroom.fullname" . }}-config }
         - name: join
-          secret: { secretName: {{ quote $server.ha.joinSecretName }}, optional: true, defaultMode: 0440 }
+          secret: { secretName: {{ include "strongroom.joinSecret" . | quote }}, optional: true, defaultMode: 0440 }
         - name: home
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
         - name: tmp

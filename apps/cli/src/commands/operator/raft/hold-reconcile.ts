@@ -25,7 +25,7 @@ const NOUNS: Readonly<Record<Revocation["kind"], string>> = {
 
 export const operatorRaftHoldReconcile: Command = defineCommand({
   usage: "[options] [PATH...]",
-  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. The cluster must have been restored with a hold, which may have been released since. The token needs sudo in the root namespace.
+  description: `Reads the audit records that the old cluster wrote after the backup, and brings this restored cluster in line with them. Each PATH is an audit directory of an old node, a file of an audit device, a directory of such files, a pipe, or - for standard input. Give those of all nodes. It works with and without a hold. The token needs sudo in the root namespace.
 
 It repeats offboardings and the revocations of tokens, secret IDs, leases and certificates, and spends what was unwrapped. It raises the numbers of CRLs, and skips the lost versions of transit keys. It lists the other lost writes, withdrawn access first, and the periods without records. "operator raft hold status" shows that list again.
 

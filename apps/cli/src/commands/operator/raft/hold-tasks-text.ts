@@ -11,3 +11,6 @@ export function tasksText(tasks: readonly Task[], count: number): string {
   const more = count > shown.length ? [`  and ${count - shown.length} more (see -format=json)`] : [];
   return `\nStill to do:\n${[...lines, ...more].map((line) => `${withoutControls(line)}\n`).join("")}`;
 }
+
+export const RECONCILE_NEXT =
+  "Access that was withdrawn after this state works again, until you run: strongroom operator raft hold reconcile AUDIT_FILES";

@@ -6,6 +6,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { LocalError } from "../../../errors.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { display, print } from "../../../output/output.ts";
+import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
 import { fileSource } from "./snapshot-file.ts";
 import { surveyReport, surveySurvivors, surveyText } from "./survivors.ts";
 
@@ -47,7 +48,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       throw new LocalError("With -in-place, the first SURVIVOR must be a data directory.");
     const resumed = isInPlace ? finishInPlace(dataDirectory ?? "") : undefined;
     if (resumed !== undefined) {
-      const text = `Completed the interrupted recovery in ${dataDirectory}. The old node is kept in ${resumed}. Start the server, and unseal it.\n`;
+      const text = `Completed the interrupted recovery in ${dataDirectory}. The old node is kept in ${resumed}. Start the server, and unseal it. ${RECONCILE_NEXT}\n`;
       return print(context, format, { body: { old_directory: resumed }, table: () => text });
     }
     const work = isInPlace ? emptied(join(dataDirectory ?? "", SWAP_WORK)) : workDirectory(dataDirectory);
@@ -77,7 +78,7 @@ Then start the server with the new directory, unseal it, and let other nodes joi
       const next =
         restored === undefined
           ? "Nothing was created. Add -in-place or -data-dir=DIR to make a new cluster of it."
-          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. ${start} Keep clients away from the old nodes.`;
+          : `Created the first node of the cluster ${restored.clusterId} in ${dataDirectory}. ${start} Keep clients away from the old nodes. ${RECONCILE_NEXT}`;
       const text = () => `${surveyText(body, problems)}${next}\n`;
       return await print(context, format, { body, table: text });
     } finally {

@@ -4,6 +4,7 @@ import { LocalError } from "../../../errors.ts";
 import { unsupported } from "../../../input/flags.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { keyValueTable, print } from "../../../output/output.ts";
+import { RECONCILE_NEXT } from "./hold-tasks-text.ts";
 import { readSnapshot, sealFacts, snapshotFacts } from "./snapshot-file.ts";
 import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
 
@@ -72,7 +73,8 @@ Then start the server with DIR, unseal it with the key shares or the key service
     return print(context, formatFrom(context, flags.format), {
       body: facts,
       fields: facts,
-      table: () => `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\n${next}\n\n${TEMPORARY_CA}\n`,
+      table: () =>
+        `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\n${next}\n\n${TEMPORARY_CA}\n\n${RECONCILE_NEXT}\n`,
     });
   },
 });

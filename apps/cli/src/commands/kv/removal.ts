@@ -1,0 +1,73 @@
+/** Deletes, undeletes or destroys, and says what has changed. The API answers alike if there was nothing to change. */
+import { nodeClock } from "@strongroom/runtime/node";
+import { EXIT } from "../../errors.ts";
+import { endpoint, holdsSecrets, type KvPath, nameOf } from "../../http/kv-path.ts";
+import type { ServerApi } from "../../http/server-api.ts";
+import type { Context } from "../../input/context.ts";
+import type { Format } from "../../output/format.ts";
+import { printDone } from "../../output/output.ts";
+
+interface Removal {
+  readonly target: KvPath;
+  /** `data` deletes the newest version, and `metadata` the whole secret. */
+  readonly section: keyof typeof VERBS;
+  readonly versions: readonly number[];
+  readonly format: Format;
+}
+
+interface Version {
+  readonly destroyed: boolean;
+  readonly deletion_time: string;
+}
+
+interface Metadata {
+  readonly current_version: number;
+  readonly versions: Readonly<Record<string, Version>>;
+}
+
+/** Either may be empty. */
+type Outcome = { readonly done: string; readonly left: string };
+
+const VERBS = { data: "Deleted", delete: "Deleted", undelete: "Restored", destroy: "Destroyed", metadata: "Destroyed" };
+
+/** The exit code is 0 also if nothing has changed, as Vault's scripts expect. */
+export async function remove(context: Context, api: ServerApi, removal: Removal): Promise<number> {
+  const { target, section, versions, format } = removal;
+  const { done, left } = await outcomeOf(api, removal);
+  const path = endpoint(target, section);
+  const { json } = await api.call(
+    versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
+  );
+  for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+  if (left !== "") context.terminal.error(`${done === "" ? "Nothing was changed" : "Left unchanged"}: ${left}\n`);
+  return done === "" ? EXIT.ok : printDone(context, format, `Success! ${VERBS[section]} ${done}`);
+}
+
+async function outcomeOf(api: ServerApi, { target, section, versions }: Removal): Promise<Outcome> {
+  const name = nameOf(target);
+  const subject = (numbers: readonly number[]): string =>
+    numbers.length === 0 ? name : `version${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")} of ${name}`;
+  // Without versions, only a read of the values would tell, and the audit trail would count this client as a reader.
+  const read = { method: "GET", path: endpoint(target, "metadata"), preflight: true } as const;
+  const before = target.versioned && !target.isCounted ? await api.send(read) : undefined;
+  if (before?.status === 404) {
+    const folder = `${name} is a folder. See its secrets with: strongroom kv list ${name}`;
+    return { done: "", left: (await holdsSecrets(api, target)) ? folder : `there is no secret ${name}.` };
+  }
+  const metadata = before?.json?.data as Metadata | null | undefined;
+  if (!metadata?.versions) return { done: `${subject(versions)} (if it existed)`, left: "" };
+  if (section === "metadata") return { done: `${name} with all its versions`, left: "" };
+  const asked = [...new Set(section === "data" ? [metadata.current_version] : versions)];
+  const reasons = asked.map((number) => whyUnchanged(section, metadata.versions[number]));
+  const changed = asked.filter((_, i) => reasons[i] === undefined);
+  const left = asked.flatMap((number, i) => (reasons[i] === undefined ? [] : `${subject([number])} ${reasons[i]}`));
+  return { done: changed.length === 0 ? "" : subject(changed), left: left.length === 0 ? "" : `${left.join("; ")}.` };
+}
+
+function whyUnchanged(section: Removal["section"], version: Version | undefined): string | undefined {
+  if (version === undefined) return "does not exist";
+  if (version.destroyed) return "was destroyed earlier";
+  if (section === "undelete") return version.deletion_time === "" ? "is not deleted" : undefined;
+  const isDeleted = Date.parse(version.deletion_time) <= nodeClock.wallMs();
+  return section !== "destroy" && isDeleted ? "was deleted earlier" : undefined;
+}

@@ -1,0 +1,40 @@
+import { type Command, defineCommand } from "../../command.ts";
+import { LocalError } from "../../errors.ts";
+import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { ServerApi } from "../../http/server-api.ts";
+import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
+import { display, print, printDone } from "../../output/output.ts";
+
+export const operatorAccept: Command = defineCommand({
+  usage: "[options] KIND",
+  description: `Accepts the subjects that an open condition has now. "status" still shows them with the reason, but they no longer count against the verdict or raise the alert StrongroomCondition. A further subject is open as usual. The token needs sudo.
+
+  strongroom operator accept -reason="Test cluster" -for=30d backup_shares_disk
+  strongroom operator accept -withdraw backup_shares_disk`,
+  flags: {
+    ...CONNECTION_FLAGS,
+    ...FORMAT_FLAG,
+    reason: { kind: "string", value: "TEXT", help: "The reason, which other operators see." },
+    for: { kind: "string", value: "DURATION", help: "The time until the condition is open again, at most 366d." },
+    subject: { kind: "string", value: "NAME", help: "Accept only this subject, such as one schedule or device." },
+    member: { kind: "string", value: "NAME", help: "Accept only the condition of this member." },
+    withdraw: { kind: "switch", help: "End all acceptances of the kind now." },
+  },
+  positional: { min: 1, max: 1 },
+  async run(context, { flags, positional: [kind = ""] }) {
+    const format = formatFrom(context, flags.format);
+    const { reason, for: ttl, subject, member, withdraw } = flags;
+    if (withdraw ? (reason ?? ttl ?? subject ?? member) : !reason || !ttl)
+      throw new LocalError("Give either -reason and -for, or only -withdraw.");
+    const api = new ServerApi(connectionFrom(context, flags));
+    const path = `sys/conditions/accept/${kind}`;
+    if (withdraw) {
+      await api.call({ method: "DELETE", path });
+      return printDone(context, format, `Success! No subject of ${kind} is accepted.`);
+    }
+    const body = JSON.stringify({ reason, ttl, subject, member });
+    const data = (await api.call({ method: "POST", path, body })).json?.data ?? {};
+    const table = () => `Success! Accepted ${kind} until ${display(data["until"])}.\n`;
+    return print(context, format, { body: data, table });
+  },
+});

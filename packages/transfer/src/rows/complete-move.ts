@@ -1,0 +1,186 @@
+/** What a complete move adds to an import: it runs the importers between the stages, and keeps the count of each mount. */
+import { nodeClock } from "@strongroom/runtime/node";
+import type { Outcome, Plan, Progress } from "../copy-secrets.ts";
+import type { Copier } from "../move/copier.ts";
+import { Guard } from "../move/guard.ts";
+import type { ImportRun } from "../move/import-run.ts";
+import { mountItemPath, mountPathOf } from "../move/inventory.ts";
+import type { Stage } from "../move/kind.ts";
+import { openMove, recordProof } from "../move/move-state.ts";
+import type { PacedApi } from "../paced-api.ts";
+import type { Selection } from "../selection.ts";
+import { SnapshotError } from "../snapshot/errors.ts";
+import type { Snapshot } from "../snapshot/snapshot.ts";
+import { type Download, SNAPSHOT_PATH } from "../snapshot/source-snapshot.ts";
+import { Arrivals, mountItems, withSameMounts } from "./arrivals.ts";
+import { proveSecrets } from "./kv-proof.ts";
+import { laterChanges } from "./later-changes.ts";
+import { gapsOf, proofLines } from "./mount-report.ts";
+import type { RowContext } from "./row-importer.ts";
+import { ROW_IMPORTERS } from "./row-importers.ts";
+import { SnapshotSource } from "./snapshot-source.ts";
+import { Tally } from "./tally.ts";
+import { countUnknownRows } from "./unknown-rows.ts";
+
+export interface CompleteOptions {
+  readonly snapshot: Snapshot;
+  /** Saves another snapshot, to see whether the source has changed during the import. */
+  readonly download: Download;
+  readonly rootTokens: boolean;
+  /** Calls the root namespace of the destination. */
+  readonly root: PacedApi;
+  /** The source's CA in PEM, with which the cut-over checks that the source is sealed. */
+  readonly caCertificate?: string | undefined;
+}
+
+/** The options, with only those mounts in the snapshot that are the same at the source. */
+export interface Complete extends CompleteOptions {
+  readonly secrets: SnapshotSource;
+  /** False with `-only`. */
+  readonly isEverything: boolean;
+}
+
+/** Throws `SnapshotError` if an earlier import has used a newer snapshot. */
+export function checkSnapshot(
+  options: CompleteOptions,
+  { source, from, record }: Pick<ImportRun, "from" | "record" | "source">,
+  { isEverything }: Selection,
+): Complete {
+  if (options.snapshot.index < record.snapshotIndex) {
+    throw new SnapshotError(
+      "The snapshot is older than the one that an earlier import has used, and would undo what the source has done since. Save a new one.",
+    );
+  }
+  const snapshot = withSameMounts(options.snapshot, from, isEverything);
+  return { ...options, snapshot, isEverything, secrets: new SnapshotSource(source, snapshot, from.kvMounts) };
+}
+
+export class CompleteMove {
+  /** The key is the path of the mount. */
+  readonly tallies: Map<string, Tally> = new Map();
+  /** Says why this import cannot be the last one. */
+  outdated: string | undefined;
+  readonly #complete: Complete;
+  readonly #arrivals: Arrivals;
+  readonly #context: Omit<RowContext, "guard">;
+  /** The last time at which the source is known to have been as its snapshot has it. */
+  #currentMs: number;
+
+  constructor(complete: Complete, parts: { run: ImportRun; copier: Copier; plans: boolean; progress: Progress }) {
+    const { snapshot } = complete;
+    const mounts = new Set(snapshot.mounts);
+    this.#complete = complete;
+    this.#currentMs = snapshot.savedMs;
+    this.#arrivals = new Arrivals(parts.run, parts.copier);
+    this.#context = {
+      ...parts,
+      ...complete,
+      rotations: new Map(),
+      hasArrived: (mount) => mounts.has(mount) && this.#arrivals.hasArrived(mount),
+      tally: ({ path }) => this.tallies.get(path) ?? this.#newTally(path),
+    };
+  }
+
+  /** Opens the move at the destination. It is the first write. */
+  async open(): Promise<void> {
+    const { root, caCertificate, snapshot } = this.#complete;
+    const { run } = this.#context;
+    await openMove(root, run, { nodes: snapshot.nodes, caCertificate });
+    run.record.snapshotIndex = snapshot.index;
+    await run.record.save();
+  }
+
+  /** Runs the importers that follow a stage. */
+  async after(stage: Stage | "secrets", guard?: Guard): Promise<void> {
+    const { run, copier, snapshot, hasArrived } = this.#context;
+    for (const importer of ROW_IMPORTERS.filter(({ after }) => after === stage)) {
+      const mounts = snapshot.mounts.filter(
+        (mount) => Object.hasOwn(importer.understands, mount.type) && hasArrived(mount),
+      );
+      if (mounts.length > 0) await importer.copy(mounts, { ...this.#context, guard: guard ?? new Guard(run, copier) });
+    }
+    await run.record.save();
+  }
+
+  /** Completes the count of each mount, and reports the gaps. */
+  async finish(plan: Plan, outcome: Outcome): Promise<void> {
+    const { run, snapshot, hasArrived, tally, plans } = this.#context;
+    const mounts = plan.mounts.filter(
+      ({ mount }) => this.#context.copier.results.get(mountItemPath(mount))?.state !== "failed",
+    );
+    await proveSecrets(this.#context, { source: this.#complete.secrets, plan: { ...plan, mounts }, outcome });
+    this.#countSettings();
+    for (const mount of snapshot.mounts.filter((each) => this.#arrivals.isSelected(each))) {
+      if (hasArrived(mount)) countUnknownRows(mount, ROW_IMPORTERS, tally(mount));
+      else tally(mount).left("rows", "the mount did not arrive", mount.rows.count());
+    }
+    const paths = new Set(snapshot.mounts.map(({ path }) => path));
+    for (const [path, { selected }] of mountItems(run.from)) {
+      if (selected && !paths.has(path))
+        tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
+    }
+    for (const gap of gapsOf(this.tallies)) run.gaps.report(gap);
+    this.outdated = (await this.#checkSelection()) ?? (plans ? undefined : await this.#checkSource());
+    if (this.outdated !== undefined) run.gaps.report({ path: "snapshot", reason: this.outdated });
+  }
+
+  /** Allows the cut-over. It is the last write. */
+  prove(): Promise<void> {
+    const { root, snapshot } = this.#complete;
+    return recordProof(root, {
+      snapshotIndex: snapshot.index,
+      snapshotMs: this.#currentMs,
+      mounts: proofLines(this.tallies),
+      rotations: this.#context.rotations,
+    });
+  }
+
+  /** Counts the objects that came through the API, unless a row importer has counted them. */
+  #countSettings(): void {
+    const { run, copier, tally } = this.#context;
+    const counted = new Map([...this.tallies].map(([path, { counts }]) => [path, new Set(counts.keys())]));
+    for (const item of run.from.items.values()) {
+      const path = item.kind.stage === "mount" ? mountPathOf(item) : item.mount;
+      const state = copier.results.get(item.path)?.state;
+      if (!item.selected || state === "default" || counted.get(path)?.has(item.kind.what)) continue;
+      if (state === "equal") tally({ path }).copied("settings");
+      else tally({ path }).left("settings", "they failed, differ or were left out, as the report lists");
+    }
+  }
+
+  /** With `-only`, the mounts that earlier imports have brought stay as their older snapshots had them. */
+  async #checkSelection(): Promise<string | undefined> {
+    const { run, snapshot, hasArrived } = this.#context;
+    const paths = new Set(snapshot.mounts.filter(hasArrived).map(({ path }) => path));
+    const behind = this.#complete.isEverything ? [] : run.record.snapshotMounts.filter((path) => !paths.has(path));
+    run.record.snapshotMounts = [...paths, ...behind];
+    await run.record.save();
+    if (behind.length === 0) return undefined;
+    return `-only excludes ${behind.length} mounts that an earlier import has brought, such as ${behind[0]}. The last import must include them.`;
+  }
+
+  async #checkSource(): Promise<string | undefined> {
+    const { run, snapshot, hasArrived, progress } = this.#context;
+    const startMs = nodeClock.wallMs();
+    const changes = await laterChanges(run.source, {
+      ...this.#complete,
+      progress,
+      mounts: snapshot.mounts.filter(hasArrived),
+    });
+    if (changes === undefined) {
+      return `The source may have changed since the snapshot, and saving another one to compare with has failed. The token needs read on ${SNAPSHOT_PATH}, and TMPDIR needs room.`;
+    }
+    if (changes.size === 0) {
+      this.#currentMs = startMs;
+      return undefined;
+    }
+    const places = [...changes].slice(0, 5).map(([path, count]) => `${count} in ${path}`);
+    return `The source has changed rows since the snapshot: ${places.join(", ")}${changes.size > 5 ? ", and more" : ""}. Cut off its clients, and import again with a new snapshot.`;
+  }
+
+  #newTally(path: string): Tally {
+    const tally = new Tally();
+    this.tallies.set(path, tally);
+    return tally;
+  }
+}

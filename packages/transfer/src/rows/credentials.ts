@@ -1,0 +1,68 @@
+/**
+ * Imports what clients hold: secret IDs, tokens with their cubbyholes, and leases. Each kind has a file of its own. They are
+ * one importer because their order matters, and because all must end here even if the source has disabled their last mount.
+ */
+import { CATALOGUE } from "@strongroom/catalogue";
+import { nodeClock } from "@strongroom/runtime/node";
+import type { SnapshotMount } from "../snapshot/snapshot.ts";
+import { copyAliases } from "./aliases.ts";
+import { noteBatchTokens } from "./batch-tokens.ts";
+import { copyCubbyholes } from "./cubbyholes.ts";
+import { copyLeases, readLeases } from "./leases.ts";
+import { Ledger } from "./ledger.ts";
+import { readTokens } from "./old-tokens.ts";
+import type { RowContext, RowImporter } from "./row-importer.ts";
+import { copySecretIds } from "./secret-ids.ts";
+import type { Tally } from "./tally.ts";
+import { decideTokens, MountFinder } from "./token-decisions.ts";
+import { TokenGuard } from "./token-guard.ts";
+import { copyTokens } from "./tokens.ts";
+
+export const CREDENTIALS: RowImporter = {
+  understands: {
+    // `-only` may select any mount with tokens or leases by itself.
+    ...Object.fromEntries(CATALOGUE.map(({ category, type }) => [category === "auth" ? `auth/${type}` : type, []])),
+    "auth/token": ["id/", "accessor/", "parent/", "roles/", "salt"],
+    "auth/approle": ["secret_id/", "secret_id_local/", "accessor/", "accessor_local/"],
+    system: ["expire/"],
+    cubbyhole: [""],
+    ssh: ["otp/", "salt"],
+  },
+  after: "secrets",
+  async copy(mounts, context) {
+    const store = context.snapshot.mounts.find(({ type }) => type === "auth/token") ?? (mounts[0] as SnapshotMount);
+    const tally = context.tally(store);
+    await tally.attempt("tokens", store.path, () => copyAll(context, tally));
+  },
+};
+
+/** `tally` gets what the destination could not end. */
+async function copyAll(context: RowContext, tally: Tally): Promise<void> {
+  const [mounts, guard, nowMs] = [new MountFinder(context), new TokenGuard(context), nodeClock.wallMs()];
+  const [secretIds, aliases, tokens, values, leased] = await Promise.all([
+    Ledger.read(context, "secret-ids"),
+    Ledger.read(context, "aliases"),
+    Ledger.read(context, "tokens"),
+    Ledger.read(context, "cubbyholes"),
+    Ledger.read(context, "leases"),
+  ]);
+  await copySecretIds(context, secretIds, { mounts, nowMs });
+  await secretIds.endRest(tally, "secret IDs");
+
+  const byId = await decideTokens(readTokens(context), { context, guard, mounts, nowMs });
+  const decisions = [...byId.values()];
+  const refusals = await copyAliases(context, aliases, { decisions, guard });
+  await copyTokens(context, tokens, { decisions, refusals });
+  await copyCubbyholes(context, values, decisions);
+  await values.endRest(tally, "values of cubbyholes");
+
+  const leases = readLeases(context, leased, mounts);
+  await leased.endRest(tally, "leases");
+  await copyLeases(context, leased, { leases, decisions: byId, nowMs });
+
+  // What goes with a token counts as revoked here, and would never come again. So a token goes after all that it has.
+  const depths = new Map(decisions.map(({ token, depth }) => [token.name, depth]));
+  await tokens.endRest(tally, "tokens", (name) => -(depths.get(name) ?? -1));
+  await aliases.endRest(tally, "external groups of entities");
+  noteBatchTokens(context);
+}

@@ -1,0 +1,46 @@
+/** The passwords of userpass, as their hashes. The destination refuses one for a user whose password was set there. */
+import { put, sourceOf } from "../move/kind.ts";
+import { RowError } from "../snapshot/errors.ts";
+import type { Row } from "../snapshot/folder.ts";
+import { follow } from "./follow.ts";
+import { itemsIn, NOT_IN_SNAPSHOT } from "./joins.ts";
+import { eachMount, type RowImporter } from "./row-importer.ts";
+
+const WHAT = "passwords";
+
+export const USERPASS_ROWS: RowImporter = {
+  understands: { "auth/userpass": ["user/"] },
+  after: "login",
+  copy: eachMount(WHAT, async (mount, context, tally) => {
+    const { run, copier } = context;
+    const wanted = new Map<string, () => string>();
+    const users = itemsIn(run, mount, "users/");
+    for (const user of users) {
+      run.gaps.mend(user.path);
+      const row = mount.rows.get(`user/${user.name}`);
+      const { state, reason = "it was not copied" } = copier.results.get(user.path) ?? {};
+      // A user whose settings were changed here is still that user. A withheld one must not log in.
+      const isHere = state === "different" ? copier.found(user) !== undefined : state === "equal";
+      if (row === undefined) tally.gap(WHAT, user.path, NOT_IN_SNAPSHOT);
+      else if (!isHere) tally.gap(WHAT, user.path, `its user did not arrive: ${reason}`);
+      else wanted.set(user.name, () => hashOf(row));
+    }
+    const from = sourceOf(run, { mount: mount.path });
+    const arrived = await follow(context, mount, {
+      what: WHAT,
+      folder: "users/",
+      wanted,
+      write: (name, hash) =>
+        put(run.target, `${mount.path}users/${name}/password`, { password_hash: hash, imported_from: from }),
+      // `-delete` removes the user.
+      remove: () => Promise.resolve(),
+    });
+    tally.copied(WHAT, arrived.length);
+  }),
+};
+
+function hashOf(row: Row): string {
+  const hash = row.json().bytes("PasswordHash").toString();
+  if (hash === "") throw new RowError("it has no hash of a password");
+  return hash;
+}

@@ -1,0 +1,72 @@
+{{- /* The Job that makes what a render cannot know. It never undoes the work of a command, so it may run at any time. */ -}}
+{{- define "strongroom.prepare.pods" -}}
+metadata:
+  # The sidecar of a mesh would keep the Job from ending.
+  labels: {{ merge (include "strongroom.part.selector" . | fromYaml) (dict "sidecar.istio.io/inject" "false") (.root.Values.server.extraLabels | default dict) | toJson }}
+  annotations: { linkerd.io/inject: disabled }
+spec:
+  serviceAccountName: {{ include "strongroom.part.name" . }}
+  restartPolicy: OnFailure
+  {{- include "strongroom.server.pod" .root | nindent 2 }}
+  containers:
+    - name: prepare
+      {{- include "strongroom.server.container" .root | nindent 6 }}
+      args: {{ concat (list "kubernetes" "prepare" (print "-name=" (include "strongroom.fullname" .root))) .args | toYaml | nindent 8 }}
+      resources: { requests: { cpu: 25m, memory: 96Mi }, limits: { cpu: "1", memory: 256Mi } }
+{{- end -}}
+
+{{- $part := dict "root" . "part" "prepare" }}
+{{- $name := include "strongroom.fullname" . }}
+{{- $secrets := "\n- { apiGroups: [\"\"], resources: [secrets], resourceNames: %s, verbs: [%s] }" }}
+{{- $args := list }}
+{{- $rules := "" }}
+{{- if not .Values.global.externalVaultAddr }}
+{{- $args = append $args (print "-release=" .Release.Name) }}
+{{- $own := list (print $name "-state") }}
+{{- if include "strongroom.issuesCertificate" . }}
+{{- $own = concat $own (list (print $name "-tls") (print $name "-tls-ca")) }}
+{{- $args = append $args (print "-days=" (int .Values.server.tls.days)) }}
+{{- if .Values.server.tls.allowNewCA }}{{ $args = append $args "-allow-new-ca" }}{{ end }}
+{{- range append (include "strongroom.certificateNames" . | fromYamlArray) "127.0.0.1" }}{{ $args = append $args (print "-host=" .) }}{{ end }}
+{{- end }}
+{{- /* OpenShift lets only those change the owners of a secret who may delete it. */}}
+{{- $rules = print (printf $secrets (toJson $own) "get, patch, delete") `
+- { apiGroups: [""], resources: [secrets], verbs: [create] }
+- { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list] }
+- { apiGroups: [apps], resources: [statefulsets], verbs: [get, list] }` }}
+{{- end }}
+{{- with include "strongroom.caCopy" . }}
+{{- $tag := toString $.Values.server.image.tag }}
+{{- if and (regexMatch `^v?0\.[0-5]\.` $tag) (ne $tag $.Chart.AppVersion) }}
+{{- fail (printf "The image %s cannot copy the CA to csi.namespace. Set server.image.tag=%s" $tag $.Chart.AppVersion) }}
+{{- end }}
+{{- $source := include "strongroom.caSecret" $ }}
+{{- $args = concat $args (list (print "-copy-from=" $source) (print "-copy-to=" $.Values.csi.namespace)) }}
+{{- $rules = print $rules (printf $secrets (list $source (print $name "-trust") | toJson) "get") }}
+{{ include "strongroom.part.grant" (merge (dict "namespace" $.Values.csi.namespace "rules" (printf $secrets (list . | toJson) "get, patch")) $part) }}
+{{- end }}
+{{- if and .Values.controller.enabled .Values.controller.installCRDs }}
+{{- range $group, $kinds := include "strongroom.controller.kinds" . | fromYaml }}
+{{- range $kinds }}{{ $args = append $args (printf "-definition=%s.%s" . $group) }}{{ end }}
+{{- end }}
+{{ include "strongroom.part.grant" (merge (dict "rules" "- { apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [get, create] }") $part) }}
+{{- end }}
+{{- with $rules }}
+{{ include "strongroom.part.grant" (merge (dict "namespace" $.Release.Namespace "rules" .) $part) }}
+{{- end }}
+{{- if $args }}
+{{- $pods := include "strongroom.prepare.pods" (merge (dict "args" $args) $part) }}
+---
+{{ include "strongroom.part.account" $part }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  # A Job cannot change, so other settings give another one.
+  name: {{ trunc 46 $name }}-prepare-{{ sha256sum $pods | trunc 8 }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
+spec:
+  backoffLimit: 10000
+  template: {{ $pods | nindent 4 }}
+{{- end }}

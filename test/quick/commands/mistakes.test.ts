@@ -1,0 +1,182 @@
+/** A new user makes the usual mistakes, and does what each message says. */
+import { describe, expect, it } from "vitest";
+import { Site } from "./site.ts";
+
+/** The mistake, the advice in its message, the next line with `$1` from that advice, and what that line then prints. */
+type Mistake = readonly [
+  line: string,
+  advice: RegExp,
+  next: string,
+  result: string,
+  user?: "nobody" | "expired" | "ann",
+];
+
+const COMMAND = /with: strongroom (.*)/;
+const MEANT = /Did you mean "?([^"?]*)/;
+const MISTAKES: readonly Mistake[] = [
+  ["get secret/shop/db", MEANT, "$1 secret/shop/db", "hunter2"],
+  ["init", MEANT, "$1 -help", "-key-shares"],
+  ["secret list", MEANT, "$1 list", "secret/"],
+  ["frobnicate", /commands: strongroom (.*)/, "$1", "kv undelete"],
+  ["kv get", /details: strongroom (.*)/, "$1", "kv get secret/app"],
+  ["kv get -feild=password secret/shop/db", MEANT, "kv get $1=password secret/shop/db", "hunter2"],
+  ["kv get -field=pass secret/shop/db", /It has: (\w+)/, "kv get -field=$1 secret/shop/db", "hunter2"],
+  ["kv get shop/db", COMMAND, "$1", "secret/"],
+  ["kv get secret/data/shop/db", MEANT, "kv get $1", "hunter2"],
+  ["kv get secret/shop", /values with: strongroom (.*)/, "$1", "password=hunter2"],
+  ["kv list secret/metadata/shop", MEANT, "kv list $1", "db"],
+  ["kv delete secret/shop", COMMAND, "$1", "db"],
+  ["kv patch secret/new a=1", COMMAND, "$1", "secret/new"],
+  ["kv put secret/data/new a=2", MEANT, "kv put -field=version $1 a=2", "2"],
+  [
+    "kv destroy -versions=1 secret/metadata/new",
+    MEANT,
+    "kv destroy -versions=1 $1",
+    "Destroyed version 1 of secret/new",
+  ],
+  ["kv destroy secret/new", /such as (\S+)\./, "kv destroy $1 secret/new", "Destroyed version 2 of"],
+  ["kv put secret/app @~/app.txt", /name in (\S+)\./, "kv put secret/app @~/app$1", "secret/app"],
+  ["import ~/.env", COMMAND, "$1", "secret/NAME"],
+  ["run secret/shop -- true", /folder, write (\S+)/, "run $1 -- true", "", "ann"],
+  ["run secret/data/shop/db -- true", MEANT, "run $1 -- true", ""],
+  ["kv get secret/shop/db", /expired.*\n.*password: strongroom (.*)NAME/, "$1ann -no-store", "token", "expired"],
+  ["kv get secret/shop/db", /not logged in.*\n.*password: strongroom (.*)NAME/, "$1ann", "Success", "nobody"],
+];
+
+async function open(): Promise<Site> {
+  const site = await Site.open();
+  await site.put("shop/db", { password: "hunter2" });
+  for (const name of ["ann", "bob"]) await site.person(name);
+  await site.run("kv share secret/shop ann editor");
+  return site;
+}
+
+describe("the advice of a message", () => {
+  it("leads from each common mistake to success", async () => {
+    const site = await open();
+    for (const name of ["app.txt", "app.yaml"]) site.file(name, "port: 80\n");
+    site.file(".env", "PORT=80\n");
+    const tokens = { root: site.node.rootToken, nobody: "", expired: "hvs.gone", ann: site.tokenOf("ann") };
+    for (const [line, advice, next, result, user = "root"] of MISTAKES) {
+      const options = { token: tokens[user], typed: "pw", environment: { PATH: process.env["PATH"] ?? "" } };
+      const { out, err } = await site.run({ ...options, line });
+      expect(err, line).toMatch(advice);
+      expect(out, line).not.toContain("Success");
+      const followed = await site.run({ ...options, line: next.replace("$1", advice.exec(err)?.[1] ?? "") });
+      expect(followed, `${line}: ${followed.err}`).toMatchObject({ code: 0, out: expect.stringContaining(result) });
+    }
+  });
+
+  it("leads through an approval, and a write that can never run ends", async () => {
+    const site = await open();
+    await site.write("sys/shares/secret/shop/approver:person:bob", {});
+    const as = (user: string, line = "") => site.run({ line, token: site.tokenOf(user) });
+    const { err } = await as("ann", "kv patch secret/shop/db port=1");
+    expect(err).toContain("needs 1 approval, like all changes of secret/shop/");
+    expect(err).not.toContain("capability");
+    const approved = async (words: string) => {
+      const held = await as("ann", `kv ${words} ${/-approval-reason=TEXT/.exec(err)?.[0]}`);
+      expect((await as("bob", /use: strongroom (.*)/.exec(held.err)?.[1])).out).toMatch(
+        /Change secret\/shop\/db.*keys: port/s,
+      );
+      return COMMAND.exec(held.err)?.[1];
+    };
+    const [first, second] = [
+      await approved("patch secret/shop/db port=1"),
+      await approved("put -cas=1 secret/shop/db port=2"),
+    ];
+    expect((await as("ann", first)).code).toBe(0);
+    expect((await as("ann", second)).err).toContain("has ended, because the secret was changed after this request");
+    expect((await as("ann", "approvals list -mine")).out).toMatch(/done.*withdrawn/s);
+    expect(await site.get("shop/db")).toEqual({ password: "hunter2", port: "1" });
+  });
+});
+
+describe("a secret's name", () => {
+  it("gives the same answer as its path in the API", async () => {
+    const site = await open();
+    await site.get("shop/db");
+    for (const question of [
+      "audit search -path=secret/%shop/db",
+      "audit search -path=secret/%shop/",
+      "audit search -path=secret/%sh*",
+      "audit tail -lines=1000 -path=secret/%shop/db",
+      "policy who-can read secret/%shop/db",
+      "policy who-can update secret/%shop/",
+      "policy explain secret/%shop/db",
+    ]) {
+      const long = await site.run(question.replace("%", "data/"));
+      expect(long.out, question).toContain("shop/");
+      expect(await site.run(question.replace("%", "")), question).toEqual(long);
+    }
+    const hidden = await site.run({ line: "policy explain secret/shop/db", token: site.tokenOf("bob") });
+    expect(hidden.out).toContain("Denied: read secret/shop/db");
+  });
+
+  it("is in the answer of a command that changes nothing", async () => {
+    const site = await open();
+    expect(
+      await site.session(
+        "kv metadata delete secret/data/shop/db",
+        "kv undelete -versions=1 secret/shop/bd",
+        "kv undelete -versions=1 secret/shop/db",
+        "kv destroy -versions=1,7 secret/shop/db",
+        "kv delete secret/shop/db",
+        "kv metadata delete secret/shop/db",
+      ),
+    ).toMatchInlineSnapshot(`
+      "$ kv metadata delete secret/data/shop/db
+      ! WARNING! Did you mean secret/shop/db? This command takes data/ for a folder. If it is one, write -mount=secret data/shop/db
+      ! Nothing was changed: there is no secret secret/data/shop/db.
+      $ kv undelete -versions=1 secret/shop/bd
+      ! Nothing was changed: there is no secret secret/shop/bd.
+      $ kv undelete -versions=1 secret/shop/db
+      ! Nothing was changed: version 1 of secret/shop/db is not deleted.
+      $ kv destroy -versions=1,7 secret/shop/db
+      ! Left unchanged: version 7 of secret/shop/db does not exist.
+      Success! Destroyed version 1 of secret/shop/db
+      $ kv delete secret/shop/db
+      ! Nothing was changed: version 1 of secret/shop/db was destroyed earlier.
+      $ kv metadata delete secret/shop/db
+      Success! Destroyed secret/shop/db with all its versions"
+    `);
+  });
+});
+
+describe("a token with limited uses", () => {
+  it.each(["delete", "destroy -versions=1", "metadata delete"])("spends none on the message of kv %s", async (verb) => {
+    const site = await open();
+    const token = (await site.run("token create -use-limit=2 -field=token")).out.trim();
+    expect(await site.run({ line: `kv ${verb} secret/shop/db`, token })).toMatchObject({ code: 0 });
+    expect((await site.run("kv get secret/shop/db")).out).not.toContain("hunter2");
+  });
+});
+
+describe("a folder", () => {
+  it("is an environment, in which no two secrets set one variable", async () => {
+    const site = await open();
+    for (const name of ["API_KEY", "GONE", "dev/DEEP"]) await site.put(`shop/${name}`, { value: "k" });
+    await site.run("kv delete secret/shop/GONE");
+    const lines = [
+      "kv get -format=env secret/shop/",
+      ["run", "secret/shop/", "--", "/bin/sh", "-c", 'test "$API_KEY$password$GONE$DEEP" = khunter2'],
+    ];
+    const both = () => Promise.all(lines.map((line) => site.run({ line, token: site.tokenOf("ann") })));
+    expect(await both()).toMatchObject([{ out: "API_KEY=k\npassword=hunter2\n" }, { code: 0 }]);
+    for (const [data, text] of [
+      [{ password: "other" }, "secret/shop/LD_PRELOAD and secret/shop/db both set password"],
+      [{ value: "/tmp/x.so" }, "has a key for LD_PRELOAD"],
+    ] as const) {
+      await site.put("shop/LD_PRELOAD", data);
+      const refusal = { code: 1, err: expect.stringContaining(text) };
+      expect(await both()).toMatchObject([refusal, refusal]);
+    }
+  });
+});
+
+it("reads a policy whose lines end in a bare CR", async () => {
+  const site = await open();
+  await site.run({ line: "policy write old -", input: '# Shop\rpath "secret/*" {\r  capabilities = ["read"]\r}\r' });
+  const { token } = await site.createToken({ policies: ["old"] });
+  expect((await site.run({ line: "kv get -field=password secret/shop/db", token })).out).toBe("hunter2");
+});

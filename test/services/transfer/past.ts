@@ -1,0 +1,316 @@
+/**
+ * What operators do to a Vault over the years, beside the steps of the test by difference. Names are few, so objects are
+ * changed, renamed and deleted while others name them. Each episode leaves probes: requests that show its effect.
+ */
+import { generateKeyPairSync } from "node:crypto";
+import { eventually } from "@strongroom/runtime/testing";
+import { Choices } from "../../quick/simulation/choices.ts";
+import type { Side } from "../difference/side.ts";
+import { type Body, DURATIONS, members, type Request, type Step } from "../difference/step.ts";
+
+const TEXT = btoa("text");
+const ENGINES = { transit: "transit", ca: "pki", flat: "kv", kept: "kv-v2", db: "database", ssh: "ssh", totp: "totp" };
+const CLOUDS = { aws: "aws", gcp: "gcp", azure: "azure", rabbitmq: "rabbitmq", kubernetes: "kubernetes" };
+const METHODS = { staff: "approle", userpass: "userpass", jwt: "jwt", ldap: "ldap", kubernetes: "kubernetes" };
+const OPEN_ROLE = { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.0/8" };
+
+/** Objects that one request writes, by their folders. A probe compares the first field. */
+const OBJECTS: Readonly<Record<string, (ttl: string, other: string) => Body>> = {
+  "db/config/": (ttl) => ({
+    allowed_roles: [ttl],
+    plugin_name: "postgresql-database-plugin",
+    connection_url: "host=127.0.0.1 port=1 user={{username}} password={{password}}",
+    username: "admin",
+    password: ttl,
+    verify_connection: false,
+  }),
+  "db/roles/": (default_ttl, db_name) => ({ default_ttl, db_name, creation_statements: "SELECT 1" }),
+  "ssh/roles/": (ttl) => ({ ttl, key_type: "ca", allow_user_certificates: true }),
+  "totp/keys/": (issuer) => ({ issuer, generate: true, account_name: "a", qr_size: 0 }),
+  "aws/roles/": (ttl) => ({ iam_groups: [ttl], credential_type: "iam_user" }),
+  "rabbitmq/roles/": (tags) => ({ tags }),
+  "kubernetes/roles/": (ttl) => ({ token_max_ttl: ttl, allowed_kubernetes_namespaces: "*", service_account_name: "a" }),
+  "auth/userpass/users/": (token_ttl) => ({ token_ttl, password: token_ttl }),
+  "auth/jwt/role/": (token_ttl) => ({ token_ttl, role_type: "jwt", user_claim: "sub", bound_audiences: "a" }),
+  "auth/ldap/groups/": (ttl) => ({ policies: [ttl] }),
+  "auth/kubernetes/role/": (token_ttl) => ({
+    token_ttl,
+    bound_service_account_names: "a",
+    bound_service_account_namespaces: "a",
+  }),
+  "identity/oidc/key/": (ttl) => ({ rotation_period: ttl, verification_ttl: "1h", algorithm: "ES256" }),
+  "identity/oidc/role/": (_, key) => ({ key, ttl: "10m" }),
+  "identity/oidc/scope/": (description) => ({ description }),
+  "sys/policies/password/": (ttl) => ({ policy: `length = 20\nrule "charset" { charset = "abc${ttl}" }` }),
+  "sys/quotas/rate-limit/": (interval) => ({ interval, rate: 1e6, path: "ssh/" }),
+};
+
+export class Past {
+  readonly #vault: Side;
+  readonly #choices: Choices;
+  readonly #probes = new Map<string, Step>();
+  #round = 0;
+
+  private constructor(vault: Side, seed: number) {
+    this.#vault = vault;
+    this.#choices = Choices.seeded(seed);
+  }
+
+  static async begin(vault: Side, seed: number): Promise<Past> {
+    const past = new Past(vault, seed);
+    for (const [path, type] of Object.entries({ ...ENGINES, ...CLOUDS }))
+      await past.#must(`sys/mounts/${path}`, { type });
+    for (const [path, type] of Object.entries(METHODS)) await past.#must(`sys/auth/${path}`, { type });
+    await eventually(() => past.#must("kept/config", { max_versions: 20 }));
+    await past.#must("azure/config", { subscription_id: "s", tenant_id: "t", client_id: "c", client_secret: "x" });
+    await past.#must("ssh/config/ca", { key_type: "ed25519" });
+    await past.#must("ca/roles/any", { allow_any_name: true, key_type: "ec", ttl: "1h" });
+    await past.#must("sys/audit/file", { type: "file", options: { file_path: "discard" } });
+    past.#probes.set("audit", {
+      method: "POST",
+      path: "sys/audit-hash/file",
+      body: { input: "a value" },
+      facts: ({ data }) => ({ hashes: data?.["imported_hashes"] ?? [data?.["hash"]] }),
+    });
+    past.#probe("ssh/config/ca", ["public_key"]);
+    return past;
+  }
+
+  /** Each round has every kind of episode, in a random order. */
+  *episodes(rounds: number): Generator<() => Promise<void>> {
+    for (const last = this.#round + rounds; this.#round < last; this.#round++) {
+      const rest = [
+        ...[0, 1].flatMap(() => [() => this.#transitKey(), () => this.#person()]),
+        () => this.#enforcement(),
+        () => this.#leaver(),
+        () => this.#authMethod(),
+        () => this.#authority(),
+        () => this.#versions(),
+        () => this.#mounts(),
+        () => this.#objects(),
+        () => this.#cloudObjects(),
+      ];
+      while (rest.length > 0) yield* rest.splice(this.#choices.below(rest.length), 1);
+    }
+  }
+
+  probes(): readonly Step[] {
+    return [...this.#probes.values()];
+  }
+
+  async #transitKey(): Promise<void> {
+    const name = this.#name("key");
+    const path = `transit/keys/${name}`;
+    if (this.#choices.chance(35) && (await this.#post(`${path}/config`, { deletion_allowed: true }))) {
+      await this.#delete(path);
+      if (this.#choices.chance(60)) return;
+    }
+    await this.#post(path, { type: this.#choices.pick(["aes256-gcm96", "chacha20-poly1305"]) });
+    const latest = (await this.#must(`${path}/rotate`))["latest_version"];
+    if (this.#choices.chance(60)) {
+      await this.#must(`${path}/config`, { min_decryption_version: latest, min_encryption_version: latest });
+      await this.#must(`${path}/trim`, { min_available_version: latest });
+    }
+    const { ciphertext } = await this.#must(`transit/encrypt/${name}`, { plaintext: TEXT });
+    this.#probe(`transit/decrypt/${name}`, ["plaintext"], { ciphertext });
+    this.#probe(path, ["latest_version", "min_available_version", "exportable", "deletion_allowed"]);
+  }
+
+  async #person(): Promise<void> {
+    const [name, team] = [this.#name("person"), `identity/group/name/${this.#name("team")}`];
+    const id = await this.#ensure(`identity/entity/name/${name}`);
+    await this.#must(`auth/staff/role/${name}`, { ...OPEN_ROLE, role_id: name });
+    await this.#alias("staff", name, id);
+    await this.#alias("userpass", name.toUpperCase(), id);
+    const others = ((await this.#get(team))?.["member_entity_ids"] ?? []) as readonly string[];
+    await this.#must(team, { member_entity_ids: [...others, id], policies: [name] });
+    this.#probe(`identity/entity/name/${name}`, ["id", "disabled", "group_ids"]);
+    this.#probeLogin("staff", name);
+  }
+
+  async #enforcement(): Promise<void> {
+    const name = this.#name("mfa");
+    const [path, methods] = [`identity/mfa/login-enforcement/${name}`, "identity/mfa/method/totp"];
+    const former = ((await this.#get(path))?.["mfa_method_ids"] ?? []) as readonly string[];
+    await this.#delete(path);
+    for (const id of former) await this.#delete(`${methods}/${id}`);
+    const { method_id } = await this.#must(methods, { issuer: name, method_name: name });
+    const group = await this.#ensure(`identity/group/name/${this.#name("team")}`);
+    const entity = await this.#ensure(`identity/entity/name/${this.#name("person")}`);
+    await this.#must(`${methods}/admin-generate`, { method_id, entity_id: entity });
+    await this.#must(path, { mfa_method_ids: [method_id], identity_group_ids: [group], identity_entity_ids: [entity] });
+    await this.#must(`identity/oidc/assignment/${name}`, { group_ids: [group], entity_ids: [entity] });
+  }
+
+  async #leaver(): Promise<void> {
+    for (const [kind, prefix] of Object.entries({ entity: "person", group: "team" })) {
+      const path = `identity/${kind}/id/${await this.#ensure(`identity/${kind}/name/${this.#name(prefix)}`)}`;
+      if (this.#choices.chance(60)) await this.#delete(path);
+      else await this.#must(path, { name: `former-${prefix}-${this.#round}` });
+      this.#probe(path, ["name"]);
+    }
+  }
+
+  async #authMethod(): Promise<void> {
+    const [name, other] = [this.#name("site"), this.#name("site")];
+    await this.#post(`sys/auth/${name}`, { type: "approle" });
+    await this.#must(`auth/${name}/role/app`, { ...OPEN_ROLE, role_id: "app" });
+    await this.#alias(name, "app", await this.#ensure(`identity/entity/name/${this.#name("person")}`));
+    if (this.#choices.chance(35)) await this.#delete(`sys/auth/${name}`);
+    else await this.#remount(`auth/${name}`, `auth/${other}`);
+    for (const each of [name, other]) this.#probeLogin(each, "app");
+  }
+
+  async #authority(): Promise<void> {
+    const [root, sub] = [this.#name("root"), `sub${this.#round}`];
+    const subject = (name: string) => ({ common_name: `${name}-${this.#round}`, key_type: "ec" });
+    await this.#delete(`ca/issuer/${root}`);
+    await this.#must("ca/root/generate/internal", { ...subject(root), issuer_name: root, ttl: "90h" });
+    await this.#must("ca/config/issuers", { default: root });
+    const { csr } = await this.#must("ca/intermediate/generate/internal", subject(sub));
+    const signer = this.#choices.pick([`ca/issuer/${root}`, "pki/root"]);
+    const { certificate } = await this.#must(`${signer}/sign-intermediate`, { csr, use_csr_values: true, ttl: "10h" });
+    const { imported_issuers: ids } = await this.#must("ca/issuers/import/cert", { pem_bundle: certificate });
+    await this.#must(`ca/issuer/${String(ids)}`, { issuer_name: sub });
+    if (this.#choices.chance(60)) {
+      // Vault builds no further chain once a link of a manual one is deleted, and these links stay.
+      const manual_chain = ["self", ...(this.#round > 0 ? ["sub0"] : [])];
+      await this.#must(`ca/issuer/${sub}`, { issuer_name: sub, manual_chain });
+    }
+    for (const issuer of [root, sub]) {
+      const { serial_number } = await this.#must(`ca/issuer/${issuer}/issue/any`, { common_name: "a.test" });
+      if (this.#choices.chance(70)) await this.#must("ca/revoke", { serial_number });
+      if (issuer === sub) this.#probe(`ca/cert/${String(serial_number)}`, ["revocation_time"]);
+      this.#probe(`ca/issuer/${issuer}`, ["issuer_id", "key_id", "revoked", "manual_chain", "ca_chain"]);
+      this.#probe(`ca/issuer/${issuer}/issue/any`, ["issuing_ca"], { common_name: "b.test" });
+    }
+    if (this.#choices.chance(60)) await this.#must(`ca/issuer/sub${this.#choices.between(0, this.#round)}/revoke`);
+  }
+
+  async #versions(): Promise<void> {
+    const name = this.#name("secret");
+    await this.#must(`kept/metadata/${name}`, { max_versions: this.#choices.pick([0, 2, 2]) });
+    for (let left = this.#choices.between(3, 7); left > 0; left--)
+      await this.#must(`kept/data/${name}`, { data: { left } });
+    await this.#must(`kept/${this.#choices.pick(["delete", "destroy"])}/${name}`, { versions: [this.#round + 1] });
+    await this.#must("kept/config", { max_versions: this.#choices.pick([4, 20, 20]) });
+    this.#probe(`kept/data/${name}`, ["version"], { data: { after: "the move" } });
+    const facts: Step["facts"] = ({ data }) => ({ kept: Object.keys(data?.["versions"] ?? {}) });
+    this.#probes.set(name, { method: "GET", path: `kept/metadata/${name}`, facts });
+  }
+
+  async #mounts(): Promise<void> {
+    const [name, other] = [this.#name("store"), this.#name("store")];
+    if (this.#choices.chance(30)) await this.#delete(`sys/mounts/${name}`);
+    await this.#post(`sys/mounts/${name}`, { type: "kv" });
+    for (const mount of [name, "flat"]) await this.#post(`${mount}/app`, { round: this.#round });
+    await this.#remount(name, other);
+    for (const each of [name, other]) this.#probe(`${each}/app`, ["round"]);
+    if (this.#round < 3) return;
+    await this.#must("sys/mounts/flat/tune", { options: { version: "2" } });
+    await eventually(() => this.#vault.require({ method: "GET", path: "flat/data/app" }));
+    this.#probes.set("flat", { method: "GET", path: "flat/data/app", facts: ({ data }) => data?.["data"] as Body });
+  }
+
+  async #objects(): Promise<void> {
+    for (const [folder, settings] of Object.entries(OBJECTS)) {
+      const [path, body] = [folder + this.#name("n", 2), settings(this.#choices.pick(DURATIONS), this.#name("n", 2))];
+      if (this.#choices.chance(35)) await this.#delete(path);
+      else await this.#post(path, body);
+      this.#probe(path, Object.keys(body).slice(0, 1));
+    }
+  }
+
+  /** Vault calls a cloud to create these, and it has no network. So they are written as rows, which it then reads. */
+  async #cloudObjects(): Promise<void> {
+    const name = this.#name("n", 2);
+    const [email, id] = [
+      `a${this.#round}@shop.iam.gserviceaccount.com`,
+      `00000000-0000-4000-8000-00000000000${this.#round}`,
+    ];
+    const private_key = generateKeyPairSync("rsa", { modulusLength: 1024 }).privateKey.export({
+      type: "pkcs8",
+      format: "pem",
+    });
+    const file = JSON.stringify({ type: "service_account", client_email: email, private_key_id: "ab", private_key });
+    const account = { Project: "shop", EmailOrId: email };
+    const google = {
+      Name: name,
+      SecretType: "access_token",
+      Bindings: { "projects/shop": { "roles/viewer": {}, "roles/browser": {} }, "buckets/a": { "roles/viewer": {} } },
+      TokenGen: { KeyName: "ab", B64KeyJSON: btoa(file), Scopes: ["scope"] },
+    };
+    const ids = { application_id: id, application_object_id: id, managed_application_object_id: id, sp_object_id: id };
+    const azure_roles = [{ role_name: "Reader", role_id: "/roleDefinitions/a", scope: "/subscriptions/a" }];
+    const role_assignment_ids = [`/subscriptions/a/providers/Microsoft.Authorization/roleAssignments/${id}`];
+    for (const [mount, folder, row] of [
+      ["gcp", "roleset", { ...google, AccountId: account }],
+      ["gcp", "static-account", { ...google, ...account }],
+      ["azure", "roles", { ...ids, persist_app: true, azure_roles, role_assignment_ids }],
+    ] as const) {
+      const raw = `sys/raw/logical/${String((await this.#get(`sys/mounts/${mount}`))?.["uuid"])}/${folder}/${name}`;
+      if (this.#choices.chance(25)) await this.#delete(raw);
+      else await this.#must(raw, { value: JSON.stringify(row) });
+      this.#probe(`${mount}/${folder}/${name}`, ["service_account_email", "token_scopes", "persist_app", "paused"]);
+    }
+  }
+
+  async #remount(from: string, to: string): Promise<void> {
+    const id = (await this.#post("sys/remount", { from, to }))?.["migration_id"];
+    if (typeof id !== "string") return;
+    await eventually(async () => {
+      const info = (await this.#get(`sys/remount/status/${id}`))?.["migration_info"] as Body;
+      if (info["status"] === "in-progress") throw new Error(`${from} is still moving`);
+    });
+  }
+
+  async #alias(method: string, name: string, canonical_id: string): Promise<void> {
+    const mount_accessor = (await this.#get(`sys/auth/${method}`))?.["accessor"];
+    await this.#post("identity/entity-alias", { name, canonical_id, mount_accessor });
+  }
+
+  /** Returns the ID of an entity or a group, which it creates if there is none. */
+  async #ensure(path: string): Promise<string> {
+    return String(((await this.#get(path)) ?? (await this.#must(path)))["id"]);
+  }
+
+  #probe(path: string, names: readonly string[], body?: Body): void {
+    const request: Request = body === undefined ? { method: "GET", path } : { method: "POST", path, body };
+    this.#probes.set(JSON.stringify(request), { ...request, facts: ({ data }) => members(data, ...names) });
+  }
+
+  #probeLogin(method: string, role_id: string): void {
+    const facts: Step["facts"] = ({ auth }) => ({
+      ...members(auth, "identity_policies"),
+      enforcements: Object.keys((auth?.["mfa_requirement"] as Body | null)?.["mfa_constraints"] ?? {}),
+    });
+    this.#probes.set(method + role_id, {
+      method: "POST",
+      path: `auth/${method}/login`,
+      as: "",
+      body: { role_id },
+      facts,
+    });
+  }
+
+  #name(prefix: string, count = 3): string {
+    return prefix + this.#choices.below(count);
+  }
+
+  #must(path: string, body: Body = {}): Promise<Body> {
+    return this.#vault.require({ method: "POST", path, body });
+  }
+
+  /** Vault may refuse it, as it may refuse an operator. */
+  #post(path: string, body: Body): Promise<Body | undefined> {
+    return this.#vault.read({ method: "POST", path, body });
+  }
+
+  #get(path: string): Promise<Body | undefined> {
+    return this.#vault.read({ method: "GET", path });
+  }
+
+  async #delete(path: string): Promise<void> {
+    await this.#vault.read({ method: "DELETE", path });
+  }
+}
