@@ -171,7 +171,7 @@ async function changing({ release, cas }: Served, steps: Renewal["steps"], next?
   return { steps, fixedPods: fixed.map(({ pod }) => keyOf(pod.metadata)), changesTrust: true };
 }
 
-/** Of two runs at the same time, only one stores its CA. */
+/** If two runs race, only one of them stores its CA. */
 async function beginChange(release: Release, next: Identity): Promise<void> {
   const stored = await release.secret(authorityOf(release));
   if (stored?.texts["next.crt"] !== undefined) throw new SetupError("Another change of the CA has just begun.");

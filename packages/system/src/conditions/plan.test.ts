@@ -256,7 +256,7 @@ describe("the newest backup", () => {
     await later(files).toEqual([basename(String(await newest()))]);
   });
 
-  it("from before a restore is outdated, and nobody looks for its file", async () => {
+  it("from before a restore is outdated, and no member looks for its file", async () => {
     await schedule();
     await amend({ file: "b-20300101T000000.000Z-0123456789abcdef.snap" });
     await world.write("sys/plan", { shared_backups: true });

@@ -152,7 +152,7 @@ describe("the tasks of a restore", () => {
     expect(await open(world)).toContain("write b");
   });
 
-  it("exist without a hold too, and remember an earlier restore that nobody has reconciled", async () => {
+  it("exist without a hold too, and remember an earlier, unreconciled restore", async () => {
     const world = await identityScene();
     await world.setVersion();
     const restores = Buffer.concat([2000, 3000].map((restoredMs) => encodeHold({ snapshotMs: 1000, restoredMs })));
