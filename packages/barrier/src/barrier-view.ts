@@ -101,7 +101,7 @@ export class BarrierView {
       this.#openedBytes = 0;
     }
     this.#opened.set(path, { row, value });
-    if (cache !== undefined && cached === undefined) keepRow(cache, id, tx.appliedIndex, row);
+    if (cache !== undefined && cached === undefined) keepRow(cache, id, tx, row);
     return value;
   }
 
@@ -126,7 +126,7 @@ export class BarrierView {
     const opened = this.#get(path, undefined);
     const value = opened === undefined ? undefined : decode(opened);
     const row = tx.peek(storageKey);
-    if ((row?.value.length ?? 0) <= MAX_DECODED_BYTES) decodedRows.fill(id, tx.appliedIndex, { row, value });
+    if ((row?.value.length ?? 0) <= MAX_DECODED_BYTES) decodedRows.fill(id, tx, { row, value });
     return value;
   }
 
@@ -165,8 +165,8 @@ export class BarrierView {
     beforeList(tx, options.fence);
     const key = names.directoryKey(scope, segments);
     const directory = new Directory({ tx, sealer, key, segments, maxEntries: maxListEntries });
-    // This transaction's own writes are not cached.
-    const useCache = listings !== undefined && !tx.dirty;
+    // Uncommitted writes are not cached.
+    const useCache = listings !== undefined && !tx.dirty && tx.earlier === undefined;
     const children = useCache ? await listings.names(key, directory) : await readNames(directory);
     await tx.pacer.step(Math.min(children.length, options.limit ?? children.length));
     sealer.assertOpen();

@@ -15,8 +15,8 @@ export interface DecodedRow {
 export interface DecodedRows {
   /** The row as the transaction's snapshot has it. Notes it in the transaction's read set. */
   get(tx: Transaction, key: string): DecodedRow | undefined;
-  /** Caches `row` as a snapshot at `appliedIndex` has it. */
-  fill(key: string, appliedIndex: number, row: DecodedRow): void;
+  /** Caches `row` as the transaction's snapshot has it. */
+  fill(key: string, tx: Transaction, row: DecodedRow): void;
 }
 
 /**

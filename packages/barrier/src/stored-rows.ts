@@ -8,8 +8,8 @@ import type { Row, Transaction } from "@strongroom/storage";
 export interface StoredRows {
   /** The row as the transaction's snapshot has it. Notes it in the transaction's read set. */
   get(tx: Transaction, key: string): Row | undefined;
-  /** Caches `row` as a snapshot at `appliedIndex` has it. */
-  fill(key: string, appliedIndex: number, row: Row, memoryBytes: number): void;
+  /** Caches `row` as the transaction's snapshot has it. */
+  fill(key: string, tx: Transaction, row: Row, memoryBytes: number): void;
 }
 
 /** A larger row costs more to decrypt than to read, and would displace many others. */
@@ -18,6 +18,6 @@ const MAX_ROW_BYTES = 16 * 1024;
 const ENTRY_BYTES = 640;
 
 /** Caches a row unless it is large. */
-export function keepRow(cache: StoredRows, key: string, appliedIndex: number, row: Row): void {
-  if (row.value.length <= MAX_ROW_BYTES) cache.fill(key, appliedIndex, row, row.value.length + ENTRY_BYTES);
+export function keepRow(cache: StoredRows, key: string, tx: Transaction, row: Row): void {
+  if (row.value.length <= MAX_ROW_BYTES) cache.fill(key, tx, row, row.value.length + ENTRY_BYTES);
 }

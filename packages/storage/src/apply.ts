@@ -44,6 +44,11 @@ export function applyCommand(
   return { verdict: { outcome: "applied", revision: at }, ops };
 }
 
+/** False if `guard` fails in this state. Only the log can decide one of the Raft term. */
+export function stillHolds(reader: RevisionReader, guard: Guard): boolean {
+  return guard.kind === "raft-term" || holds(reader, guard, { raftTerm: 0 });
+}
+
 function holds(reader: RevisionReader, guard: Guard, context: ApplyContext): boolean {
   switch (guard.kind) {
     case "point":

@@ -6,7 +6,7 @@ import { NotCommittedError } from "./errors.ts";
 const KEY = Uint8Array.of(0x20, 1);
 const OTHER = Uint8Array.of(0x20, 2);
 
-function setUp(): { time: VirtualTime; queue: ConflictQueue } {
+function setUp(): { time: VirtualTime; queue: ConflictQueue<void> } {
   const time = new VirtualTime();
   return { time, queue: new ConflictQueue({ clock: time, timers: time }) };
 }
@@ -19,14 +19,14 @@ describe("ConflictQueue", () => {
     const rest = ["b", "c", "d"].map(async (name) => {
       const place = await queue.enter(KEY, { deadlineMs: 100 });
       order.push(name);
-      place.leave();
+      place?.leave();
     });
     const other = await queue.enter(OTHER, { deadlineMs: 100 });
     order.push("other", "a");
-    first.leave();
-    first.leave();
+    first?.leave();
+    first?.leave();
     await Promise.all(rest);
-    other.leave();
+    other?.leave();
     expect(order).toEqual(["other", "a", "b", "c", "d"]);
     expect(queue.size).toBe(0);
   });
@@ -35,11 +35,11 @@ describe("ConflictQueue", () => {
     const { queue } = setUp();
     const first = await queue.enter(KEY, { deadlineMs: 100 });
     const waiting = [1, 2].map(() => queue.enter(KEY, { deadlineMs: 100 }));
-    first.leave(17);
-    const second = (await waiting[0]) as Place;
+    first?.leave(17);
+    const second = (await waiting[0]) as Place<void>;
     second.leave();
-    const third = (await waiting[1]) as Place;
-    expect([first.writtenIndex, second.writtenIndex, third.writtenIndex]).toEqual([0, 17, 17]);
+    const third = (await waiting[1]) as Place<void>;
+    expect([first?.writtenIndex, second.writtenIndex, third.writtenIndex]).toEqual([0, 17, 17]);
     third.leave();
   });
 
@@ -50,8 +50,8 @@ describe("ConflictQueue", () => {
     const patient = queue.enter(KEY, { deadlineMs: 500 });
     time.advance(100);
     await expect(late).rejects.toBeInstanceOf(NotCommittedError);
-    first.leave();
-    (await patient).leave();
+    first?.leave();
+    (await patient)?.leave();
     expect(queue.size).toBe(0);
   });
 
@@ -63,7 +63,7 @@ describe("ConflictQueue", () => {
     controller.abort(new Error("the client went away"));
     await expect(waiting).rejects.toThrow("went away");
     await expect(queue.enter(KEY, { deadlineMs: 500, signal: controller.signal })).rejects.toThrow("went away");
-    first.leave();
+    first?.leave();
     expect(queue.size).toBe(0);
   });
 });

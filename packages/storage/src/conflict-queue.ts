@@ -8,23 +8,36 @@ import { mapKey } from "./keys.ts";
 import type { WaitOptions } from "./store.ts";
 
 /** The turn to try a row. */
-export interface Place {
+export interface Place<T> {
   readonly id: string;
   /** The highest index at which an earlier holder of this queue is known to have written. */
   readonly writtenIndex: number;
+  /** The transactions behind the holder, in order. */
+  readonly waiting: ReadonlySet<Waiter<T>>;
   /** Passes the turn on. `writtenIndex` is given if the holder committed. Idempotent. */
   leave(writtenIndex?: number): void;
 }
 
-interface Line {
-  writtenIndex: number;
-  readonly waiting: Set<(place: Place) => void>;
+/** A waiting transaction, as the holder of the turn sees it. */
+export interface Waiter<T> {
+  readonly owner: T;
+  /** Keeps its deadline and its signal from ending the wait, until `resume` or `dismiss`. */
+  hold(): void;
+  resume(): void;
+  /** Ends the wait, with the turn if `place` is given. */
+  dismiss(place?: Place<T>): void;
 }
 
-export class ConflictQueue {
+interface Line<T> {
+  holder: T;
+  writtenIndex: number;
+  readonly waiting: Set<Waiter<T>>;
+}
+
+export class ConflictQueue<T> {
   readonly #clock: Clock;
   readonly #timers: Timers;
-  readonly #lines = new Map<string, Line>();
+  readonly #lines = new Map<string, Line<T>>();
 
   constructor(world: { readonly clock: Clock; readonly timers: Timers }) {
     this.#clock = world.clock;
@@ -36,57 +49,60 @@ export class ConflictQueue {
     return this.#lines.size;
   }
 
-  /** Whether a request has the turn at `key`. */
-  isQueued(key: Uint8Array): boolean {
-    return this.#lines.size > 0 && this.#lines.has(mapKey(key));
+  /** The transaction that has the turn at `key`. */
+  holderAt(key: Uint8Array): T | undefined {
+    return this.#lines.get(mapKey(key))?.holder;
   }
 
   /**
-   * Waits for the turn at `key`. Throws `NotCommittedError` at the deadline, or the signal's reason when it is aborted.
+   * Waits for the turn at `key`; undefined if the holder has dismissed `owner`. Throws `NotCommittedError` at the deadline,
+   * or the signal's reason when it is aborted.
    */
-  enter(key: Uint8Array, options: WaitOptions): Promise<Place> {
+  enter(key: Uint8Array, options: WaitOptions, owner: T): Promise<Place<T> | undefined> {
     const id = mapKey(key);
     const line = this.#lines.get(id);
-    if (line !== undefined) return this.#wait(line, options);
-    const opened: Line = { writtenIndex: 0, waiting: new Set() };
+    if (line !== undefined) return this.#wait(line, options, owner);
+    const opened: Line<T> = { holder: owner, writtenIndex: 0, waiting: new Set() };
     this.#lines.set(id, opened);
     return Promise.resolve(this.#place(id, opened));
   }
 
-  #wait(line: Line, { deadlineMs, signal }: WaitOptions): Promise<Place> {
+  #wait(line: Line<T>, { deadlineMs, signal }: WaitOptions, owner: T): Promise<Place<T> | undefined> {
     return new Promise((resolve, reject) => {
       let cancel: Cancel = () => {};
-      const done = (): void => {
+      const hold = (): void => {
         cancel();
-        line.waiting.delete(take);
-        signal?.removeEventListener("abort", abort);
+        signal?.removeEventListener("abort", giveUp);
       };
-      const take = (place: Place): void => {
-        done();
+      const dismiss = (place?: Place<T>): void => {
+        hold();
+        line.waiting.delete(waiter);
         resolve(place);
       };
-      const abort = (): void => {
-        done();
-        reject(signal?.reason);
+      const giveUp = (): void => {
+        const late = "too many requests changed the same row until the deadline; try again";
+        reject(signal?.aborted === true ? signal.reason : new NotCommittedError(late));
+        dismiss();
       };
-      if (signal?.aborted === true) {
-        abort();
-        return;
-      }
-      cancel = this.#timers.after(Math.max(0, deadlineMs - this.#clock.monotonicMs()), () => {
-        done();
-        reject(new NotCommittedError("too many requests changed the same row until the deadline; try again"));
-      });
-      signal?.addEventListener("abort", abort);
-      line.waiting.add(take);
+      const resume = (): void => {
+        hold();
+        const leftMs = deadlineMs - this.#clock.monotonicMs();
+        cancel = this.#timers.after(Math.max(0, leftMs), giveUp);
+        signal?.addEventListener("abort", giveUp);
+        if (signal?.aborted === true || leftMs <= 0) giveUp();
+      };
+      const waiter = { owner, hold, resume, dismiss };
+      line.waiting.add(waiter);
+      resume();
     });
   }
 
-  #place(id: string, line: Line): Place {
+  #place(id: string, line: Line<T>): Place<T> {
     let held = true;
     return {
       id,
       writtenIndex: line.writtenIndex,
+      waiting: line.waiting,
       leave: (writtenIndex = 0) => {
         if (!held) return;
         held = false;
@@ -96,10 +112,11 @@ export class ConflictQueue {
     };
   }
 
-  #passOn(id: string, line: Line): void {
+  #passOn(id: string, line: Line<T>): void {
     assert(this.#lines.get(id) === line, "a line stays until its last holder leaves");
     const [next] = line.waiting;
     if (next === undefined) this.#lines.delete(id);
-    else next(this.#place(id, line));
+    else line.holder = next.owner;
+    next?.dismiss(this.#place(id, line));
   }
 }

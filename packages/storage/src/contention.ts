@@ -1,13 +1,15 @@
 /**
  * Decides when a writing transaction may try again, so that none loses for ever. Within a worker, the losers of a row
- * take turns (`conflict-queue.ts`). A transaction that keeps losing claims the row from all workers (`claims.ts`).
+ * take turns (`conflict-queue.ts`) and share commits (`shared-commit.ts`).
+ * A transaction that keeps losing claims the row from all workers (`claims.ts`).
  */
 import { equalBytes } from "@strongroom/runtime";
 import { Claims, LONGEST_CLAIM } from "./claims.ts";
-import type { CommandDraft, Guard } from "./command.ts";
+import type { CommandDraft, Guard, Verdict } from "./command.ts";
 import { ConflictQueue, type Place } from "./conflict-queue.ts";
 import { LeadershipLostError, NotCommittedError } from "./errors.ts";
 import { EPOCH_KEY, KEY_KIND, mapKey } from "./keys.ts";
+import { commitShared, mayJoin, type Passenger } from "./shared-commit.ts";
 import type { ReplicatedStore, WaitOptions } from "./store.ts";
 import { limitMs } from "./time-limit.ts";
 
@@ -19,21 +21,22 @@ const CLAIMED_ROWS = 16;
 export class Contention {
   readonly #store: ReplicatedStore;
   readonly #worker: Worker;
-  readonly #age: number;
+  readonly #self: Passenger;
+  readonly #takesPassengers: boolean;
   readonly #wait: WaitOptions;
   /** Only one place is held at a time, so no transaction waits for a row while it blocks another. */
-  #place: Place | undefined;
+  #place: Place<Passenger> | undefined;
   /** The key of each lost guard. */
   readonly #losses: Uint8Array[] = [];
   #claims: Map<string, Uint8Array> | undefined;
   /** From this time on, the transaction ignores the claims of others. */
   #yieldsUntilMs: number | undefined;
 
-  /** `age` is the applied index of the transaction's first snapshot. */
-  constructor(store: ReplicatedStore, age: number, wait: WaitOptions) {
+  constructor(store: ReplicatedStore, self: Passenger, wait: WaitOptions) {
     this.#store = store;
     this.#worker = workerOf(store);
-    this.#age = age;
+    this.#self = self;
+    this.#takesPassengers = self.mayFollow;
     this.#wait = wait;
   }
 
@@ -48,9 +51,17 @@ export class Contention {
 
   /** Undefined if `draft` may be proposed now. Otherwise resolves when the transaction should run again. */
   turnFor(draft: CommandDraft): Promise<void> | undefined {
-    const queued = this.#place === undefined && this.#claims === undefined ? this.#queuedEpoch(draft) : undefined;
+    const queued = this.#place === undefined && this.#claims === undefined ? this.#queuedRow(draft) : undefined;
     if (queued !== undefined) return this.#enter(queued);
     return this.#yieldMs(draft) > 0 ? this.#yield(draft) : undefined;
+  }
+
+  /** Works like `ReplicatedStore.commit`, and takes the transactions along that wait behind this one. */
+  commit(draft: CommandDraft): Promise<Verdict> {
+    const waiting = this.#place?.waiting;
+    if (!this.#takesPassengers || !waiting?.size) return this.#store.commit(draft, this.#wait);
+    const isClaimed = (other: CommandDraft): boolean => this.#worker.claims.claimedForMs(other, this.#self.age) > 0;
+    return commitShared(draft, { store: this.#store, wait: this.#wait, waiting, isClaimed });
   }
 
   /**
@@ -66,11 +77,12 @@ export class Contention {
     }
     const key = guard.kind === "epoch" ? EPOCH_KEY : guard.key;
     this.#losses.push(key);
-    // Transactions that only guard an epoch do not stop each other.
-    const takesTurns = key[0] !== KEY_KIND.epoch || draft.mutations.some((mutation) => equalBytes(mutation.key, key));
+    // Transactions that only guard an epoch do not stop each other, and a second attempt may guard less.
+    const raises = draft.mutations.some((mutation) => equalBytes(mutation.key, key));
+    const takesTurns = key[0] !== KEY_KIND.epoch || (raises && this.#losses.length > 1);
     // A claimant does not queue: the transaction before it may be waiting for its claim.
     if (takesTurns && this.#claims === undefined && this.#place?.id !== mapKey(key)) await this.#enter(key);
-    if (this.#losses.length >= LOSSES_BEFORE_CLAIM) await this.#claim(attemptMs);
+    if (this.#losses.length >= LOSSES_BEFORE_CLAIM && this.#self.outcome === undefined) await this.#claim(attemptMs);
   }
 
   /** Passes the turn on and releases the claims. `writtenIndex` is given if the transaction committed. Idempotent. */
@@ -83,23 +95,28 @@ export class Contention {
   }
 
   /**
-   * An epoch that `draft` raises while other transactions take turns at it. Committing at once would pass them, and
-   * under constant load the one whose turn it is would lose.
+   * A row that `draft` writes while other transactions take turns at it. Committing at once would pass them, and
+   * under constant load the one whose turn it is would lose. Except at an epoch, a transaction waits only if
+   * it can be a passenger, so that a slow line does not hold off a revocation.
    */
-  #queuedEpoch({ mutations }: CommandDraft): Uint8Array | undefined {
+  #queuedRow({ mutations }: CommandDraft): Uint8Array | undefined {
     const { queue } = this.#worker;
     if (queue.size === 0) return undefined;
-    return mutations.find(({ key }) => key[0] === KEY_KIND.epoch && queue.isQueued(key))?.key;
+    const nowMs = this.#store.clock.monotonicMs();
+    return mutations.find(({ key }) => {
+      const holder = queue.holderAt(key);
+      return holder !== undefined && (key[0] === KEY_KIND.epoch || mayJoin(this.#self, holder, nowMs));
+    })?.key;
   }
 
   async #enter(key: Uint8Array): Promise<void> {
     this.#place?.leave();
-    this.#place = await this.#worker.queue.enter(key, this.#wait);
+    this.#place = await this.#worker.queue.enter(key, this.#wait, this.#self);
   }
 
   async #claim(attemptMs: number): Promise<void> {
     const keys = this.#losses.slice(-CLAIMED_ROWS);
-    for (const row of await this.#worker.claims.claim(keys, { age: this.#age, attemptMs }, this.#wait)) {
+    for (const row of await this.#worker.claims.claim(keys, { age: this.#self.age, attemptMs }, this.#wait)) {
       this.#claims ??= new Map();
       this.#claims.set(mapKey(row), row);
     }
@@ -107,7 +124,7 @@ export class Contention {
 
   /** How long `draft` must wait for claims. The wait is bounded, so that no client can hold off a revocation. */
   #yieldMs(draft: CommandDraft): number {
-    const claimedMs = this.#worker.claims.claimedForMs(draft, this.#age);
+    const claimedMs = this.#worker.claims.claimedForMs(draft, this.#self.age);
     if (claimedMs === 0) return 0;
     const nowMs = this.#store.clock.monotonicMs();
     const longestMs = limitMs(LONGEST_CLAIM, this.#store.timings);
@@ -126,7 +143,7 @@ export class Contention {
 
 /** What the transactions of one worker share. */
 interface Worker {
-  readonly queue: ConflictQueue;
+  readonly queue: ConflictQueue<Passenger>;
   readonly claims: Claims;
 }
 

@@ -76,6 +76,7 @@ export type { Row } from "./row.ts";
 export { decodeRow, encodeRow, ROW_FORMAT, ROW_HEADER_BYTES } from "./row.ts";
 export type { TransactionOptions, TransactionResult } from "./run-transaction.ts";
 export { readSnapshot, runTransaction } from "./run-transaction.ts";
+export { SharedDraft } from "./shared-draft.ts";
 export { openSnapshotReader } from "./snapshot-reader.ts";
 export type {
   Invalidation,

@@ -4,16 +4,20 @@
  * a ReadIndex requested after the request arrived; otherwise the body runs again. So the body may run several times:
  * effects outside the transaction (a key derivation, a call to another system) must happen before it.
  */
-import { assert } from "@strongroom/runtime";
-import type { CommandDraft, Guard } from "./command.ts";
+import { present } from "@strongroom/runtime";
+import { stillHolds } from "./apply.ts";
+import type { CommandDraft, Guard, Verdict } from "./command.ts";
 import { Contention } from "./contention.ts";
 import { CommandRejectedError } from "./errors.ts";
-import { EPOCH_KEY } from "./keys.ts";
 import type { TransactionPacer } from "./pacer.ts";
 import { ReadSet } from "./read-set.ts";
-import { ABSENT_REVISION, equalRevisions, type Revision } from "./revision.ts";
+import type { Revision } from "./revision.ts";
+import type { Passenger } from "./shared-commit.ts";
 import type { LeasedState, ReplicatedStore, SnapshotReader, WaitOptions } from "./store.ts";
 import { Transaction } from "./transaction.ts";
+
+/** A body that takes this long would hold up the others in a shared commit. */
+const SLOW_RUN_MS = 1000;
 
 export interface TransactionOptions extends WaitOptions {
   /** `read`: the body writes nothing and runs once, unless `byReadSet`. `write`: it may write and may run again. */
@@ -28,6 +32,11 @@ export interface TransactionOptions extends WaitOptions {
    * Its body may then be interrupted at any read and run again, and must use no state of the node besides the transaction.
    */
   readonly byReadSet?: boolean;
+  /**
+   * If true, a write to a busy row may share a command, and so its revision, with others. Its body must not wait for
+   * another transaction, and its caches must respect `Transaction.earlier`.
+   */
+  readonly sharesCommit?: boolean;
   /** The pacer of the request or job. Each run of the body first gives way to other work. */
   readonly pacer?: TransactionPacer;
 }
@@ -119,11 +128,23 @@ async function runWrite<T>(
   const known = store.whenTimeKnown(options);
   if (known !== undefined) await known;
   let view = options.fresh === true ? await linearizableView(store, options) : localView(store);
-  const contention = new Contention(store, view.snapshot.appliedIndex, options);
+  const { deadlineMs, pacer } = options;
+  let answer: Answer<T>;
+  const self: Passenger = {
+    deadlineMs,
+    age: view.snapshot.appliedIndex,
+    mayFollow: options.sharesCommit === true,
+    async run(snapshot, earlier) {
+      snapshot.retain();
+      answer = await runOnce(snapshot, body, { contended: true, pacer, earlier });
+      return answer.draft;
+    },
+  };
+  const contention = new Contention(store, self, options);
   try {
     for (;;) {
       const startMs = store.clock.monotonicMs();
-      const answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer: options.pacer });
+      answer = await runOnce(view.snapshot, body, { contended: contention.hasLost, pacer });
       const { draft } = answer;
       if (draft === undefined) {
         const isFinal = view.linearizable || answer.isAbandoned === true;
@@ -132,29 +153,37 @@ async function runWrite<T>(
         view = newer;
         continue;
       }
-      const turn = contention.turnFor(draft);
-      if (turn !== undefined) {
-        await turn;
-        view = await linearizableView(store, options);
-        continue;
+      if (store.clock.monotonicMs() - startMs >= SLOW_RUN_MS) self.mayFollow = false;
+      let lost: Guard | undefined;
+      let turn = contention.turnFor(draft);
+      if (turn === undefined) {
+        const verdict = await contention.commit(draft);
+        if (verdict.outcome === "applied") {
+          contention.end(verdict.revision.index);
+          return resultOf(answer, verdict);
+        }
+        lost = lostGuard(draft, verdict);
+        turn = contention.lost(lost, draft, store.clock.monotonicMs() - startMs);
       }
-      const verdict = await store.commit(draft, options);
-      if (verdict.outcome === "applied") {
-        contention.end(verdict.revision.index);
-        return { result: answer.give(), revision: verdict.revision };
-      }
-      if (verdict.outcome === "rejected") {
-        throw new CommandRejectedError(`the cluster refused the write: ${verdict.reason}`);
-      }
-      const guard = draft.guards[verdict.guard];
-      assert(guard !== undefined, "a conflict names a guard of the draft");
-      await contention.lost(guard, draft, store.clock.monotonicMs() - startMs);
+      await turn;
+      if (self.outcome !== undefined) return resultOf(answer, self.outcome);
       options.signal?.throwIfAborted();
-      view = await viewAfterConflict(store, guard, contention.writtenIndex, options);
+      view = await viewAfterConflict(store, lost, Math.max(contention.writtenIndex, self.age), options);
     }
   } finally {
     contention.end();
   }
+}
+
+function resultOf<T>(answer: Answer<T>, outcome: NonNullable<Passenger["outcome"]>): TransactionResult<T> {
+  if ("error" in outcome) throw outcome.error;
+  return { result: answer.give(), revision: outcome.revision };
+}
+
+function lostGuard({ guards }: CommandDraft, verdict: Exclude<Verdict, { outcome: "applied" }>): Guard {
+  if (verdict.outcome === "rejected")
+    throw new CommandRejectedError(`the cluster refused the write: ${verdict.reason}`);
+  return present(guards[verdict.guard], "a conflict names a guard of the draft");
 }
 
 function localView(store: ReplicatedStore): View {
@@ -178,7 +207,7 @@ async function runOnce<T>(
     if (turn !== undefined) await turn;
     const result = await body(transaction);
     const give = (): T => result;
-    if (transaction.dirty) return { appliedIndex, draft: transaction.draft(), give };
+    if (transaction.dirty && !transaction.mustRunFirst) return { appliedIndex, draft: transaction.draft(), give };
     return { appliedIndex, isAbandoned: transaction.isAbandoned, give };
   } catch (error) {
     if (!isFromState(error)) throw error;
@@ -211,30 +240,24 @@ async function newerState(
 }
 
 /**
- * A state that includes the winner's write: the local one if it already does, which saves the ReadIndex, else a
+ * A state that includes the winner's write and `leastIndex`: the local one if it already does, which saves the ReadIndex, else a
  * linearizable one.
  */
 async function viewAfterConflict(
   store: ReplicatedStore,
-  lost: Guard,
-  writtenIndex: number,
+  lost: Guard | undefined,
+  leastIndex: number,
   options: WaitOptions,
 ): Promise<View> {
   const snapshot = store.localSnapshot();
   let shows = false;
   try {
-    shows = snapshot.appliedIndex >= writtenIndex && !stillHolds(snapshot, lost);
+    shows = snapshot.appliedIndex >= leastIndex && (lost === undefined || !stillHolds(snapshot, lost));
   } finally {
     if (!shows) snapshot.release();
   }
   if (shows) return { snapshot, linearizable: false };
   return linearizableView(store, options);
-}
-
-function stillHolds(snapshot: SnapshotReader, guard: Guard): boolean {
-  if (guard.kind === "raft-term") return true;
-  const current = snapshot.get(guard.kind === "epoch" ? EPOCH_KEY : guard.key)?.revision ?? ABSENT_REVISION;
-  return equalRevisions(current, guard.kind === "absent" ? ABSENT_REVISION : guard.revision);
 }
 
 function isFromState(error: unknown): boolean {

@@ -11,7 +11,7 @@ import { assert, equalBytes, slabCopy } from "@strongroom/runtime";
 import type { CommandDraft, Guard, Mutation } from "./command.ts";
 import { commandBytes } from "./command-codec.ts";
 import { TooLargeError } from "./errors.ts";
-import { feedPlaceholder } from "./feed-key.ts";
+import { FEED_ROWS, feedPlaceholder } from "./feed-key.ts";
 import { EPOCH_KEY, type KeyRange, mapKey, replicatedKeyProblem } from "./keys.ts";
 import { LIMITS } from "./limits.ts";
 import { type Pacer, STEPS_OF_A_ROW, type TransactionPacer, UNPACED } from "./pacer.ts";
@@ -29,6 +29,7 @@ interface TransactionKind {
   readonly contended?: boolean;
   readonly pacer?: TransactionPacer | undefined;
   readonly readSet?: Transaction["readSet"];
+  readonly earlier?: Transaction["earlier"];
 }
 
 export class Transaction {
@@ -42,6 +43,13 @@ export class Transaction {
   readonly contended: boolean;
   /** Set if the snapshot may lack committed writes. A cache that answers in place of the snapshot notes its rows here. */
   readonly readSet: Pick<ReadSet, "row" | "all"> | undefined;
+  /**
+   * In a shared commit, the writes of the transactions before this one, by `mapKey`. They lie over the snapshot and may
+   * never commit, so no cache may keep what this transaction reads, or answer for these rows.
+   */
+  readonly earlier: ReadonlyMap<string, Mutation> | undefined;
+  /** True if this run must not follow the earlier writes, and is therefore discarded. */
+  mustRunFirst = false;
   readonly #snapshot: SnapshotReader;
   /** By `mapKey`, whose order is the keys' own. */
   readonly #guards = new Map<string, Guard>();
@@ -64,6 +72,7 @@ export class Transaction {
     this.readOnly = options.readOnly ?? false;
     this.contended = options.contended ?? false;
     this.readSet = options.readSet;
+    this.earlier = options.earlier;
     this.#guarding = !this.readOnly;
   }
 
@@ -90,9 +99,11 @@ export class Transaction {
     const row = this.#read(id, key);
     if (this.#guarding && !this.#guards.has(id)) {
       const own = this.#ownKey(id, key);
+      // An earlier write may be blind, as that of a fence is.
+      const stored = this.earlier?.has(id) ? this.#snapshot.get(key) : row;
       this.#guards.set(
         id,
-        row === undefined ? { kind: "absent", key: own } : { kind: "point", key: own, revision: row.revision },
+        stored ? { kind: "point", key: own, revision: stored.revision } : { kind: "absent", key: own },
       );
     }
     return row;
@@ -100,6 +111,7 @@ export class Transaction {
 
   /** Guards a row like `get`, for a caller that already knows it: `row` is what the snapshot has at `key`. */
   know(key: Uint8Array, row: Row | undefined, id: string = mapKey(key)): void {
+    if (this.earlier?.has(id)) this.mustRunFirst = true;
     if (!this.#rows.has(id)) {
       this.pacer.charge(STEPS_OF_A_ROW);
       this.#rows.set(id, row);
@@ -118,6 +130,7 @@ export class Transaction {
   /** Guards the row as `get` would. The caller knows that it has this revision in the snapshot. */
   guard(key: Uint8Array, revision: Revision, id: string = mapKey(key)): void {
     this.#assertRunning();
+    if (this.earlier?.has(id)) this.mustRunFirst = true;
     if (!this.#guarding || this.#guards.has(id) || this.#writes.has(id)) return;
     this.#guards.set(id, { kind: "point", key: this.#ownKey(id, key), revision });
   }
@@ -166,7 +179,7 @@ export class Transaction {
 
   /** Writes a row like `put`, at the end of the feed. Requires cluster version 6. */
   append(term: number, value: Uint8Array): void {
-    if (this.#appended > 0xff) throw new TooLargeError("one request may add 256 rows to the change feed");
+    if (this.#appended >= FEED_ROWS) throw new TooLargeError("one request may add 256 rows to the change feed");
     this.put(feedPlaceholder(this.#appended++), term, value);
   }
 
@@ -181,7 +194,7 @@ export class Transaction {
     this.#assertWriting();
     const id = mapKey(key);
     // The guard already ensures that there is nothing to delete.
-    if (this.#guards.get(id)?.kind === "absent") this.#writes.delete(id);
+    if (this.#guards.get(id)?.kind === "absent" && !this.earlier?.has(id)) this.#writes.delete(id);
     else this.#writes.set(id, { kind: "delete", key: this.#ownKey(id, key) });
   }
 
@@ -224,7 +237,11 @@ export class Transaction {
   iterate(range: KeyRange): RowIterator {
     this.#assertRunning();
     this.readSet?.all();
-    const iterator = new MergedIterator(this.#snapshot.iterate(range), range, this.#writes, this.pacer, (closed) =>
+    // The range would show the earlier writes, but not those of other workers that commit before them.
+    if (this.earlier !== undefined) this.mustRunFirst = true;
+    const stored = this.#snapshot.iterate(range);
+    const base = this.earlier ? new MergedIterator(stored, range, this.earlier, UNPACED, () => {}) : stored;
+    const iterator = new MergedIterator(base, range, this.#writes, this.pacer, (closed) =>
       this.#iterators.delete(closed),
     );
     this.#iterators.add(iterator);
@@ -272,7 +289,8 @@ export class Transaction {
     let row = this.#rows.get(id);
     if (row === undefined && !this.#rows.has(id)) {
       this.pacer.charge(STEPS_OF_A_ROW);
-      row = this.#snapshot.get(key);
+      const written = this.earlier?.get(id);
+      row = written === undefined ? this.#snapshot.get(key) : rowOf(written);
       this.#rowBytes += row?.value.length ?? 0;
       if (this.#rowBytes > KEPT_ROW_BYTES) {
         this.#rows.clear();

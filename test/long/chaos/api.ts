@@ -33,6 +33,10 @@ export class NodeApi {
     this.#port = port;
   }
 
+  get address(): URL {
+    return new URL(`http://${this.#host}:${this.#port}`);
+  }
+
   /** Never throws. */
   send(call: Call): Promise<Answer> {
     const body = call.body === undefined ? undefined : JSON.stringify(call.body);

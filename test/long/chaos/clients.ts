@@ -17,12 +17,22 @@ export interface KeyedInput {
   readonly operation: RegisterInput;
 }
 
+interface Behavior {
+  readonly keys: Keys;
+  readonly readPercent: number;
+  /** The share of writes with check-and-set. */
+  readonly casPercent: number;
+  readonly pauseMs: (random: SeededRandom) => number;
+}
+
+/** Holds the secret that `BUSY_CLIENTS` of each node write at the same moment. */
+export const BUSY_FOLDER = "busy/";
+const BUSY_CLIENTS = 6;
 const LIVE_KEYS = 8;
 /** Then a new key replaces it: short histories are checked fast. */
 const OPERATIONS_A_KEY = 300;
-/** The share of reads of each client of a node. */
-const READ_PERCENTS = [40, 40];
 const PAUSE_MS = 20;
+const BURST_EVERY_MS = 500;
 const REFUSED_PAUSE_MS = 150;
 const AGAIN_FOR_MS = 8_000;
 
@@ -38,22 +48,33 @@ export class Load {
   /** The number of writes that were sent again to another node and answered there. */
   repeated = 0;
   readonly #cluster: ChaosCluster;
-  readonly #keys: { name: string; operations: number }[];
-  #nextKey = 0;
   #stopped = false;
   readonly #running: readonly Promise<void>[];
 
   /** Starts at once. */
   constructor(cluster: ChaosCluster, seed: number) {
     this.#cluster = cluster;
-    this.#keys = Array.from({ length: LIVE_KEYS }, () => this.#newKey());
+    const usual: Behavior = {
+      keys: new Keys("", LIVE_KEYS),
+      readPercent: 40,
+      casPercent: 55,
+      pauseMs: (random) => random.below(2 * PAUSE_MS),
+    };
+    // Bursts fill the queues with little load. Concurrent reads and mismatches are few: they multiply the checker's work.
+    const busy: Behavior = {
+      keys: new Keys(BUSY_FOLDER, 1),
+      readPercent: 5,
+      casPercent: 10,
+      pauseMs: () => BURST_EVERY_MS - (performance.now() % BURST_EVERY_MS),
+    };
     // The others soon wait for a write when their node is cut off, which is when a lease could return old data.
-    const readPercents = [...READ_PERCENTS, ...(cluster.hasReadLeases ? [100] : [])];
+    const readers = cluster.hasReadLeases ? [{ ...usual, readPercent: 100 }] : [];
+    const clients = [usual, usual, ...readers, ...Array.from({ length: BUSY_CLIENTS }, () => busy)];
     this.#running = cluster.places.flatMap((place) =>
-      readPercents.map((readPercent, n) =>
+      clients.map((behavior, n) =>
         this.#client(
           place,
-          { name: `${place.place}.${n}`, readPercent },
+          { ...behavior, name: `${place.place}.${n}` },
           new SeededRandom(seed + 100 * place.place + n),
         ),
       ),
@@ -77,27 +98,15 @@ export class Load {
     return times.reduce((longest, atMs, i) => Math.max(longest, atMs - (times[i - 1] ?? atMs)), 0);
   }
 
-  #newKey(): { name: string; operations: number } {
-    return { name: `key-${this.#nextKey++}`, operations: 0 };
-  }
-
-  #takeKey(random: SeededRandom): string {
-    const slot = random.below(LIVE_KEYS);
-    const key = this.#keys[slot];
-    if (key === undefined) throw new Error("every slot has a key");
-    if (++key.operations >= OPERATIONS_A_KEY) this.#keys[slot] = this.#newKey();
-    return key.name;
-  }
-
   async #client(
     place: NodePlace,
-    { name, readPercent }: { readonly name: string; readonly readPercent: number },
+    { name, keys, readPercent, casPercent, pauseMs }: Behavior & { readonly name: string },
     random: SeededRandom,
   ): Promise<void> {
     /** The last version of each key that this client knows. */
     const versions = new Map<string, number>();
     for (let n = 0; !this.#stopped; n++) {
-      const key = this.#takeKey(random);
+      const key = keys.take(random);
       const record = (input: RegisterInput, output: RegisterOutput | undefined, callAt: number): void => {
         const returnAt = output === undefined ? Number.POSITIVE_INFINITY : performance.now();
         this.history.push({ client: name, input: { key, operation: input }, output, callAt, returnAt });
@@ -111,7 +120,7 @@ export class Load {
           record({ type: "read" }, output, callAt);
         }
       } else {
-        const cas = random.chance(55) ? (versions.get(key) ?? 0) : undefined;
+        const cas = random.chance(casPercent) ? (versions.get(key) ?? 0) : undefined;
         const value = `${name}-${n}`;
         const output = await this.#write(place, { key, value, cas }, random);
         if (output === "refused") {
@@ -127,7 +136,7 @@ export class Load {
           if (output?.type === "mismatch") await this.#learn(place, key, versions);
         }
       }
-      await sleep(random.below(2 * PAUSE_MS));
+      await sleep(pauseMs(random));
     }
   }
 
@@ -162,6 +171,25 @@ export class Load {
         await sleep(100);
       } else return undefined;
     }
+  }
+}
+
+/** The keys that some clients share. */
+class Keys {
+  readonly #folder: string;
+  /** The number of operations in each slot. */
+  readonly #operations: number[];
+
+  constructor(folder: string, slots: number) {
+    this.#folder = folder;
+    this.#operations = Array.from({ length: slots }, () => 0);
+  }
+
+  take(random: SeededRandom): string {
+    const slot = random.below(this.#operations.length);
+    const before = this.#operations[slot] ?? 0;
+    this.#operations[slot] = before + 1;
+    return `${this.#folder}key-${slot}-${Math.floor(before / OPERATIONS_A_KEY)}`;
   }
 }
 

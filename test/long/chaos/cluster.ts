@@ -45,7 +45,7 @@ export class ChaosCluster {
     const [first, ...others] = this.places.slice(0, members);
     if (first === undefined) throw new Error("a cluster has a node");
     first.start();
-    await this.#until("the first node answers", 180_000, async () => (await this.#sealed(first)) !== undefined);
+    await this.until("the first node answers", 180_000, async () => (await this.#sealed(first)) !== undefined);
     const init = await first.api.send({
       method: "PUT",
       path: "sys/init",
@@ -65,14 +65,14 @@ export class ChaosCluster {
     await this.#must(first, { method: "POST", path: "bulk/config", body: { max_versions: 1 } });
     for (const place of others) place.start(await this.joinToken(60_000));
     for (const place of others) await this.open(place, 180_000);
-    await this.#until("every node votes", 180_000, async () => (await this.voters()).length === members);
+    await this.until("every node votes", 180_000, async () => (await this.voters()).length === members);
   }
 
   /** Turns read leases on or off, through any node that can. */
   async setReadLeases(enabled: boolean, timeoutMs: number): Promise<void> {
     this.hasReadLeases = true;
     const call = { method: "POST", path: READ_LEASES, body: { enabled }, timeoutMs: 2_000 } as const;
-    await this.#until(`read leases are ${enabled ? "on" : "off"}`, timeoutMs, async () => {
+    await this.until(`read leases are ${enabled ? "on" : "off"}`, timeoutMs, async () => {
       for (const place of this.places) if ((await this.call(place, call)).status === 204) return true;
       return false;
     });
@@ -110,7 +110,7 @@ export class ChaosCluster {
   /** As `leader`, and waits for one. */
   async someLeader(timeoutMs: number): Promise<NodePlace> {
     const found: NodePlace[] = [];
-    await this.#until("there is a leader", timeoutMs, async () => {
+    await this.until("there is a leader", timeoutMs, async () => {
       const leader = await this.leader();
       if (leader !== undefined) found.push(leader);
       return leader !== undefined;
@@ -120,14 +120,14 @@ export class ChaosCluster {
 
   /** Waits until the node in that place votes. */
   async votes(place: NodePlace, timeoutMs: number): Promise<void> {
-    await this.#until(`${place.name} votes`, timeoutMs, async () =>
+    await this.until(`${place.name} votes`, timeoutMs, async () =>
       (await this.voters()).some(({ name }) => name === place.name),
     );
   }
 
   /** Waits until the node in that place is a member, which need not vote. */
   async isListed(place: NodePlace, timeoutMs: number): Promise<void> {
-    await this.#until(`${place.name} is a member`, timeoutMs, async () =>
+    await this.until(`${place.name} is a member`, timeoutMs, async () =>
       (await this.members()).some(({ name }) => name === place.name),
     );
   }
@@ -161,7 +161,7 @@ export class ChaosCluster {
 
   /** Gives the share until the node is unsealed. Throws `Violation` if it ended or does not unseal. */
   async open(place: NodePlace, timeoutMs: number): Promise<void> {
-    await this.#until(`${place.name} opens`, timeoutMs, async () => {
+    await this.until(`${place.name} opens`, timeoutMs, async () => {
       if (!place.isRunning && !place.endExpected)
         throw new Violation(`${place.name} ended by itself (${place.end}):\n${place.lastLogLines(5).join("\n")}`);
       const sealed = await this.#sealed(place);
@@ -174,7 +174,7 @@ export class ChaosCluster {
   /** A token that lets one node join, from any node that issues one. */
   async joinToken(timeoutMs: number): Promise<string> {
     let token = "";
-    await this.#until("a join token", timeoutMs, async () => {
+    await this.until("a join token", timeoutMs, async () => {
       for (const place of this.places) {
         if (!place.isRunning) continue;
         const call = { method: "POST", path: "sys/storage/raft/join-token", body: {} } as const;
@@ -190,7 +190,7 @@ export class ChaosCluster {
 
   /** Repeats until no member has that name, on any node but the affected one. */
   async removePeer(name: string, timeoutMs: number): Promise<void> {
-    await this.#until(`${name} is removed`, timeoutMs, async () => {
+    await this.until(`${name} is removed`, timeoutMs, async () => {
       const members = await this.members();
       if (members.length > 0 && !members.some((member) => member.name === name)) return true;
       for (const place of this.places) {
@@ -217,7 +217,7 @@ export class ChaosCluster {
   }
 
   /** Polls. Throws `Violation` when the time is up. */
-  async #until(what: string, timeoutMs: number, ask: () => Promise<boolean>): Promise<void> {
+  async until(what: string, timeoutMs: number, ask: () => Promise<boolean> | boolean): Promise<void> {
     const endMs = performance.now() + timeoutMs;
     while (!(await ask())) {
       if (performance.now() > endMs) throw new Violation(`waited ${timeoutMs / 1000} s without success until ${what}`);

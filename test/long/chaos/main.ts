@@ -49,6 +49,9 @@ function report(options: ChaosOptions, result: RunResult): void {
   row("  after being sent to another node", load.repeated);
   row("writes refused, by cas mismatch", `${load.refused.size}, ${load.mismatches}`);
   row("writes of unknown outcome", load.unknown);
+  const shared = result.busyCommits.filter((writes) => writes > 1);
+  row("watched commits of the busy secret", result.busyCommits.length);
+  row("  shared ones, and their writes", `${shared.length}, ${shared.reduce((sum, writes) => sum + writes, 0)}`);
   row("reads", load.reads);
   for (const [kind, reads] of result.changes.checkedReads) row(`reads after a ${kind}`, reads);
   if (options.readLeases !== "off") row("holders of read leases, at most", result.leaseHolders);
@@ -58,7 +61,7 @@ function report(options: ChaosOptions, result: RunResult): void {
   row("all nodes serve after a round", `median ${at(0.5)}, max ${at(1)}`);
   row("outages of 10 s, and their causes", [result.longOutages.length, ...new Set(result.longOutages)].join(", "));
   if (findings !== undefined) {
-    row("keys, versions read back", `${findings.keys}, ${findings.versions}`);
+    row("keys, versions read back", `${findings.stored.size}, ${findings.versions}`);
     row("lost", findings.lost.length);
     row("duplicated", findings.duplicated.length);
     row("present but never written", findings.unasked.length);

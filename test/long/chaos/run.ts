@@ -8,6 +8,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { ProxyNetwork } from "../../support/proxy-network.ts";
+import { BusyWatch } from "./busy-watch.ts";
 import { Changes } from "./changes.ts";
 import { Load } from "./clients.ts";
 import { ChaosCluster, Violation } from "./cluster.ts";
@@ -44,6 +45,8 @@ export interface RunResult {
   readonly recoveriesMs: readonly number[];
   readonly load: Load;
   readonly changes: Changes;
+  /** The number of writes in each commit of the busy secret. */
+  readonly busyCommits: readonly number[];
   /** The causes of each outage of ten seconds or more at one node. */
   readonly longOutages: readonly string[];
   /** The most nodes that were seen to hold a read lease at one time. */
@@ -165,6 +168,8 @@ class Run {
     this.#say(
       `${this.#options.nodes} nodes serve, on a ${this.#cluster.network.kind} network; data in ${this.#directory}`,
     );
+    const busy = new BusyWatch(this.#cluster);
+    await busy.untilOpen(RECOVERY_MAX_MS);
     const beganMs = performance.now();
     const load = new Load(this.#cluster, this.#options.seed);
     const changes = new Changes(this.#cluster, this.#options.seed);
@@ -173,6 +178,7 @@ class Run {
       const endMs = beganMs + this.#options.minutes * 60_000;
       await this.#recovered();
       await changes.untilEachChecked(RECOVERY_MAX_MS);
+      await busy.untilShared(RECOVERY_MAX_MS);
       while (performance.now() < endMs) {
         await this.#round();
         await watch.untilClear(RECOVERY_MAX_MS);
@@ -189,6 +195,7 @@ class Run {
       try {
         findings = await judge(this.#cluster, load);
         violations.push(...violationsOf(findings));
+        violations.push(...(await busy.violations(findings.stored, RECOVERY_MAX_MS)));
       } catch (error) {
         if (!(error instanceof Violation)) throw error;
         violations.push(error.message);
@@ -200,6 +207,7 @@ class Run {
           `only ${load.acknowledged} writes were acknowledged in ${seconds.toFixed(0)} s: the run is too short to prove anything`,
         );
     }
+    busy.stop();
     violations.push(...changes.violations, ...watch.violations);
     const kept = violations.length > 0 ? this.#keep() : undefined;
     return {
@@ -208,6 +216,7 @@ class Run {
       recoveriesMs: this.#recoveriesMs,
       load,
       changes,
+      busyCommits: busy.commits,
       longOutages: watch.longOutages,
       leaseHolders: this.#leaseHolders,
       findings,

@@ -11,7 +11,8 @@ import { judgeKey, type KeyVerdict } from "./key-verdict.ts";
 
 /** Of all keys. Each case begins with its key. */
 export interface Findings extends KeyVerdict {
-  readonly keys: number;
+  /** The values of each key's versions. */
+  readonly stored: ReadonlyMap<string, readonly string[]>;
   readonly versions: number;
   readonly digest: string;
 }
@@ -31,11 +32,13 @@ export async function judge(cluster: ChaosCluster, load: Load): Promise<Findings
     undecided: [],
   };
   let versions = 0;
+  const stored = new Map<string, readonly string[]>();
   const histories = byKey(load.history, ({ key }) => key);
   const left = histories.entries();
   const reader = async (n: number): Promise<void> => {
     for (const [key, keyed] of left) {
       const values = await readVersions(cluster, key, n);
+      stored.set(key, values);
       versions += values.length;
       const operations = keyed.map((operation) => ({ ...operation, input: operation.input.operation }));
       const verdict = judgeKey(operations, values, { refused: load.refused, nowAt: performance.now() });
@@ -43,7 +46,7 @@ export async function judge(cluster: ChaosCluster, load: Load): Promise<Findings
     }
   };
   await Promise.all(Array.from({ length: READERS }, (_, n) => reader(n)));
-  return { keys: histories.size, versions, ...found, digest };
+  return { stored, versions, ...found, digest };
 }
 
 /** The values of versions 1 to the newest. */

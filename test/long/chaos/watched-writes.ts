@@ -12,9 +12,12 @@ export interface WatchedWrites {
   readonly violations: readonly string[];
 }
 
+type Connection = Parameters<typeof watchSecrets>[0];
+
 const WRITERS = 16;
 const MOUNT = "watched";
-const LAST = "last";
+/** A change of a secret with this name ends a watcher. */
+export const LAST = "last";
 const RETRY_MS = 50;
 /** For one write, and for the watchers to catch up after the last one. */
 const LIMIT_MS = 240_000;
@@ -26,7 +29,10 @@ export async function watchWrites(
   const client = new RetryingClient(cluster);
   await client.call(`sys/mounts/${MOUNT}`, { type: "kv-v2" });
   await client.call(`${MOUNT}/config`, { max_versions: 4000 });
-  const watchers = cluster.nodes.map((_, node) => new Watcher(cluster, node));
+  const watchers = cluster.nodes.map((_, node) => {
+    const fallbacks = cluster.nodes.filter((_, i) => i !== node).map(({ apiAddress }) => new URL(apiAddress));
+    return new Watcher({ ...cluster.connection(node), fallbacks }, MOUNT);
+  });
   await Promise.all(watchers.map(({ started, ended }) => Promise.race([started, ended])));
   const names = Array.from({ length: Math.ceil(writes / 50) }, (_, i) => `key-${i}`);
   /** Values by `name@version`. */
@@ -57,17 +63,26 @@ export async function watchWrites(
   const versions = new Map<string, number>();
   for (const name of names)
     versions.set(name, Number((await client.call(`${MOUNT}/metadata/${name}`))["current_version"]));
-  const violations = watchers.flatMap((watcher) => [...watcher.violations(versions, acknowledged)]);
-  const orders = new Set(watchers.map(({ changes }) => changes.map(({ revision, path }) => revision + path).join()));
-  if (orders.size > 1) violations.push("the watchers saw different orders");
   return {
     stored: [...versions.values()].reduce((sum, count) => sum + count, 0),
     reconnects: watchers.reduce((sum, { connections }) => sum + connections - 1, 0),
-    violations,
+    violations: violationsOfWatchers(watchers, versions, acknowledged),
   };
 }
 
-class Watcher {
+/** `versions` has the newest version of each secret, and `values` the known values by `name@version`. */
+export function violationsOfWatchers(
+  watchers: readonly Watcher[],
+  versions: ReadonlyMap<string, number>,
+  values: ReadonlyMap<string, unknown>,
+): readonly string[] {
+  const violations = watchers.flatMap((watcher) => [...watcher.violations(versions, values)]);
+  const orders = new Set(watchers.map(({ changes }) => changes.map(({ revision, path }) => revision + path).join()));
+  if (orders.size > 1) violations.push("the watchers saw different orders");
+  return violations;
+}
+
+export class Watcher {
   readonly changes: ChangeMessage[] = [];
   readonly started: Promise<void>;
   readonly ended: Promise<void>;
@@ -75,24 +90,24 @@ class Watcher {
   #resyncs = 0;
   readonly #abort = new AbortController();
 
-  constructor(cluster: LocalCluster, node: number) {
+  constructor(connection: Connection, path: string) {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.started = promise;
-    this.ended = this.#watch(cluster, node, resolve);
+    this.ended = this.#watch(connection, path, resolve);
   }
 
   stop(): void {
     this.#abort.abort();
   }
 
-  *violations(stored: ReadonlyMap<string, number>, acknowledged: ReadonlyMap<string, number>): Generator<string> {
+  *violations(stored: ReadonlyMap<string, number>, acknowledged: ReadonlyMap<string, unknown>): Generator<string> {
     if (this.#resyncs > 0) yield `a watcher got ${this.#resyncs} resyncs`;
     const seen = new Map<string, number>();
     for (const [i, { revision, path, version, data }] of this.changes.entries()) {
       const [before = 0, value] = [seen.get(path), acknowledged.get(`${path}@${version}`)];
       if (revision <= (this.changes[i - 1]?.revision ?? "")) yield `revision ${revision} came out of order`;
       if (version !== before + 1) yield `version ${version} of ${path} followed version ${before}`;
-      if (value !== undefined && JSON.stringify(data) !== `{"value":${value}}`)
+      if (value !== undefined && JSON.stringify(data) !== JSON.stringify({ value }))
         yield `${path}@${version} had another value`;
       seen.set(path, version);
     }
@@ -100,19 +115,18 @@ class Watcher {
       if (seen.get(name) !== version) yield `version ${version} of ${name} is missing`;
   }
 
-  async #watch(cluster: LocalCluster, node: number, onMessage: () => void): Promise<void> {
-    const fallbacks = cluster.nodes.filter((_, i) => i !== node).map(({ apiAddress }) => new URL(apiAddress));
+  async #watch(connection: Connection, path: string, onMessage: () => void): Promise<void> {
     const options = {
-      path: MOUNT,
+      path,
       values: true,
       signal: this.#abort.signal,
       onOpen: () => void this.connections++,
     };
-    for await (const message of watchSecrets({ ...cluster.connection(node), fallbacks }, options)) {
+    for await (const message of watchSecrets(connection, options)) {
       onMessage();
       if (message.type === "resync") this.#resyncs++;
       if (message.type !== "change") continue;
-      if (message.path === LAST) return;
+      if (message.path.split("/").at(-1) === LAST) return;
       this.changes.push(message);
     }
   }

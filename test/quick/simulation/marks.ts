@@ -92,6 +92,8 @@ export const MARKS: Readonly<Record<World, readonly string[]>> = {
     "sealed leader handed over",
     "segment begun",
     "segment removed",
+    "shared commit applied",
+    "shared commit full",
     "snapshot arrived",
     "snapshot discarded",
     "snapshot installed",

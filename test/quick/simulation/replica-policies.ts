@@ -8,13 +8,11 @@ import { fromUtf8, utf8 } from "@strongroom/runtime";
 import {
   type CommandDraft,
   compareRevisions,
-  decodeRow,
   type Invalidation,
   KEY_KIND,
   makeKey,
   type Revision,
   raiseClusterVersion,
-  type SnapshotReader,
   Transaction,
 } from "@strongroom/storage";
 import { type BarrierViews, hasNarrowEpochs, NARROW_EPOCHS, PolicyStore } from "@strongroom/system/testing";
@@ -72,7 +70,7 @@ export class PolicyClient {
     const state = table.getSync(REPLICA_STATE_KEY);
     // A worker uses a snapshot only after it has been notified of the snapshot's changes.
     if (state === undefined || decodeAppliedIndex(state) !== this.#invalidatedUpTo) return undefined;
-    const tx = new Transaction(snapshotOf(table, this.#invalidatedUpTo));
+    const tx = new Transaction(table.snapshot(this.#invalidatedUpTo));
     const isOldRelease = !hasNarrowEpochs(tx) && choices.chance(50);
     const act = choices.chance(5) ? upgrade(tx) : choices.chance(30) ? this.#change(tx) : this.#write(tx);
     if (act === undefined) return undefined;
@@ -129,18 +127,4 @@ export function checkPolicies(
 function upgrade(tx: Transaction): PolicyAct | undefined {
   raiseClusterVersion(tx, NARROW_EPOCHS);
   return tx.dirty ? { kind: "upgrade" } : undefined;
-}
-
-/** Valid until the table's next batch. */
-function snapshotOf(table: SimulatedTable, appliedIndex: number): SnapshotReader {
-  return {
-    appliedIndex,
-    get: (key) => {
-      const bytes = table.getSync(key);
-      return bytes === undefined ? undefined : decodeRow(bytes);
-    },
-    iterate: () => violated("the simulation is synchronous", "a policy client iterates over rows"),
-    retain: () => {},
-    release: () => {},
-  };
 }

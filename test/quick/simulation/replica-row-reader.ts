@@ -199,7 +199,7 @@ export class RowReader {
     const cached = cache?.get(tx, id);
     if (cached !== undefined) return cached;
     const value = textOf(tx.get(key));
-    if (value !== undefined) cache?.fill(id, tx.appliedIndex, value);
+    if (value !== undefined) cache?.fill(id, tx, value);
     return value;
   }
 }

@@ -13,6 +13,7 @@ import {
 import { type ConfState, type NodeId, toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { present } from "@strongroom/runtime";
 import { decodeRow, mapKey, type Revision } from "@strongroom/storage";
+import { BusyRows } from "./replica-busy-rows.ts";
 import { WALL_START_MS } from "./replica-clock.ts";
 import { drawCore } from "./replica-core.ts";
 import { History } from "./replica-history.ts";
@@ -89,6 +90,7 @@ export class ReplicaSimulation {
       oracle,
       history: new History(tally),
       rows: new RowHistory(),
+      busyRows: new BusyRows(),
       policyActs: new Map(),
       tally,
       transcript: this.transcript,
@@ -230,6 +232,7 @@ export class ReplicaSimulation {
       return bytes === undefined ? undefined : decodeRow(bytes).revision;
     };
     checkPolicies(this.#world, revisionOf);
+    this.#world.busyRows.checkFinal(this.#world, table, revisionOf);
     this.#world.rows.checkFinal(revisionOf);
     this.#world.history.checkFinal(
       revisionOf,

@@ -70,6 +70,8 @@ export interface ReplicaSwarm {
   readonly readPercent: number;
   /** The share that read by read set, or change the rows of such reads. */
   readonly readSetPercent: number;
+  /** The share that are shared commits. A campaign or a test sets it. */
+  readonly busyPercent: number;
   readonly settings: (typeof SETTINGS)[number];
   /** The longest time between two scrubs of a table; 0 for no scrubs. */
   readonly maxScrubPauseMs: number;
@@ -132,5 +134,6 @@ export function drawReplicaSwarm(choices: Choices): ReplicaSwarm {
     // A lease answers only between writes.
     readPercent: choices.pick(hasLeases ? [0, 80, 95, 95] : [0, 0, 50]),
     readSetPercent: hasLeases ? 30 : 0,
+    busyPercent: 0,
   };
 }

@@ -5,7 +5,8 @@
 import { removedNodeKey } from "@strongroom/cluster";
 import { type NodeId, toNodeId } from "@strongroom/raft";
 import { ByteReader, type Random } from "@strongroom/runtime";
-import { mapKey, type TableOp } from "@strongroom/storage";
+import { decodeRow, mapKey, type SnapshotReader, type TableOp } from "@strongroom/storage";
+import { violated } from "./violation.ts";
 
 const REMOVED = mapKey(removedNodeKey(1).subarray(0, 1));
 
@@ -21,6 +22,20 @@ export class SimulatedTable {
 
   getSync(key: Uint8Array): Uint8Array | undefined {
     return this.#rows.get(mapKey(key));
+  }
+
+  /** Valid until the next batch. */
+  snapshot(appliedIndex: number): SnapshotReader {
+    return {
+      appliedIndex,
+      get: (key) => {
+        const bytes = this.getSync(key);
+        return bytes === undefined ? undefined : decodeRow(bytes);
+      },
+      iterate: () => violated("the simulation is synchronous", "a client iterates over rows"),
+      retain: () => {},
+      release: () => {},
+    };
   }
 
   write(ops: readonly TableOp[]): void {

@@ -97,14 +97,16 @@ export class SimulatedWorker {
 
   /** Performs one random client action. */
   act(): void {
-    const { choices, swarm } = this.#parts.world;
+    const { world, process } = this.#parts;
+    const { choices, swarm, busyRows } = world;
     if (!this.#isOpen || this.#registration !== "done" || this.#open.size >= MAX_OPEN) return;
     if (this.#writeCheckpoint() || this.#changeSetting()) return;
-    if (choices.chance(swarm.readSetPercent)) this.#useRows();
+    if (choices.chance(swarm.busyPercent)) this.#writeDrawn((key) => busyRows.draw(world, process.table, key));
+    else if (choices.chance(swarm.readSetPercent)) this.#useRows();
     else if (choices.chance(swarm.readPercent)) this.#read();
     else if (choices.chance(swarm.membershipPercent)) this.#changeMembership();
     else if (choices.chance(swarm.keyringPercent)) this.#changeKeyring();
-    else if (choices.chance(swarm.policyPercent)) this.#usePolicies();
+    else if (choices.chance(swarm.policyPercent)) this.#writeDrawn((key) => this.#policies.draw(process.table, key));
     else if (choices.chance(swarm.coldPercent)) this.#changeColdRow();
     else this.#pickAct()();
   }
@@ -213,9 +215,9 @@ export class SimulatedWorker {
     this.#put("register", name, rowKey(name), this.#fresh("v"), []);
   }
 
-  #usePolicies(): void {
+  #writeDrawn(draw: (ownKey: Uint8Array) => CommandDraft | undefined): void {
     const name = this.#fresh("k");
-    const draft = this.#policies.draw(this.#parts.process.table, rowKey(name));
+    const draft = draw(rowKey(name));
     if (draft !== undefined) this.#propose([{ operation: this.#begin("unique", name, name), draft }]);
   }
 

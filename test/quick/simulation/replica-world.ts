@@ -2,6 +2,7 @@
 import type { Authenticity, CommandAuthenticator, CommandSigner } from "@strongroom/cluster";
 import type { NodeId, SnapshotMetadata } from "@strongroom/raft";
 import type { Choices } from "./choices.ts";
+import type { BusyRows } from "./replica-busy-rows.ts";
 import type { History } from "./replica-history.ts";
 import type { ReplicaNetwork } from "./replica-network.ts";
 import type { SimulatedNode } from "./replica-node.ts";
@@ -21,6 +22,7 @@ export interface ReplicaWorld {
   readonly oracle: ReplicaOracle;
   readonly history: History;
   readonly rows: RowHistory;
+  readonly busyRows: BusyRows;
   /** The commands that concern policies, by the name of their own row. */
   readonly policyActs: Map<string, PolicyAct>;
   readonly tally: Tally;

@@ -42,6 +42,18 @@ describe("whole replicas on virtual time", () => {
     expect(runSeed(seed, { events: 10_000 }).violation).toBeUndefined();
   });
 
+  it("apply the writes of shared commits in a serial order, which a watcher sees", () => {
+    const tally = new Tally();
+    for (const seed of seeds.slice(0, 4)) {
+      const result = runSeed(seed, { events: 6_000, swarm: { busyPercent: 50 } });
+      expect(result.violation, `run again with STRONGROOM_SEED=${seed}`).toBeUndefined();
+      tally.add(result);
+    }
+    if (given !== undefined) return;
+    expect(tally.marks.get("shared commit applied")).toBeGreaterThan(10);
+    expect(tally.marks.get("shared commit full")).toBeGreaterThan(0);
+  });
+
   it("give no stale response by read set, whatever it meets", () => {
     const tally = new Tally();
     const missed = () => READ_SET_MARKS.filter((mark) => !tally.marks.has(mark));

@@ -20,6 +20,7 @@ import { READ_SET_MUTANTS } from "./read-set-mutants.ts";
 import { REFERENCE_MUTANTS } from "./reference-mutants.ts";
 import { ROLLOUT_MUTANTS } from "./rollout-mutants.ts";
 import { SETTINGS_MUTANTS } from "./settings-mutants.ts";
+import { SHARED_COMMIT_MUTANTS } from "./shared-commit-mutants.ts";
 import { STANDING_MUTANTS } from "./standing-mutants.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...READ_MUTANTS,
   ...READ_LEASE_MUTANTS,
   ...READ_SET_MUTANTS,
+  ...SHARED_COMMIT_MUTANTS,
   ...DRIVER_MUTANTS,
   ...KEY_FILTER_MUTANTS,
   ...SETTINGS_MUTANTS,

@@ -47,7 +47,7 @@ export class AuditTable {
     let settings = this.#cache.get(tx, CACHE_KEY);
     if (settings === undefined) {
       settings = settingsOf(this.#load(tx));
-      this.#cache.fill(CACHE_KEY, tx.appliedIndex, settings);
+      this.#cache.fill(CACHE_KEY, tx, settings);
       this.#latest = settings;
     }
     return settings;

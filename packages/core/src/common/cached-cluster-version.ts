@@ -20,7 +20,7 @@ export class CachedClusterVersion {
     const known = this.#cache.get(tx, ID);
     if (known !== undefined) return known;
     const version = clusterVersionOf(tx);
-    this.#cache.fill(ID, tx.appliedIndex, version);
+    this.#cache.fill(ID, tx, version);
     return version;
   }
 

@@ -16,6 +16,9 @@ const KEPT_SHARE = 0.98;
  */
 type Dependency = "row" | "epoch" | "content";
 
+/** The transaction that has read a value. */
+type Source = Pick<Transaction, "appliedIndex"> & Partial<Pick<Transaction, "earlier">>;
+
 export class StateCache<V> {
   readonly #dependency: Dependency;
   readonly #capacity: number;
@@ -33,14 +36,14 @@ export class StateCache<V> {
   }
 
   /** The value for the transaction's snapshot; undefined if that is older than the entry. Throws `OutdatedReadError`. */
-  get(tx: Pick<Transaction, "appliedIndex" | "readSet">, key: string): V | undefined {
+  get(tx: Pick<Transaction, "readSet"> & Source, key: string): V | undefined {
     if (this.#dependency === "row") tx.readSet?.row(key);
-    const entry = this.#entries.get(key);
+    const entry = tx.earlier?.has(key) ? undefined : this.#entries.get(key);
     return entry !== undefined && entry.filledAt <= tx.appliedIndex ? entry.value : undefined;
   }
 
-  fill(key: string, appliedIndex: number, value: V, weight = 1): void {
-    if (appliedIndex < this.#changedAt) return;
+  fill(key: string, { appliedIndex, earlier }: Source, value: V, weight = 1): void {
+    if (appliedIndex < this.#changedAt || earlier !== undefined) return;
     if (this.#weight + weight > this.#capacity) this.#evict(weight);
     const replaced = this.#entries.get(key);
     if (replaced === undefined) this.#count(endingOf(key), 1);

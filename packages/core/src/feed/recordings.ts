@@ -71,7 +71,7 @@ export class Recordings {
     if (cached === undefined) {
       const row = tx.peek(keyOf(subject));
       cached = { since: row === undefined ? undefined : endOfEntry(decode(row).sinceIndex) };
-      this.#cache.fill(subject, tx.appliedIndex, cached);
+      this.#cache.fill(subject, tx, cached);
     }
     return cached.since;
   }

@@ -32,12 +32,13 @@ export class EntityWalks {
   async *pages(tx: Transaction, view: BarrierView): AsyncGenerator<readonly Entity[]> {
     tx.readSet?.all();
     const directory = view.storageKey("entity/any").slice(0, -SEGMENT_BYTES);
-    const last = tx.dirty ? undefined : this.#last;
+    const useCache = !tx.dirty && tx.earlier === undefined;
+    const last = useCache ? this.#last : undefined;
     if (last?.pages !== undefined && last.since <= tx.appliedIndex && isBelow(last, directory))
       return yield* last.pages;
     const walk: Walk = { directory, since: tx.appliedIndex };
     // Changes after the snapshot that were reported already would be missed.
-    if (!tx.dirty && tx.appliedIndex >= this.#reportedIndex) this.#last = walk;
+    if (useCache && tx.appliedIndex >= this.#reportedIndex) this.#last = walk;
     const pages: Entity[][] = [];
     let bytes = 0;
     for (let after: Uint8Array | undefined; ; ) {
@@ -50,7 +51,7 @@ export class EntityWalks {
           if (known?.tag !== tag) {
             const plain = value();
             known = { tag, entity: decodeJson<Entity>(plain), bytes: plain.length };
-            this.#rows.fill(key, 0, known, known.bytes);
+            this.#rows.fill(key, { appliedIndex: 0 }, known, known.bytes);
           }
           bytes += known.bytes;
           return known.entity;

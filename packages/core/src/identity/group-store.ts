@@ -90,6 +90,7 @@ export class GroupStore {
     const groupIds = [...entity.groupIds.filter((id) => id !== groupId), ...(until === "none" ? [] : [groupId])];
     const running = until === "none" ? [] : grantsOf(entity, groupId, this.#nowMs());
     // A later command that changes the entity has seen this one, and so has a higher index.
+    if (typeof until === "number" && tx.earlier !== undefined) tx.mustRunFirst = true;
     const grants = running.length === 0 && typeof until === "number" ? [`${entity.id}@${tx.appliedIndex}`] : running;
     this.#entities.save(tx, entity, {
       ...entity,

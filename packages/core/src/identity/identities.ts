@@ -1,7 +1,6 @@
 /**
  * The identity behind a token: its entity, the groups of the entity, and their policies. Every request needs it, so it
- * is cached until one of its rows changes. A writing request guards the entity's row and the rows that stand for
- * all groups, however many groups there are.
+ * is cached until one of its rows changes. A writing request guards the entity's row and its groups.
  */
 import { canonicalPolicyName } from "@strongroom/logical";
 import { NO_IDENTITY, parseTemplate, ROOT_POLICY, renderTemplate } from "@strongroom/policy";
@@ -22,6 +21,7 @@ import { MfaStore } from "./mfa/mfa-store.ts";
 import { OidcStore } from "./oidc/oidc-store.ts";
 
 const CACHED = 4096;
+const GUARDED_GROUPS = 64;
 
 interface CachedIdentity extends Stamp {
   readonly identity: Identity;
@@ -90,14 +90,13 @@ export class Identities {
   #find(tx: Transaction, entityId: string): Identity | undefined {
     const key = this.entities.storageKey(tx, entityId);
     const id = mapKey(key);
-    const groups = groupsEpoch(namespaceOf(tx).id);
-    this.#epochs.guard(tx, groups);
     // The cache does not have this transaction's own writes.
     const cached = tx.dirty ? undefined : this.#cache.get(tx, id);
     const hasEnded = cached?.identity.endMs !== undefined && this.#nowMs() >= cached.identity.endMs;
     if (cached !== undefined && !hasEnded && this.#epochs.isCurrent(tx, cached)) {
       tx.know(key, cached.entityRow);
       tx.know(GROUPS_KEY, cached.groupsRow);
+      if (!tx.readOnly) this.#guardGroups(tx, cached.identity);
       return cached.identity;
     }
     const entity = this.entities.get(tx, entityId);
@@ -105,9 +104,17 @@ export class Identities {
     const { direct, inherited } = this.groups.ofEntity(tx, entity);
     const identity = identityOf(entity, [...direct, ...inherited]);
     const groupsRow = tx.get(GROUPS_KEY);
-    const stamp = { epochs: [groups], currentAt: tx.appliedIndex };
-    if (!tx.dirty) this.#cache.fill(id, tx.appliedIndex, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
+    const stamp = { epochs: [groupsEpoch(namespaceOf(tx).id)], currentAt: tx.appliedIndex };
+    if (!tx.dirty) this.#cache.fill(id, tx, { ...stamp, identity, entityRow: tx.get(key), groupsRow });
+    this.#guardGroups(tx, identity);
     return identity;
+  }
+
+  /** After a conflict, it guards the entity's own groups if they are few, so that changes of other groups do not matter. */
+  #guardGroups(tx: Transaction, { entity, templates }: Identity): void {
+    if (entity === undefined || entity.groupIds.length === 0) return;
+    if (tx.contended && templates.groups.length <= GUARDED_GROUPS) this.groups.ofEntity(tx, entity);
+    else this.#epochs.guard(tx, groupsEpoch(namespaceOf(tx).id));
   }
 }
 

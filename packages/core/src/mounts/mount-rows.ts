@@ -82,7 +82,7 @@ export class MountRows {
     if (cached !== undefined) return cached;
     const bytes = view.get(path);
     const part = new MountPart(bytes === undefined ? EMPTY_MOUNT_TABLE : decodeMountTable(bytes));
-    this.#parts.fill(id, tx.appliedIndex, part);
+    this.#parts.fill(id, tx, part);
     return part;
   }
 

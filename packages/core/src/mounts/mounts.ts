@@ -138,7 +138,7 @@ export class Mounts {
       if (!this.#tableRows.isWritten(tx)) {
         this.#running.follow(cached.entries, tx.appliedIndex);
         this.#latest = cached;
-        this.#cache.fill(CACHE_KEY, tx.appliedIndex, cached);
+        this.#cache.fill(CACHE_KEY, tx, cached);
       }
     }
     if (mode === "write") this.#epochs.guard(tx, MOUNTS_EPOCH);

@@ -54,6 +54,7 @@ const UNRELATED: Readonly<Record<string, Change>> = {
   "mounts of another tenant": (world, n) => world.write(`b/sys/mounts/m${n}`, { type: "kv" }),
   "other mounts of its namespace": (world, n) => world.write(`a/team/sys/mounts/m${n}`, { type: "kv" }),
   "groups of another tenant": (world, n) => world.write("b/identity/group", { name: `g${n}` }),
+  "groups of its namespace, if it is in none": (world, n) => world.write("a/team/identity/group", { name: `g${n}` }),
   "new namespaces": (world, n) => world.write(`${n % 2 === 0 ? "b" : "a/team"}/sys/namespaces/n${n}`),
 };
 
@@ -83,11 +84,24 @@ describe("a write through a distant follower", () => {
   it.each<[string, Change]>([
     ["policy", (world) => world.write("a/team/sys/policies/acl/admin", ALLOW)],
     ["mount", (world, n) => world.write("a/team/sys/mounts/secret/tune", { description: `${n}` })],
-    ["groups", (world, n) => world.write("a/team/identity/group", { name: `g${n}` })],
   ])("gets through after three losses to constant changes of its own %s", async (_, change) => {
     const { link, secret, beside } = await cluster();
     expect(await beside(change, secret)).toBe("ok");
     expect(link.lost).toHaveLength(3);
+  });
+
+  it.each([
+    [1, "other"],
+    [3, "own"],
+    [3, "parent"],
+  ])("of a group's member loses %i attempts to constant changes of the %s group", async (losses, name) => {
+    const { world, link, far, beside } = await cluster();
+    const { keys } = await world.data("list", "a/team/identity/entity/id/");
+    const { id } = await world.write("a/team/identity/group", { name: "own", member_entity_ids: keys });
+    await world.write("a/team/identity/group", { name: "parent", member_group_ids: [id] });
+    const change: Change = (_, n) => world.write(`a/team/identity/group/name/${name}`, { policies: [`p${n}`] });
+    expect(await beside(change, () => far("update", "identity/group", { name: "new" }))).toBe("ok");
+    expect(link.lost).toHaveLength(losses);
   });
 
   it("adds a mount beside those of a faster client, and loses none of them", async () => {

@@ -219,7 +219,7 @@ export class Pipeline {
     const fresh = state.writes || (state.system === undefined && services.mounts.mostlyReads(state.namespace, path));
     // `identify` finds out whether the route has opted in. System endpoints also read this node's state, as a watch does.
     const byReadSet = state.system === undefined && state.request.operation === "read" && !preparing;
-    const options = { mode, fresh, byReadSet, deadlineMs, signal };
+    const options = { mode, fresh, byReadSet, sharesCommit: true, deadlineMs, signal };
     const { result, revision } = await runTransaction(services.dependencies.store, run, options);
     if (revision !== undefined) {
       state.tookEffect = true;

@@ -207,7 +207,7 @@ export class PolicyStore {
       if (set.policies === undefined) return OVERSIZED_ACL;
       acl = compileAcl(set.policies, identity, prefix);
       // A transaction's own writes are not committed yet.
-      if (!tx.dirty) this.#acls.fill(key, tx.appliedIndex, acl, weightOfAcl(acl, set.policies));
+      if (!tx.dirty) this.#acls.fill(key, tx, acl, weightOfAcl(acl, set.policies));
     }
     if (holder === undefined || acl.root || this.#shares === undefined) return acl;
     return this.#shares.extend(tx, acl, { home, policies: names, identity: holder }, mode);
@@ -324,7 +324,7 @@ export class PolicyStore {
       epochs: [...policyEpochs, ...lineageEpochs(namespaceOf(tx))],
       currentAt: tx.appliedIndex,
     };
-    if (!tx.dirty) this.#sets.fill(key, tx.appliedIndex, set, weightOfPolicies(policies ?? []));
+    if (!tx.dirty) this.#sets.fill(key, tx, set, weightOfPolicies(policies ?? []));
     return set;
   }
 
@@ -359,7 +359,7 @@ export class PolicyStore {
     const known = this.#shared.get(tx, key)?.deref();
     if (known?.text === text) return known;
     const policy = parsePolicy(name, text);
-    this.#shared.fill(key, 0, new WeakRef(policy));
+    this.#shared.fill(key, { appliedIndex: 0 }, new WeakRef(policy));
     return policy;
   }
 

@@ -60,7 +60,7 @@ export class LeaseQuotas {
     let rules = this.#cache.get(tx, PATH);
     if (rules === undefined) {
       rules = new QuotaRules(this.all(tx));
-      this.#cache.fill(PATH, tx.appliedIndex, rules);
+      this.#cache.fill(PATH, tx, rules);
     }
     return rules;
   }

@@ -83,7 +83,7 @@ export class ShareStore implements ShareSource {
       if (held.digest === "") return acl;
       rules =
         this.#rules.get(tx, held.digest) ?? new RuleSet(mergeRules(rulesOf().map((rule) => [rule.pattern, rule])));
-      this.#rules.fill(held.digest, tx.appliedIndex, rules, rules.rules.length);
+      this.#rules.fill(held.digest, tx, rules, rules.rules.length);
     }
     noteEnd(tx, held.untilMs);
     if (mode === "write") this.guard(tx, home);
@@ -183,7 +183,7 @@ export class ShareStore implements ShareSource {
       epochs: [sharesEpoch(home.id), mountTableEpoch(home.id), ...lineageEpochs(home)],
       currentAt: tx.appliedIndex,
     };
-    if (!tx.dirty) this.#known.fill(home.id, tx.appliedIndex, known);
+    if (!tx.dirty) this.#known.fill(home.id, tx, known);
     return known;
   }
 

@@ -63,7 +63,7 @@ export class TokenStore {
     const row = mode === "read" ? tx.peek(rowKey) : tx.get(rowKey);
     if (row === undefined) return undefined;
     const entry = this.#open(rowKey, row);
-    if (!tx.dirty) this.#cache.fill(id, tx.appliedIndex, { entry, revision: row.revision });
+    if (!tx.dirty) this.#cache.fill(id, tx, { entry, revision: row.revision });
     return entry;
   }
 

@@ -15,6 +15,7 @@ import { type ConfState, type NodeId, toIndex, toNodeId, toTerm } from "@strongr
 import { present } from "@strongroom/runtime";
 import { decodeRow, mapKey } from "@strongroom/storage";
 import { Choices } from "../choices.ts";
+import { BusyRows } from "../replica-busy-rows.ts";
 import { History } from "../replica-history.ts";
 import { ReplicaNetwork } from "../replica-network.ts";
 import { SimulatedNode } from "../replica-node.ts";
@@ -77,6 +78,7 @@ export class Stage {
       time,
       choices,
       swarm: drawn,
+      busyRows: new BusyRows(),
       policyActs: new Map(),
       network,
       oracle,

@@ -1,0 +1,25 @@
+/** Faults in the commit that the writers of one row share (ADR 111). */
+import { type Mutant, mutantsOf } from "./mutant.ts";
+
+const STORAGE = "packages/storage/src";
+const LINE = `${STORAGE}/shared-commit.test.ts`;
+const MODEL = `${STORAGE}/transaction-model.test.ts`;
+const REQUESTS = "packages/core/src/pipeline/shared-commits.test.ts";
+
+export const SHARED_COMMIT_MUTANTS: readonly Mutant[] = [
+  ...mutantsOf({ file: `${STORAGE}/shared-commit.ts`, test: MODEL }, [
+    ["passenger-gives-up", "a committed request is told that it was not", "waiter.hold();"],
+    ["passenger-after-epoch", "a request commits under outdated settings", "shared.isClosed || "],
+    ["passenger-repeated", "a write with an unknown outcome runs again", "owner.outcome = { error };", "void owner;"],
+  ]),
+  ...mutantsOf({ file: `${STORAGE}/shared-commit.ts`, test: LINE }, [
+    ["passenger-stale", "a request runs below its ReadIndex", "owner.age > snapshot.appliedIndex || "],
+  ]),
+  ...mutantsOf({ file: `${STORAGE}/shared-draft.ts`, test: MODEL }, [
+    ["feed-rows-collide", "a watch misses all writes of a command but one", "this.#feedRows++", "0"],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/common/state-cache.ts", test: REQUESTS }, [
+    ["passenger-fills-cache", "a cache keeps an uncommitted write", " || earlier !== undefined"],
+    ["passenger-reads-cache", "a cache hides an earlier write", "tx.earlier?.has(key) ? undefined : "],
+  ]),
+];
