@@ -103,6 +103,7 @@ export function createServices(
   const shares = new ShareStore({
     rows: identityRows,
     mounts,
+    bounds,
     hasPolicy: (tx, name) => policies.exists(tx, name),
     nowMs: () => store.logTimeMs(),
   });

@@ -170,11 +170,20 @@ export function sourceText({ kind, policies }: OtherAccess): string {
   return kind === "token" ? "policy root" : "the rights of its owner";
 }
 
-/** Returns the sentence for a folder whose list of `ungated` is empty. */
-export function nobodyUngatedText({ verdict }: Pick<Access, "verdict">): string {
-  return verdict.answer === "yes"
-    ? "Nobody in this namespace can write without it."
-    : "It is unknown whether someone can write without it.";
+/** Names the approvers, and those who can write without them. */
+export function approvalLines({
+  approvers,
+  ungated,
+  verdict,
+}: Omit<Access, "shares" | "others" | "notes">): readonly string[] {
+  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
+    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
+  );
+  if (ungated === undefined) return gates;
+  const writers = ungated.map((other) => `  ${other.kind} ${other.name}, through ${sourceText(other)}`);
+  if (writers.length > 0) return [...gates, "These can still write without it:", ...writers];
+  if (verdict.answer === "yes") return [...gates, "Nobody in this namespace can write without it."];
+  return [...gates, "It is unknown whether someone can write without it."];
 }
 
 function absenceOf({ folder, role, to, state }: StoredShare): readonly string[] {
@@ -203,10 +212,9 @@ async function review(api: Api, folder: Folder): Promise<{ found: Found[]; doubt
       path: `${section}*`,
       operation,
     }).catch(orDenied);
-    if (reply === undefined) return { found: [], doubts: [NO_REVIEW], warnings: [] };
-    for (const holder of reply.data?.holders ?? []) found.push({ ...holder, writes: operation !== "read" });
-    const { verdict = verdictOf({ doubts: ["the server does not say whether its list is complete"] }) } =
-      reply.data ?? {};
+    if (reply?.data === undefined) return { found: [], doubts: [NO_REVIEW], warnings: [] };
+    const { holders, verdict } = reply.data;
+    for (const holder of holders) found.push({ ...holder, writes: operation !== "read" });
     for (const reason of verdict.answer === "yes" ? [] : verdict.reasons) doubts.add(reason);
     for (const warning of reply.warnings ?? []) warnings.add(warning);
   }

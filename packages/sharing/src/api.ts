@@ -6,14 +6,11 @@ export interface Call {
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly body?: object;
-  /** Replaces the caller's token. */
-  readonly token?: string;
-  readonly wrapTtl?: string;
 }
 
 export interface Reply<Data = unknown> {
   readonly data?: Data;
-  readonly auth?: { readonly client_token: string; readonly accessor: string; readonly lease_duration: number } | null;
+  readonly auth?: { readonly client_token: string; readonly lease_duration: number } | null;
   readonly warnings?: readonly string[] | null;
 }
 

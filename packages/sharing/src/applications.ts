@@ -14,7 +14,7 @@ import {
   sharesAround,
   writing,
 } from "./share.ts";
-import { emptiness, type Wish } from "./share-folder.ts";
+import { emptiness, sharesWith, type Wish } from "./share-folder.ts";
 
 export type Method = "token" | "approle" | "kubernetes" | "github" | "gitlab";
 
@@ -187,33 +187,25 @@ async function shareOf(
   shares: readonly StoredShare[],
   rolePath: string | undefined,
 ): Promise<Share> {
-  const known = shares.find(
-    (each) =>
-      each.folder === folder.path &&
-      each.to.kind === "application" &&
-      each.to.name === name &&
-      each.state !== "deleted",
-  );
-  const holders = known === undefined ? [] : await holdersOf(api, known.to.id);
-  if (known !== undefined && (known.role !== role || (holders.length > 0 && roleAmong(holders) !== rolePath))) {
+  const own = sharesWith(shares, folder, { kind: "application", id: "", name });
+  const known = own.find(({ state }) => state !== "deleted");
+  if (known === undefined) {
+    // The name is random, so that no later share revives the credentials of an earlier one.
+    const id = `${NAME_PREFIX}${name}-${role}-${api.randomId().slice(-8).toLowerCase()}`;
+    return { folder: folder.path, role, to: { kind: "application", id, name } };
+  }
+  const holders = await holdersOf(api, known.to.id);
+  if (known.role !== role || (holders.length > 0 && roleAmong(holders) !== rolePath))
     throw new SharingError(
       `The application ${name} has another role or login for ${folder.path}. End that access first, or choose another name.`,
     );
-  }
-  const endMs = api.nowMs() + 1000 * (ttlSeconds ?? 0) + CLOCK_SKEW_MS;
-  if (known !== undefined && ttlSeconds && (known.expiration === "" || Date.parse(known.expiration) > endMs)) {
+  if (ttlSeconds && (Date.parse(known.expiration) || Infinity) > api.nowMs() + 1000 * ttlSeconds + CLOCK_SKEW_MS)
     throw new SharingError(`That time would also end the earlier credentials of ${name}. Choose another name.`);
-  }
-  if (
-    known !== undefined &&
-    (await listShares(api, folder.path, { find: `policy:${known.to.id}` })).found?.shares !== 1
-  )
+  if ((await listShares(api, folder.path, { find: `policy:${known.to.id}` })).found?.shares !== 1)
     throw new SharingError(
       `The application ${name} has further shares, which a new credential would get too. Choose another name.`,
     );
-  // The name is random, so that no later share revives the credentials of an earlier one.
-  const id = `${NAME_PREFIX}${name}-${role}-${api.randomId().slice(-8).toLowerCase()}`;
-  return known ?? { folder: folder.path, role, to: { kind: "application", id, name } };
+  return known;
 }
 
 /** Only AppRole works without settings, so no other method is enabled here. */

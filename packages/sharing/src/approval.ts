@@ -49,11 +49,8 @@ export async function requireApproval(
 
 export async function endApproval(api: Api, wish: Wish): Promise<Outcome> {
   const { path } = wish.folder;
-  const present = approversAt((await listShares(api, path)).shares, path);
-  return run(
-    present.map((each) => removal(api, each)),
-    wish,
-  );
+  const steps = approversAt((await listShares(api, path)).shares, path).map((each) => removal(api, each));
+  return run(steps, wish);
 }
 
 function approversAt(shares: readonly Share[], path: string): readonly Share[] {

@@ -2,7 +2,7 @@
  * Shares the folders of KV engines through the public API, with the caller's own rights. The command and the console both
  * use it, so it runs in Node and in a browser.
  */
-export { type Access, accessTo, type ListedShare, nobodyUngatedText, type OtherAccess, sourceText } from "./access.ts";
+export { type Access, accessTo, approvalLines, type ListedShare, type OtherAccess, sourceText } from "./access.ts";
 export { type Api, type Call, type Reply, SharingError } from "./api.ts";
 export { type Application, METHODS, type Method, shareWithApplication } from "./applications.ts";
 export { endApproval, requireApproval } from "./approval.ts";

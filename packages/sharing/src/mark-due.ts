@@ -1,10 +1,9 @@
 /** Marks the secrets that a former recipient has read as due. */
 import { type Api, write } from "./api.ts";
-import type { Folder } from "./folder.ts";
 import type { Reads } from "./reads.ts";
 
 /** Returns the paths of the secrets that are due now, because they still have a value that was read. */
-export async function markDue(api: Api, _folder: Folder, { versions }: Reads): Promise<readonly string[]> {
+export async function markDue(api: Api, { versions }: Reads): Promise<readonly string[]> {
   const due: string[] = [];
   for (const [path, numbers] of versions) {
     const { data } = await write<{ due: string[] }>(api, `sys/expiring/mark/${path}`, { versions: [...numbers] });

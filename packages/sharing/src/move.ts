@@ -1,17 +1,7 @@
 /** What a move does to shares. The server takes them along where that is safe, and the operator decides about the rest. */
 import { type Api, list, orDenied, SharingError } from "./api.ts";
 import { type Folder, listPath } from "./folder.ts";
-import {
-  described,
-  givesAccess,
-  listShares,
-  named,
-  type Outcome,
-  removal,
-  run,
-  type StoredShare,
-  writing,
-} from "./share.ts";
+import { described, givesAccess, listShares, named, removal, run, type StoredShare, writing } from "./share.ts";
 
 export interface Move {
   /** A folder, or one secret if its path does not end with a slash. */
@@ -68,8 +58,8 @@ export async function planMove(api: Api, move: Move): Promise<MovePlan> {
   return { carried: moving.map(described), obstacles, notes };
 }
 
-/** Moves the shares that are still at the old path, with the right to share both folders. No editor is ever without its gate. */
-export async function moveShares(api: Api, { from, to }: Move): Promise<Outcome> {
+/** Moves the shares that are still at the old path, and returns the server's warnings. No editor is ever without its gate. */
+export async function moveShares(api: Api, { from, to }: Move): Promise<readonly string[]> {
   const within = sharesWithin((await listShares(api, from.path)).shares, from);
   const moving = within.toSorted((a, b) => Number(givesAccess(a)) - Number(givesAccess(b)));
   const there = moving.length === 0 ? [] : (await listShares(api, to.path)).shares;
@@ -85,21 +75,14 @@ export async function moveShares(api: Api, { from, to }: Move): Promise<Outcome>
   const missingIn = (shares: readonly StoredShare[]) =>
     arriving.filter((each) => !shares.some((old) => isSame(old, each) && endOf(old) >= endOf(each)));
   const leaving = moving.filter((each) => !arriving.some((other) => isSame(other, each))).reverse();
-  const added = await run(
-    missingIn(there).map((each) => writing(api, each, { expiration: each.expiration })),
-    {},
-  );
+  const { notes } = await run(missingIn(there).map((each) => writing(api, each, { expiration: each.expiration })));
   // The server warns if it shortens a share. The old one is then the only record of how long it should last.
-  if (added.notes.length > 0 && missingIn((await listShares(api, to.path)).shares).length > 0)
+  if (notes.length > 0 && missingIn((await listShares(api, to.path)).shares).length > 0)
     throw new SharingError(
-      `${added.notes.join(" ")} The shares also stay at ${from.path}, until someone with lasting access moves them.`,
+      `${notes.join(" ")} The shares also stay at ${from.path}, until someone with lasting access moves them.`,
     );
-  const removed = await run(
-    leaving.map((each) => removal(api, each)),
-    {},
-    added.notes,
-  );
-  return { ...removed, steps: [...added.steps, ...removed.steps] };
+  await run(leaving.map((each) => removal(api, each)));
+  return notes;
 }
 
 /** A gate that the move leaves is made up for only by one at the destination that has no further approver. */

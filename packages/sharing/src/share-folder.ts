@@ -100,7 +100,7 @@ export async function emptiness(api: Api, folder: Folder): Promise<readonly stri
 }
 
 /** Two administrators can create one application at the same time. Its name then stands for both. */
-function sharesWith(
+export function sharesWith(
   shares: readonly StoredShare[],
   { path }: Folder,
   { kind, id, name }: Recipient,

@@ -121,7 +121,7 @@ export function removal(api: Api, share: Share): Step {
 
 export async function run(
   steps: readonly Step[],
-  { plans }: RunOptions,
+  { plans }: RunOptions = {},
   notes: readonly string[] = [],
 ): Promise<Outcome> {
   const warnings: string[] = [];

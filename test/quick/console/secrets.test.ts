@@ -381,7 +381,9 @@ describe("the sharing of a folder", () => {
     await fill({ "Require approval for changes": true });
     await fill({ Approvers: "ida" });
     await press("Set approvers");
-    await sees("Changes in secret/service/ need the approval of ida. These can still write without it: token root.");
+    await sees(
+      "Changes in secret/service/ need the approval of ida. These can still write without it: token root, through policy root",
+    );
     await fill({ "Require approval for changes": false });
     await expect.poll(text).not.toContain("need the approval");
   });

@@ -2,9 +2,9 @@
 import { readFileSync } from "node:fs";
 import {
   accessTo,
+  approvalLines,
   markDue,
   moveShares,
-  nobodyUngatedText,
   planMove,
   readsBy,
   requireApproval,
@@ -109,18 +109,18 @@ describe("a move", () => {
   });
 
   it.each([
-    ["membership", 0, "denied"],
-    ["share", 0, "denied"],
-    ["membership", 30, "allowed"],
-    ["share", 30, "allowed"],
-  ])("with a timed %s takes no share along that would outlast it: ttl %i", async (way, ttl, outcome) => {
+    ["membership", 0],
+    ["share", 0],
+    ["membership", 30],
+    ["share", 30],
+  ])("with a timed %s takes no share along that could outlast its withdrawal: ttl %i", async (way, ttl) => {
     const office = await sharedWithAnn();
     await office.write("sys/shares/secret/shop/editor:ann", { ttl });
     await onCall(office, way === "share" ? "" : rule("secret/*", ALL));
     if (way === "share") await office.write("sys/shares/secret/editor:max", { ttl: 60 });
     const body = { destination: "secret/store", recursive: true };
     expect(await office.tries("max", "update", "secret/move/shop", body)).toBe("allowed");
-    expect(await office.tries("ann", "read", "secret/data/store/db")).toBe(outcome);
+    expect(await office.tries("ann", "read", "secret/data/store/db")).toBe("denied");
   });
 
   it("of shares by someone with timed access loses no lasting one", async () => {
@@ -187,7 +187,7 @@ describe("the reads of a former recipient", () => {
     await office.write(DB, { data: { password: "second value" } });
     for (const version of ["2", "1"]) await office.as("ann").send({ operation: "read", path: DB, query: { version } });
     const { from } = await unshare(office.api, ANN);
-    expect(await markDue(office.api, SHOP, await readsBy(office.api, SHOP, from))).toEqual([DB]);
+    expect(await markDue(office.api, await readsBy(office.api, SHOP, from))).toEqual([DB]);
     await office.write("secret/move/shop", { destination: "secret/store", recursive: true });
     expect((await readsBy(office.api, folder("secret/store"), from)).verdict).toEqual({
       answer: "unknown",
@@ -224,7 +224,7 @@ describe("the rights in the guide", () => {
     await office.tries("ann", "read", DB);
     for (const name of ["support", "sam", "web"]) await office.cluster.sweepDuring(unshare(api, { ...ANN, name }));
     const reads = await readsBy(api, SHOP, (await unshare(api, ANN)).from);
-    expect(await office.cluster.sweepDuring(markDue(api, SHOP, reads))).toEqual([DB]);
+    expect(await office.cluster.sweepDuring(markDue(api, reads))).toEqual([DB]);
   });
 });
 
@@ -235,6 +235,7 @@ describe("the list of a folder", () => {
       "policy root",
       "the rights of its owner",
     ]);
-    expect(nobodyUngatedText({ verdict: { answer: "unknown", reasons: ["sealed"] } })).toContain("unknown");
+    const verdict = { answer: "unknown", reasons: ["sealed"] } as const;
+    expect(approvalLines({ approvers: [], ungated: [], verdict }).join()).toContain("unknown");
   });
 });

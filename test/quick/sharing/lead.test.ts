@@ -70,18 +70,39 @@ describe("a team lead", () => {
     expect(await office.tries("lea", "delete", "sys/shares/secret/shop/approver:lea")).toBe(asEditor);
   });
 
-  it.each([
+  describe.each([
     ["the route", SHARES, rule("secret/*", ALL)],
     ["the folder", rule("secret/*", ALL), SHARES],
-  ])("gives for no longer than a membership gives %s", async (_, timed, lasting) => {
-    const office = await withLead(lasting);
-    await office.policy("timed", timed);
-    await office.group("on-call", ["timed"]);
-    await office.write(`identity/membership/${office.ids.get("on-call")}/${office.ids.get("lea")}`, { ttl: 60 });
-    await gives(office, "shop/viewer:ann");
-    expect(await office.tries("ann", "read", DB)).toBe("allowed");
-    office.cluster.time.advance(61_000);
-    expect(await office.tries("ann", "read", DB)).toBe("denied");
+    ["sudo", rule("sys/shares/secret/shop/*", ALL), SHARES],
+  ])("who has %s through a timed membership", (_, timed, lasting) => {
+    async function onCall(): Promise<readonly [Office, string]> {
+      const office = await withLead(lasting);
+      await office.policy("timed", timed);
+      await office.group("on-call", ["timed"]);
+      const membership = `identity/membership/${office.ids.get("on-call")}/${office.ids.get("lea")}`;
+      await office.write(membership, { ttl: 60 });
+      return [office, membership];
+    }
+
+    it.each(["expires", "is withdrawn", "loses its group"])("gives only until it %s", async (end) => {
+      const [office, membership] = await onCall();
+      // The second write must not take the first for another giver's.
+      for (const who of ["lea", "ann", "ann"]) await gives(office, `shop/viewer:${who}`);
+      expect(await office.tries("ann", "read", DB)).toBe("allowed");
+      const path = end === "is withdrawn" ? membership : "identity/group/name/on-call";
+      if (end === "expires") office.cluster.time.advance(61_000);
+      else await office.api.send({ operation: "delete", path });
+      if (end === "is withdrawn") await office.write(membership, { ttl: 60 });
+      expect([await office.tries("ann", "read", DB), await office.objects()]).toEqual(["denied", []]);
+    });
+
+    it("ends neither a protection nor another giver's share with it", async () => {
+      const [office, membership] = await onCall();
+      await share(office.api, editor("ann"));
+      for (const path of ["shop/editor:ann", "shop/approver:lea"]) expect(await gives(office, path)).toBe("allowed");
+      await office.api.send({ operation: "delete", path: membership });
+      expect(await office.tries("ann", "update", DB)).toBe("gated");
+    });
   });
 
   it.each([

@@ -85,7 +85,7 @@ export class Office {
     const { auth } = await this.write(`auth/userpass/login/${name}`, { password: "pw" });
     const token = auth?.client_token ?? "";
     this.#tokens.set(name, token);
-    const { data } = (await this.api.send({ operation: "read", path: "auth/token/lookup-self", token })) ?? {};
+    const { data } = (await this.as(name).send({ operation: "read", path: "auth/token/lookup-self" })) ?? {};
     this.ids.set(name, (data as { entity_id: string }).entity_id);
   }
 

@@ -344,7 +344,7 @@ describe("taking a share back", () => {
     const { from } = await unshare(office.api, viewer("ann", at));
     const reads = await readsBy(office.api, at, from);
     expect([[...reads.versions.keys()], reads.verdict]).toEqual([[`${values}shop/db`], { answer: "yes" }]);
-    expect(await markDue(office.api, at, reads)).toEqual([`${values}shop/db`]);
+    expect(await markDue(office.api, reads)).toEqual([`${values}shop/db`]);
     const due = async () => JSON.stringify(await office.read("sys/expiring")).match(/shop\/db|team\/a|mark-due/g) ?? [];
     expect(new Set(await due())).toEqual(new Set(["shop/db"]));
     await office.write(

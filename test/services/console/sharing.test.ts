@@ -121,7 +121,8 @@ describe("sharing a folder", () => {
     await tabTo(page, field(page, "Require approval for changes"));
     await page.keyboard.press("Space");
     await sees(page, "Changes in secret/shop/ need the approval of userpass-ada.");
-    await sees(page, /still write without it: person userpass-ada, group admins/);
+    for (const line of [/still write without it:/, /person userpass-ada, through/, /group admins, through/])
+      await sees(page, line);
     await page.keyboard.press("Escape");
 
     await button(page, "Copy or move").click();

@@ -8,7 +8,10 @@ export const SHARE_MUTANTS: readonly Mutant[] = [
     ["share-lifts-deny", "a share grants what a policy denies", "if (this.grantsSomething) "],
   ]),
   ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/sharing.test.ts` }, [
-    ["share-outlasts-end", "a cached share works after its end", "held.untilMs <= this.#parts.nowMs()", "false"],
+    ["share-outlasts-end", "a cached share works after its end", " || !this.#isInForce(tx, held)"],
+  ]),
+  ...mutantsOf({ file: "packages/core/src/shares/share-store.ts", test: `${TESTS}/lead.test.ts` }, [
+    ["share-outlasts-giver", "a cached share works after its giver's timed access", "bounds.size === 0", "true"],
   ]),
   ...mutantsOf({ file: "packages/system/src/shares/giver.ts", test: `${TESTS}/lead.test.ts` }, [
     [

@@ -46,8 +46,8 @@ export class SystemContext implements RequestContext {
   /** Audits that the request takes the value of another path, as a read of that path. */
   readonly recordRead: (path: string, namespace: Namespace) => void;
   readonly recordEnd: RequestContext["recordEnd"];
-  /** Derives the origin of what the request creates. `uses` says that the handler has relied on `sudo`. Call it before any write. */
-  origin: (uses?: "sudo") => Origin;
+  /** Derives the origin of what the request creates. `uses` names what the handler has relied on. Call it before any write. */
+  origin: (uses?: "sudo" | "memberships") => Origin;
   /** Makes writes, given as bodies by path, in the request's transaction. Only a batch of writes has it. */
   writeAll: ((writes: ReadonlyMap<string, JsonObject>) => Promise<CoreResult[]>) | undefined;
   /** A handler sets it to answer with the response to this request, which runs after the transaction. */

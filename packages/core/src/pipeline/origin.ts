@@ -12,10 +12,10 @@ import { isPermittedAs } from "./permit.ts";
 import type { Attempt } from "./request-state.ts";
 
 /** A login has no creator. Throws `LogicalError` if the request depends on too many memberships. */
-export function originOf(attempt: Attempt, uses?: "sudo"): Origin {
+export function originOf(attempt: Attempt, uses?: "sudo" | "memberships"): Origin {
   if (attempt.bearer === undefined) return {};
   const { entry } = attempt.bearer;
-  const bounds = boundsOf(attempt, (without) => isPermittedAs(attempt, without, uses));
+  const bounds = boundsOf(attempt, (without) => uses !== "memberships" && isPermittedAs(attempt, without, uses));
   if (bounds.length > ORIGIN_LIST_MAX)
     throw refused(`a credential can depend on at most ${ORIGIN_LIST_MAX} memberships with an end`);
   return {

@@ -154,6 +154,16 @@ describe("a KV read on a follower with a lease", () => {
     expect(after).toBe(await ask(leader, client, path));
   });
 
+  it("sees that a share has ended with the membership of its giver", async () => {
+    const { follower, tokens, membership, ask, lag, write, remove } = await open();
+    await write("sys/policies/acl/reads", { policy: 'path "*" { capabilities = ["read", "list", "update"] }' });
+    await write("sys/shares/old/viewer:dan", {}, { token: tokens.timedChild });
+    await lag();
+    expect(await ask(follower, "viewer", "old/a")).toContain("data");
+    await remove(membership);
+    expect(await ask(follower, "viewer", "old/a")).toContain("permission_denied");
+  });
+
   it("gets the leader's response after any sequence of changes", async () => {
     const step = fc.record({ change: fc.constantFrom(...CHANGES), read: fc.constantFrom(...TRACKED_READS) });
     await fc.assert(

@@ -92,11 +92,9 @@ function engineContext(attempt: Attempt, target: EngineTarget): RequestContext {
       services,
       tx,
       mode,
-      (untilMs) => {
+      (only) => {
         const client = present(bearer, "a login involves no other paths");
-        return untilMs === undefined
-          ? policies.aclOf(tx, client.entry, mode)
-          : lastingAcl(services, tx, client, untilMs);
+        return only === undefined ? policies.aclOf(tx, client.entry, mode) : lastingAcl(services, tx, client);
       },
       state,
     ),

@@ -21,14 +21,14 @@ import { rulesOfRole } from "./share-rules.ts";
 import type { ShareStore } from "./share-store.ts";
 import { pathOfFolder, type Section, type SharedFolder, sectionsOf, WRITES, whyUnshareable } from "./shared-folder.ts";
 
-interface Services {
+export interface MoveServices {
   readonly mounts: Mounts;
   readonly policies: PolicyStore;
   readonly shares: ShareStore;
 }
 
-/** Returns the ACL of a token, or with `untilMs` the part of it that lasts so long. */
-export type AclSource = (untilMs?: number) => CompiledAcl;
+/** Returns the ACL of a token, or only the part of it that has no end. */
+export type AclSource = (only?: "lasting") => CompiledAcl;
 
 interface Ends {
   readonly from: SharedFolder;
@@ -56,7 +56,7 @@ export async function lackingRight(
 
 /** Returns the policies that restrict a share of `from`, and would not at `to`. Their holders can change, and do not count. */
 export async function escapedPolicies(
-  { policies, shares }: Services,
+  { policies, shares }: MoveServices,
   tx: Transaction,
   ends: Ends,
 ): Promise<readonly string[]> {
@@ -76,7 +76,7 @@ export async function escapedPolicies(
 
 /** Implements `OtherPaths.planShareMove` for a token with the ACL `mover`. */
 export async function planShareMove(
-  services: Services,
+  services: MoveServices,
   tx: Transaction,
   mover: AclSource,
   move: FolderMove,
@@ -112,7 +112,7 @@ export async function planShareMove(
 }
 
 async function obstacleOf(
-  services: Services,
+  services: MoveServices,
   tx: Transaction,
   mover: AclSource,
   ends: Ends,
@@ -120,21 +120,13 @@ async function obstacleOf(
 ): Promise<string | undefined> {
   const { to } = ends;
   if (arriving.some(({ folder }) => whyUnshareable({ ...to, folder }))) return "the destination cannot be shared";
-  const guarded = new Set(
-    services.shares
-      .approvers(tx)
-      .get(to.mount.entry.uuid)
-      ?.map(({ folder }) => folder),
-  );
+  const guarded = new Set(services.shares.approvers(tx, to.mount).map(({ folder }) => folder));
   if (arriving.some(({ role, folder }) => role === "approver" && guarded.has(folder)))
     return "the destination has approvers of its own";
   if (await exceed(tx, arriving, to, mover())) return "they would give more at the destination than this token has";
   const giving = arriving.filter(({ role }) => role !== "approver");
-  for (const shares of Map.groupBy(giving, ({ role }) => role).values()) {
-    const untilMs = shares.reduce((latest, { endMs = Infinity }) => Math.max(latest, endMs), 0);
-    if (await exceed(tx, shares, to, mover(untilMs)))
-      return "they would outlast the access that this token has to the destination";
-  }
+  if (giving.length > 0 && (await exceed(tx, giving, to, mover("lasting"))))
+    return "they could outlast the timed access that this token has to the destination";
   const escaped = await escapedPolicies(services, tx, ends);
   return escaped.length > 0 ? "a policy restricts them here, and would not at the destination" : undefined;
 }

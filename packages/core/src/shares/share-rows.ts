@@ -1,7 +1,7 @@
 /** The rows of shares, in the identity store of their namespace. docs/formats/shares.md lists them. */
 import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
-import { JsonRow, type LogicalStorage, type Origin, refused } from "@strongroom/logical";
+import { JsonRow, type LogicalStorage, type MembershipBound, type Origin, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 
@@ -18,6 +18,8 @@ export interface Share {
   readonly endMs?: number | undefined;
   /** The end in the client's spelling. Terraform would take another spelling for a change. */
   readonly endText?: string | undefined;
+  /** The timed memberships that were needed to give it. It also ends with the first of them. */
+  readonly bounds?: readonly MembershipBound[] | undefined;
   /** The indexes omit it. */
   readonly origin?: Origin | undefined;
 }
@@ -64,13 +66,14 @@ export function approversIn(storage: Storage): readonly Share[] | undefined {
 export async function sharesAt(
   view: BarrierView,
   { mountUuid, folder }: Pick<Share, "mountUuid" | "folder">,
+  keeps: (share: Share) => boolean,
   only?: "own",
 ): Promise<readonly Share[]> {
   const shares: Share[] = [];
   let after: Uint8Array | undefined;
   do {
     const page = await view.walk(`${FOLDER}${mountUuid}/${folder}${only ? "*/" : ""}`, { after, limit: ROWS_PER_PAGE });
-    shares.push(...page.map((row) => ROW.decode(row.value())));
+    shares.push(...page.map((row) => ROW.decode(row.value())).filter(keeps));
     after = page.length < ROWS_PER_PAGE ? undefined : page.at(-1)?.storageKey;
     await view.pacer.step(page.length);
   } while (after !== undefined);

@@ -10,6 +10,7 @@ import { noteEnd } from "../common/access-end.ts";
 import { Epochs, lineageEpochs, mountTableEpoch, raiseEpochs, type Stamp, sharesEpoch } from "../common/epochs.ts";
 import { inNamespace, type Namespace, namespaceOf } from "../common/namespace.ts";
 import { StateCache } from "../common/state-cache.ts";
+import type { Bounds } from "../identity/bounds.ts";
 import { idsOf } from "../identity/entity.ts";
 import type { IdentityRows } from "../identity/identity-rows.ts";
 import type { Mounts } from "../mounts/mounts.ts";
@@ -36,16 +37,18 @@ const CHARACTERS_OF_A_SHARE = 2048;
 interface ShareStoreParts {
   readonly rows: IdentityRows;
   readonly mounts: Mounts;
+  readonly bounds: Bounds;
   readonly hasPolicy: (tx: Transaction, name: string) => boolean;
   /** Returns the log time. */
   readonly nowMs: () => number;
 }
 
-interface Held {
+type Ending = Pick<Share, "endMs" | "bounds">;
+
+/** It is outdated when the first of the shares ends. */
+interface Held extends Ending {
   /** Equal for equal rules, and empty without any. */
   readonly digest: string;
-  /** The first end of the shares. */
-  readonly untilMs: number | undefined;
 }
 
 interface Known extends Stamp {
@@ -70,22 +73,18 @@ export class ShareStore implements ShareSource {
     const known = this.#knownIn(tx, home);
     if (known.approvers === undefined) return acl;
     let held = known.held.get(acl)?.get(identity);
-    if (held?.digest === "" && held.untilMs === undefined) return acl;
+    if (held?.digest === "" && held.endMs === undefined) return acl;
     let rules = held && this.#rules.get(tx, held.digest);
-    if (
-      held === undefined ||
-      rules === undefined ||
-      (held.untilMs !== undefined && held.untilMs <= this.#parts.nowMs())
-    ) {
+    if (held === undefined || rules === undefined || !this.#isInForce(tx, held)) {
       const { rulesOf, ...loaded } = this.heldBy(tx, subject);
       held = loaded;
       if (!tx.dirty) known.held.set(acl, (known.held.get(acl) ?? new WeakMap()).set(identity, held));
       if (held.digest === "") return acl;
+      if (!this.#isInForce(tx, held)) return this.extend(tx, acl, subject, mode);
       rules =
         this.#rules.get(tx, held.digest) ?? new RuleSet(mergeRules(rulesOf().map((rule) => [rule.pattern, rule])));
       this.#rules.fill(held.digest, tx, rules, rules.rules.length);
     }
-    noteEnd(tx, held.untilMs);
     if (mode === "write") this.guard(tx, home);
     return acl.withShares(rules);
   }
@@ -95,15 +94,15 @@ export class ShareStore implements ShareSource {
     return this.#knownIn(tx, home).approvers !== undefined;
   }
 
-  /** Finds the shares of a token, as if it also had `assumed`, without those that end before `lastingMs`. It guards nothing. */
+  /** Finds the shares of a token, as if it also had `assumed`, or only those without an end. It guards nothing. */
   heldBy(
     tx: Transaction,
-    subject: ShareSubject & { readonly lastingMs?: number },
+    subject: ShareSubject & { readonly onlyLasting?: true },
     assumed: readonly Share[] = [],
   ): Held & { readonly rulesOf: () => readonly PathRule[] } {
-    const { home, lastingMs = 0 } = subject;
+    const { home, onlyLasting } = subject;
     const own = inNamespace(tx, home, () => tx.unguarded(() => this.#ofSubject(tx, subject)));
-    const all = [...own, ...assumed].filter(({ endMs = Infinity }) => endMs >= lastingMs);
+    const all = [...own, ...assumed].filter(({ endMs }) => !onlyLasting || endMs === undefined);
     const [mounts, known] = [this.#parts.mounts.all(tx, "read"), this.#knownIn(tx, home)];
     const parts = [...Map.groupBy(all, ({ mountUuid }) => mountUuid)].flatMap(([uuid, shares]) => {
       const mount = mounts.enabled(uuid);
@@ -111,20 +110,22 @@ export class ShareStore implements ShareSource {
       const approvers = shares.some(({ role }) => role === "editor") ? (known.approvers?.get(uuid) ?? []) : [];
       return { mount, shares, approvers };
     });
-    const [untilMs] = all.flatMap(({ endMs }) => endMs ?? []).sort((a, b) => a - b);
+    const [endMs] = all.flatMap((share) => share.endMs ?? []).sort((a, b) => a - b);
     if (parts.length === 0 || isOversized(home, all.length * CHARACTERS_OF_A_SHARE))
-      return { digest: "", untilMs, rulesOf: () => [] };
+      return { digest: "", endMs, rulesOf: () => [] };
+    const bounds = new Map(all.flatMap((share) => share.bounds ?? []).map((each) => [JSON.stringify(each), each]));
     const content = JSON.stringify(parts.map(({ mount, ...rest }) => [mount.entry.path, mount.entry.options, rest]));
     return {
       digest: createHash("sha256").update(content).digest("hex"),
-      untilMs,
+      endMs,
+      bounds: bounds.size === 0 ? undefined : [...bounds.values()],
       rulesOf: () => parts.flatMap(rulesOfShares),
     };
   }
 
   /** Returns the shares that are stored for exactly this holder, in the transaction's namespace. */
   of(tx: Transaction, holder: Pick<ShareHolder, "kind" | "id">): readonly Share[] {
-    return this.#inForce(sharesOf(this.#parts.rows.view(tx), holder));
+    return sharesOf(this.#parts.rows.view(tx), holder).filter((share) => this.#isInForce(tx, share));
   }
 
   withOrigin(tx: Transaction, share: Share): Share {
@@ -135,12 +136,13 @@ export class ShareStore implements ShareSource {
   async at(tx: Transaction, { mount, folder }: SharedFolder, only?: "own"): Promise<readonly Share[]> {
     this.#epochs.guard(tx, sharesEpoch(namespaceOf(tx).id));
     if (!this.isUsed(tx, namespaceOf(tx)) || whyUnshareable({ mount, folder }) !== undefined) return [];
-    return this.#inForce(await sharesAt(this.#parts.rows.view(tx), { mountUuid: mount.entry.uuid, folder }, only));
+    const place = { mountUuid: mount.entry.uuid, folder };
+    return await sharesAt(this.#parts.rows.view(tx), place, (share) => this.#isInForce(tx, share), only);
   }
 
-  /** Returns the approvers of the transaction's namespace as its snapshot has them, by the UUID of their mount. */
-  approvers(tx: Transaction): ReadonlyMap<string, readonly Share[]> {
-    return this.#knownIn(tx, namespaceOf(tx)).approvers ?? new Map();
+  /** Returns the approvers of a mount's folders, as the transaction's snapshot has them. */
+  approvers(tx: Transaction, { entry }: SharedFolder["mount"]): readonly Share[] {
+    return this.#knownIn(tx, namespaceOf(tx)).approvers?.get(entry.uuid) ?? [];
   }
 
   /** Throws `LogicalError` if the holder has too many. */
@@ -200,7 +202,12 @@ export class ShareStore implements ShareSource {
     ];
   }
 
-  #inForce(shares: readonly Share[]): readonly Share[] {
-    return shares.filter(({ endMs }) => endMs === undefined || this.#parts.nowMs() < endMs);
+  /** Guards the memberships, for which no epoch stands. */
+  #isInForce(tx: Transaction, { endMs = Infinity, bounds }: Ending): boolean {
+    const firstMs = bounds === undefined ? endMs : Math.min(endMs, this.#parts.bounds.endOf(tx, bounds));
+    if (firstMs === Infinity) return true;
+    const isInForce = this.#parts.nowMs() < firstMs;
+    if (isInForce) noteEnd(tx, firstMs);
+    return isInForce;
   }
 }

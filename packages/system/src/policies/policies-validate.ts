@@ -59,5 +59,5 @@ async function verdictOn(
   const acl = check.services.policies.aclOf(check.tx, token, "read");
   const mayWrite = acl.capabilities(`sys/policies/acl/${name}`).some((each) => each === "root" || each === "update");
   const shows = mayWrite ? undefined : (mountPath: string) => acl.reaches(mountPath);
-  return { problem: null, warnings: await ruleWarnings(check, policy, { shows }) };
+  return { problem: null, warnings: await ruleWarnings(check, policy, shows) };
 }

@@ -166,7 +166,7 @@ async function gainOf(
   await tx.pacer.step(names.length);
   if (compared.has(key)) return undefined;
   compared.add(key);
-  const factors = [...factorsOf(place.mount, services.shares.approvers(tx).get(place.mount.entry.uuid) ?? []).values()];
+  const factors = [...factorsOf(place.mount, services.shares.approvers(tx, place.mount)).values()];
   const policies = stored.map((policy) =>
     policy.name.startsWith(FORMER_PREFIX) ? withApprovers(policy, factors) : policy,
   );

@@ -175,13 +175,7 @@ function requireProtected(scope: Scope, { policy }: FormerShare): void {
   )) {
     const approver = formerShareOf(services.policies.get(tx, name));
     const place = approver && folderAt(scope, approver.folder);
-    if (
-      place &&
-      !services.shares
-        .approvers(tx)
-        .get(place.mount.entry.uuid)
-        ?.some(({ folder }) => folder === place.folder)
-    )
+    if (place && !services.shares.approvers(tx, place.mount).some(({ folder }) => folder === place.folder))
       throw refused(`its gate names the approver ${name}: convert or end that one first`);
   }
 }

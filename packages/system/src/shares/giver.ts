@@ -12,20 +12,21 @@ import {
   type Share,
   type SharedFolder,
 } from "@strongroom/core/shares";
+import type { Origin } from "@strongroom/logical";
 import { includesGate } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { denied } from "../approvals/checks.ts";
 import { type CurrentHolder, holdersNamed, type Scope } from "./share-holders.ts";
 
 /**
- * Returns the time until which the client's policies have all rights of a role; its own shares do not count. `sudo` stands in
+ * Returns the origin of a share if the client's policies have all rights of a role; its own shares do not count. `sudo` stands in
  * for a missing capability, but not for a deny or a limit. Throws `LogicalError` permission_denied.
  */
 export async function requireGiver(
   { identities, policies }: Scope["services"],
   context: SystemContext,
   given: SharedFolder & Pick<Share, "role">,
-): Promise<number> {
+): Promise<Origin> {
   const {
     transaction: tx,
     namespace,
@@ -41,12 +42,9 @@ export async function requireGiver(
     const right = `${lacking.operation} on ${JSON.stringify(lacking.path)}`;
     throw denied(`a share gives only what the policies of this token allow without limits, and that is not ${right}`);
   }
-  const endOf = (uses?: "sudo"): number => Math.min(...(context.origin(uses).bounds ?? []).map(({ endMs }) => endMs));
-  const { endMs } = identity;
-  if (endMs === undefined) return endOf();
-  const lasting = lastingIdentity(identities, tx, { home, identity }, Infinity);
-  if ((await lackingFor(lasting, false)) === undefined) return endOf();
-  return context.sudo && (await lackingFor(lasting, true)) === undefined ? endOf("sudo") : Math.min(endOf(), endMs);
+  const lasting = lastingIdentity(identities, tx, home, identity);
+  if (lasting === identity || (await lackingFor(lasting, false)) === undefined) return context.origin();
+  return context.origin(context.sudo && (await lackingFor(lasting, true)) === undefined ? "sudo" : "memberships");
 }
 
 /** A deny or a gate that names a holder holds for all its names. Throws `LogicalError` permission_denied. */

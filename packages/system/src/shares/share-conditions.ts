@@ -1,11 +1,13 @@
 /** The conditions of shares. */
-import { inNamespaceAsync, isBehindSeal } from "@strongroom/core/common";
+import { inNamespaceAsync, isBehindSeal, namespaceOf } from "@strongroom/core/common";
 import type { ConditionSource } from "@strongroom/core/endpoint";
 import { pathTo } from "@strongroom/core/expiring";
-import type { ShareHolder } from "@strongroom/policy";
+import { factorsOf } from "@strongroom/core/shares";
+import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
 import { notedShares } from "./former-share.ts";
 import type { Scope, ShareServices } from "./share-holders.ts";
+import { foldersBelow } from "./share-list.ts";
 
 export const APPROVER_MISSING: ConditionKind = defineCondition({
   name: "approver_missing",
@@ -43,27 +45,14 @@ export function formerShareConditions(services: ShareServices): ConditionSource 
 export async function foldersWithoutApprover(scope: Scope, leaverId?: string): Promise<readonly string[]> {
   const { services, tx } = scope;
   const folders: string[] = [];
-  for (const [uuid, approvers] of services.shares.approvers(tx)) {
-    const entry = services.mounts.all(tx, "read").entries.enabled(uuid);
-    for (const [folder, all] of Map.groupBy(entry ? approvers : [], (share) => share.folder)) {
-      if (
-        !(await hasPerson(
-          scope,
-          all.map(({ holder }) => holder),
-          leaverId,
-        ))
-      )
-        folders.push(`${entry?.path}${folder}`);
-    }
+  for (const { mount } of services.shares.isUsed(tx, namespaceOf(tx)) ? foldersBelow(scope, "") : []) {
+    for (const [folder, factor] of factorsOf(mount, services.shares.approvers(tx, mount)))
+      if (!(await hasPerson(scope, factor, leaverId))) folders.push(mount.entry.path + folder);
   }
   return folders;
 }
 
-async function hasPerson(
-  { services, tx }: Scope,
-  holders: readonly ShareHolder[],
-  leaverId: string | undefined,
-): Promise<boolean> {
+async function hasPerson({ services, tx }: Scope, factor: Factor, leaverId: string | undefined): Promise<boolean> {
   const { entities, groups } = services.identities;
   const isAnyEnabled = async (ids: readonly string[]): Promise<boolean> => {
     for (const id of ids) {
@@ -73,9 +62,8 @@ async function hasPerson(
     }
     return false;
   };
-  const idsOf = (wanted: string): string[] => holders.flatMap(({ kind, id }) => (kind === wanted ? id : []));
-  if (await isAnyEnabled(idsOf("entity"))) return true;
-  const groupIds = new Set(idsOf("group"));
+  if (await isAnyEnabled(factor.entityIds ?? [])) return true;
+  const groupIds = new Set(factor.groupIds);
   for (const id of groupIds) {
     const group = groups.get(tx, id);
     if (group !== undefined && (await isAnyEnabled(await groups.memberIds(tx, id)))) return true;

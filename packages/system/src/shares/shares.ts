@@ -139,33 +139,28 @@ async function putShare(
   const refusal = whyUnshareable(named);
   if (refusal !== undefined) throw invalid(`the folder cannot be shared: ${refusal}`);
   const askedMs = expiryOf(fields, nowMs, "share")?.atMs;
-  const untilMs = await requireGiver(services, context, named);
+  const { bounds, ...origin } = await requireGiver(services, context, named);
   const { holder, stored } = lookUp({ services, tx }, named);
   if (holder === undefined || holder.state === "deleted") throw refused(noHolder(named));
   await requireOtherNames(services, context, { ...named, holder, operation: "update" });
   const { kind, id, name } = holder;
   if (role === "approver" && (askedMs !== undefined || kind === "policy"))
     throw invalid("an approver is a person or a group, and has no end");
-  // A client with timed access does not shorten what another one has given.
-  const latestMs = Math.max(untilMs, ...stored.map(({ endMs = Infinity }) => endMs));
-  const endMs = role !== "approver" && latestMs < (askedMs ?? Infinity) ? latestMs : askedMs;
-  const endText = fields.get("expiration")?.asString();
-  const origin = context.origin();
-  for (const share of stored) services.shares.delete(tx, share);
-  services.shares.put(tx, {
-    mountUuid: mount.entry.uuid,
-    folder,
-    role,
-    holder: { kind, id, name },
-    endMs,
-    endText,
-    origin,
-  });
-  const warnings =
-    endMs === askedMs
-      ? []
-      : [`The share ends at ${formatTimestamp(latestMs)}, because the access of this token has an end.`];
-  return withWarnings({ kind: "empty" }, warnings);
+  const end = role === "approver" ? {} : endOf(askedMs, bounds, stored.at(-1));
+  const share = { mountUuid: mount.entry.uuid, folder, role, holder: { kind, id, name }, origin };
+  for (const each of stored) services.shares.delete(tx, each);
+  services.shares.put(tx, { ...share, ...end, endText: fields.get("expiration")?.asString() });
+  if (end.endMs === undefined || end.endMs === askedMs) return { kind: "empty" };
+  const warning = `The share ends at ${formatTimestamp(end.endMs)}, because the access of this token has an end.`;
+  return { kind: "empty", warnings: [warning] };
+}
+
+/** A share ends with the timed access of its giver, unless the holder has had it for at least as long. */
+function endOf(askedMs: number | undefined, bounds: Share["bounds"], stored?: Share): Pick<Share, "endMs" | "bounds"> {
+  if (bounds === undefined) return { endMs: askedMs };
+  const ownMs = Math.min(askedMs ?? Infinity, ...bounds.map(({ endMs }) => endMs));
+  if (stored === undefined || (stored.endMs ?? Infinity) < ownMs) return { endMs: ownMs, bounds };
+  return { endMs: (stored.endMs ?? Infinity) < (askedMs ?? Infinity) ? stored.endMs : askedMs, bounds: stored.bounds };
 }
 
 /** Throws `LogicalError` while a member would ignore shares. */

@@ -11,13 +11,12 @@ export function sharingApi(node: TestNode, namespace: string, ownToken?: string)
   return {
     randomId: () => `id${++ids}`,
     nowMs: () => node.store.clock.wallMs(),
-    async send({ operation, path, query = {}, body, token = ownToken ?? node.rootToken, wrapTtl }) {
+    async send({ operation, path, query = {}, body }) {
       const options = {
         body,
-        token,
+        token: ownToken ?? node.rootToken,
         query: new Map(Object.entries(query).map(([name, value]) => [name, [value]])),
         headers: { "strongroom-gate": ["refuse"] },
-        ...(wrapTtl !== undefined && { wrapTtlSeconds: Number.parseInt(wrapTtl, 10) }),
       };
       const result = await node.call(operation, namespace + path, options).catch((error: unknown) => {
         const { http: status, text } = wireStatus(error);
@@ -30,9 +29,7 @@ export function sharingApi(node: TestNode, namespace: string, ownToken?: string)
       const reply = {
         data: bodyOf(result),
         warnings: result.warnings ?? null,
-        auth: auth
-          ? { client_token: auth.token, accessor: auth.accessor, lease_duration: auth.leaseDurationSeconds }
-          : null,
+        auth: auth ? { client_token: auth.token, lease_duration: auth.leaseDurationSeconds } : null,
       };
       return result.status === 404 ? undefined : reply;
     },

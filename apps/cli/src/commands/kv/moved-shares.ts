@@ -63,11 +63,11 @@ export async function prepareShares(
   ]);
   if (carried.length === 0 || choice === "leave") return nothing;
   return async () => {
-    const outcome = await explained(moveShares(source.api, move)).catch((error: unknown) => {
+    const warnings = await explained(moveShares(source.api, move)).catch((error: unknown) => {
       warn(context, ["The secrets have moved, but not all of their shares. Repeat the command with -shares=only."]);
       throw error;
     });
-    warn(context, outcome.notes);
+    warn(context, warnings);
     return linesOf(carried.map((share) => `Moved the share with ${share}.`));
   };
 }

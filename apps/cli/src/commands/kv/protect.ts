@@ -1,5 +1,5 @@
 /** The commands `kv protect` and `kv unprotect`. */
-import { accessTo, endApproval, requireApproval } from "@strongroom/sharing";
+import { accessTo, approvalLines, endApproval, requireApproval } from "@strongroom/sharing";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
@@ -8,7 +8,6 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
-import { approvalLines } from "./share.ts";
 
 export const kvProtect: Command = switchCommand(true);
 export const kvUnprotect: Command = switchCommand(false);

@@ -2,11 +2,10 @@
 import {
   type Access,
   accessTo,
+  approvalLines,
   METHODS,
   type Method,
   named,
-  nobodyUngatedText,
-  type OtherAccess,
   share,
   shareWithApplication,
   sourceText,
@@ -145,18 +144,4 @@ function accessText(access: Access): string {
     verdict.answer === "yes" ? [] : [`Unknown: the list may be incomplete, because ${verdict.reasons.join("; ")}.`];
   const more = [...approvalLines(access), ...doubts];
   return list + (more.length > 0 ? linesOf(["", ...more]) : "");
-}
-
-/** Names the approvers, and those who can write without them. */
-export function approvalLines({ approvers, ungated, verdict }: Access): readonly string[] {
-  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
-    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
-  );
-  if (ungated === undefined) return gates;
-  const lineOf = (other: OtherAccess): string => `  ${other.kind} ${other.name}, through ${sourceText(other)}`;
-  return [
-    ...gates,
-    ungated.length === 0 ? nobodyUngatedText({ verdict }) : "These can still write without it:",
-    ...ungated.map(lineOf),
-  ];
 }

@@ -6,7 +6,6 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
 
@@ -46,7 +45,7 @@ Exit codes: 0 if no way remains, 3 if one does or that is unknown, 1 and 2 for e
     const ask = flags["mark-due"] || flags["non-interactive"] || format !== "table" ? undefined : terminal.ask;
     const answer = isOffered ? await ask?.("Mark them as due, so that they get new values? [y/N] ") : undefined;
     const marks = isOffered && (flags["mark-due"] || /^y(?:es)?$/i.test(answer?.trim() ?? ""));
-    const due = marks ? await explained(markDue(api, folder, reads)) : undefined;
+    const due = marks ? await explained(markDue(api, reads)) : undefined;
     // Only the share knew that the name is an application's.
     const fullName = from.kind === "application" ? ` and the name application:${from.name}` : "";
     const hint = `To mark them as due, repeat the command with -mark-due${fullName}.`;
@@ -74,9 +73,7 @@ function waysText({ verdict }: Unshared): string {
 function readsText({ versions, verdict }: Reads, whom: string): string {
   const read = [...versions.keys()].sort().map((path) => `  ${path}`);
   const doubts =
-    verdict.answer === "yes"
-      ? []
-      : [`The reads of ${withoutControls(whom)} are not all known: ${verdict.reasons.join("; ")}.`];
+    verdict.answer === "yes" ? [] : [`The reads of ${whom} are not all known: ${verdict.reasons.join("; ")}.`];
   const none = doubts.length === 0 ? [`The audit trail has no read by ${whom} here.`] : [];
   return linesOf([...(read.length === 0 ? none : [`Read by ${whom}:`, ...read]), ...doubts]);
 }

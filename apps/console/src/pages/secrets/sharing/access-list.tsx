@@ -87,7 +87,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
           </p>
         </ActionDialog>
       )}
-      {ended && !ending && <EndResult folder={folder} ended={ended} />}
+      {ended && !ending && <EndResult ended={ended} />}
     </>
   );
 }
@@ -102,9 +102,9 @@ function accessOf(row: Row): ReactNode {
   );
 }
 
-function EndResult({ folder, ended }: { readonly folder: Folder; readonly ended: Ended }): ReactNode {
+function EndResult({ ended }: { readonly ended: Ended }): ReactNode {
   const { from, notes, verdict, reads } = ended;
-  const marking = useAction(() => markDue(api, folder, reads));
+  const marking = useAction(() => markDue(api, reads));
   const ways = verdict === undefined || verdict.answer === "yes" ? [] : verdict.reasons;
   const lead = verdict?.answer === "no" ? "Another way remains" : "It is unknown whether another way remains";
   const unknown =

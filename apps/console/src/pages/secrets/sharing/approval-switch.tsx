@@ -1,5 +1,5 @@
 /** The switch that makes the changes of a folder need approval. */
-import { type Access, endApproval, type Folder, named, nobodyUngatedText, requireApproval } from "@strongroom/sharing";
+import { type Access, approvalLines, endApproval, type Folder, requireApproval } from "@strongroom/sharing";
 import { type ReactNode, useState } from "react";
 import { useAction } from "../../../api/queries.ts";
 import { Button } from "../../../components/button.tsx";
@@ -16,7 +16,7 @@ export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; re
     () => setTyped(""),
   );
   const isOn = access.approvers.some((each) => each.folder === folder.path);
-  const lines = [...linesOf(access), ...(action.data?.notes ?? [])];
+  const lines = [...approvalLines(access), ...(action.data?.notes ?? [])];
   return (
     <Form onSubmit={() => action.isPending || action.mutate(true)}>
       <Checkbox
@@ -47,13 +47,4 @@ export function ApprovalSwitch({ folder, access }: { readonly folder: Folder; re
       )}
     </Form>
   );
-}
-
-function linesOf({ approvers, ungated, verdict }: Access): readonly string[] {
-  const gates = [...Map.groupBy(approvers, ({ folder }) => folder)].map(
-    ([folder, all]) => `Changes in ${folder} need the approval of ${all.map(named).join(" or ")}.`,
-  );
-  if (ungated === undefined) return gates;
-  const names = ungated.map(({ kind, name }) => `${kind} ${name}`).join(", ");
-  return [...gates, names === "" ? nobodyUngatedText({ verdict }) : `These can still write without it: ${names}.`];
 }

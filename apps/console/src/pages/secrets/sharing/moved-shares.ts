@@ -12,7 +12,7 @@ export async function prepareShares(
   const { carried, obstacles, notes } = await planMove(api, move);
   const carry = async (): Promise<readonly string[]> => {
     try {
-      return [...carried.map((share) => `Moved the share with ${share}.`), ...(await moveShares(api, move)).notes];
+      return [...carried.map((share) => `Moved the share with ${share}.`), ...(await moveShares(api, move))];
     } catch (error) {
       return [`The secrets have moved, but not all of their shares: ${(error as Error).message}`];
     }
