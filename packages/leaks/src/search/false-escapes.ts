@@ -17,7 +17,7 @@ const BACKSLASHES_MAX = 64;
 const OVERLAPS_MAX = 32;
 const MARKER = /[\\%&]/;
 /** A backslash before punctuation leaves that character in the decoded text, so it takes nothing from a value. */
-const SEQUENCE_START = /[\w#]/;
+const SEQUENCE_START = /[\\%&](?:[\w#]|$)/g;
 
 /** Returns the parts of the text to decode again, for the sequences in one of its lines. */
 export function afterFalseEscapes(
@@ -29,8 +29,8 @@ export function afterFalseEscapes(
   const ranges: Range[] = [];
   const { marker } = escaping;
   const line = text.slice(from, to);
-  for (let at = line.indexOf(marker); at >= 0; at = line.indexOf(marker, at + 1)) {
-    if (at + 1 < line.length && !SEQUENCE_START.test(line.charAt(at + 1))) continue;
+  for (const { index: at } of line.matchAll(SEQUENCE_START)) {
+    if (line[at] !== marker) continue;
     const sequenceEnd = at + sequenceLengthAt(line, at, escaping);
     if (sequenceEnd === at || isCrowded(ranges, from + at)) continue;
     // Leaving out the first of several backslashes pairs the others differently.
