@@ -36,7 +36,8 @@ type reporter struct {
 
 	// Only the goroutine that sends uses these.
 	refresh time.Duration
-	refused bool // The cluster takes no reports, so only the next refresh tries again.
+	gather  time.Duration // The changes of this time share a call. The first report does not wait.
+	refused bool          // The cluster takes no reports, so only the next refresh tries again.
 
 	mu   sync.Mutex
 	held map[string]report
@@ -136,8 +137,7 @@ func (r *reporter) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		// The changes of a moment share a call.
-		for pause, failures := 100*time.Millisecond, 0; sleep(ctx, pause) && !r.send(ctx); failures++ {
+		for pause, failures := r.gather, 0; sleep(ctx, pause) && !r.send(ctx); failures++ {
 			pause = time.Second + backoff(failures, time.Minute)
 		}
 	}
@@ -156,7 +156,7 @@ func (r *reporter) send(ctx context.Context) bool {
 		}
 		response, err := r.c.Write(ctx, "sys/consumer-reports", body)
 		if period, _ := strconv.ParseUint(response.Data.Field("refresh_seconds"), 10, 32); period > 0 {
-			r.refresh = seconds(period)
+			r.refresh, r.gather = seconds(period), 100*time.Millisecond
 			continue
 		}
 		r.mu.Lock()

@@ -44,6 +44,15 @@ describe("the reports of a delivery", () => {
     expect(said().at(-1)).toBe(2);
   });
 
+  it("begin at once, since the consumer may lose its access", async () => {
+    const { cluster, follow, said } = start();
+    await cluster.time.advanceUntil(new Promise<void>((delivered) => follow({ deliver: () => delivered() })));
+    await cluster.pass(0);
+    cluster.time.advance(0);
+    await cluster.pass(0);
+    expect(said()).toEqual([1]);
+  });
+
   it("arrive after an outage", async () => {
     const { cluster, follow, said } = start();
     follow({ deliver: () => cluster.setDown(true) });

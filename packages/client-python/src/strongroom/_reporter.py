@@ -76,8 +76,11 @@ class Reporter:
         return self._headers
 
     async def _send_changes(self) -> None:
+        pause = 0.0
         while await self._wake.wait():
-            await asyncio.sleep(0.1)  # The changes of a moment share a call.
+            await asyncio.sleep(pause)
+            if self._due:
+                pause = 0.1  # After the first report, the changes of a moment share a call.
             self._wake.clear()
             for failures in itertools.count():
                 if await self._send():

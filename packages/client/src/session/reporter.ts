@@ -71,7 +71,8 @@ export class Reporter {
     if (holders.size > 0) this.#released.delete(path);
     else this.#released.add(path);
     this.#due.add(path);
-    this.#sendIn(GATHER_MS);
+    // A consumer that loses its access before its first report is known only by its read.
+    this.#sendIn(this.#cancelRefresh === undefined && !this.#isPosting ? 0 : GATHER_MS);
   }
 
   /** Stops refreshing what `holder` has reported, without withdrawing it. The cluster then calls the consumer silent. */
