@@ -1,12 +1,14 @@
 /** Chromium for a whole test file, with pages that fail a test if the console misbehaves in them. */
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import axe from "axe-core";
+import type axe from "axe-core";
 import type { Browser, BrowserContextOptions, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished } from "vitest";
 import { launchChromium } from "./chromium.ts";
 
 /** Only ends a test that hangs. */
 const WAIT_MS = 45_000;
+const AXE = readFileSync(new URL(import.meta.resolve("axe-core/axe.min.js")), "utf8");
 
 export const PHONE = { width: 390, height: 844 } as const;
 
@@ -21,6 +23,8 @@ export function browsers(): (options?: BrowserContextOptions) => Promise<Page> {
     const context = await browser.newContext({
       ignoreHTTPSErrors: true,
       viewport: { width: 1360, height: 860 },
+      // A spinner would be redrawn in software while the page waits for the servers.
+      reducedMotion: "reduce",
       ...options,
     });
     context.setDefaultTimeout(WAIT_MS);
@@ -111,12 +115,14 @@ export async function confirm(page: Page, verb: string): Promise<void> {
 export async function inspect(page: Page, name: string): Promise<void> {
   const folder = process.env["CONSOLE_SCREENSHOTS"];
   await page.getByText("Loading…").first().waitFor({ state: "detached" });
-  if (!(await page.evaluate("'axe' in window"))) await page.evaluate(axe.source);
+  if (!(await page.evaluate("'axe' in window"))) await page.evaluate(AXE);
   for (const colorScheme of ["dark", "light"] as const) {
     await page.emulateMedia({ colorScheme });
     if (folder !== undefined) await savePictures(page, join(folder, `${name}-${colorScheme}`));
     const options = { resultTypes: ["violations"], ...(colorScheme === "dark" && { runOnly: ["color-contrast"] }) };
-    const { violations } = await page.evaluate<axe.AxeResults>(`axe.run(${JSON.stringify(options)})`);
+    const violations = await page.evaluate<axe.Result[]>(
+      `axe.run(${JSON.stringify(options)}).then((all) => all.violations)`,
+    );
     const serious = violations.filter(({ impact }) => impact === "serious" || impact === "critical");
     const found = serious.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`));
     expect(found, `${name} in ${colorScheme}`).toEqual([]);

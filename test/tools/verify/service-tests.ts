@@ -7,6 +7,8 @@ import { isProduct, isWithin, memoized, ROOT, textOf } from "../repository.ts";
 
 /** A word that more tests contain says nothing about them. */
 const MENTIONS_MAX = 12;
+/** As the name of a package, such a word says nothing about the tests whose names contain it. */
+const VAGUE = new Set(["secrets", "cli"]);
 
 export function concernedBy(changed: readonly string[], tests: readonly string[]): string[] {
   const found = new Set(changed.flatMap((file) => concernedByFile(file, tests)));
@@ -18,7 +20,7 @@ function concernedByFile(file: string, tests: readonly string[]): string[] {
   const name = basename(file).replace(/\.(?:tsx?|sh)$/, "");
   const [top, owner = "", ...folders] = dirname(file).split("/");
   if (top !== "packages" && top !== "apps" && top !== "packaging") return mentioning(name, tests);
-  const words = [owner, ...folders, name].filter((word) => word !== "src" && word !== "");
+  const words = [VAGUE.has(owner) ? "" : owner, ...folders, name].filter((word) => word !== "src" && word !== "");
   const isNamed = (test: string): boolean =>
     test.startsWith("test/")
       ? words.some((word) => test.slice("test/services".length).includes(word))

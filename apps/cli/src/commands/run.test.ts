@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CHILD_ENVIRONMENT } from "@strongroom/network/testing";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { type Harness, startHarness } from "../testing/harness.ts";
+import { type Harness, type Result, startHarness } from "../testing/harness.ts";
 
 const LAUNCHER = fileURLToPath(new URL("../../bin/strongroom.js", import.meta.url));
 const mount = (path: string) =>
@@ -69,6 +69,16 @@ function start(args: readonly string[], environment: Readonly<Record<string, str
 }
 const run = (args: readonly string[], environment = {}) => start(args, environment).ended;
 
+/** Checks that the command is not started, which needs no process. */
+async function refusalOf(...args: readonly string[]): Promise<Result> {
+  const mark = join(home, "ran");
+  const result = await harness.run(["run", ...args, "--", "/bin/sh", "-c", ': >"$0"', mark], {
+    environment: { HOME: home },
+  });
+  expect(existsSync(mark)).toBe(false);
+  return result;
+}
+
 describe("run", () => {
   it("passes secrets and the exit code, and not the token", async () => {
     const print = 'printf "%s|" "$db_user" "$n" "$password" "$region" "$VAULT_TOKEN$BAO_TOKEN" "$VAULT_ADDR"; exit 42';
@@ -89,7 +99,7 @@ describe("run", () => {
   });
 
   it("does not let a secret choose the program's code", async () => {
-    const refused = await run(["secret/evil", "--", "env"]);
+    const refused = await refusalOf("secret/evil");
     expect(refused).toMatchObject({
       code: 1,
       out: "",
@@ -137,8 +147,9 @@ describe("run", () => {
   it("runs nothing without all of the secrets", async () => {
     const missing = await run(["secret/app", "secret/none", "--", "echo", "ran"]);
     expect(missing).toMatchObject({ code: 2, out: "", err: "No data found at secret/none\n" });
-    expect(await run(["X=secret/app#nothing", "--", "echo", "ran"])).toMatchObject({ code: 1, out: "" });
-    for (const args of [["secret/app"], ["secret/app", "--"], ["--", "env"]]) expect((await run(args)).code).toBe(1);
+    expect(await refusalOf("X=secret/app#nothing")).toMatchObject({ code: 1, out: "" });
+    for (const args of [["secret/app"], ["secret/app", "--"], ["--", "env"]])
+      expect((await harness.run(["run", ...args])).code).toBe(1);
   });
 
   it("starts from its cache in an outage, but not after a refusal", async () => {
@@ -167,7 +178,7 @@ describe("run", () => {
     "-cache=c -cache-max-age=x",
     "-cache=c -cache-key-file=/dev/null",
   ])("refuses %s", async (flags) => {
-    expect(await run([...flags.split(" "), "secret/app", "--", "echo", "ran"])).toMatchObject({ code: 1, out: "" });
+    expect(await refusalOf(...flags.split(" "), "secret/app")).toMatchObject({ code: 1, out: "" });
   });
 
   it("logs in with a JWT from a file, revokes that token, and caches no lease", async () => {

@@ -8,7 +8,6 @@ import {
   entry,
   hardState,
   identity,
-  isOneOf,
   keyOf,
   type Model,
   openInline,
@@ -25,6 +24,7 @@ describe("a damaged log", () => {
       fc.property(fc.nat(), fc.integer({ min: 6, max: 16 }), (seed, count) => {
         const { disk, models } = written(seed, count);
         const names = segmentsOf(disk);
+        const known = new Set(models.map(keyOf));
         for (const [at, name] of names.entries()) {
           const last = at === names.length - 1;
           const { length: whole } = disk.read(name);
@@ -37,7 +37,7 @@ describe("a damaged log", () => {
             if (!last && lost) expect(recovery.status).toBe("damaged");
             // A crash never leaves a segment without its head.
             else if (recovery.status === "damaged") expect(recovery.reason).toMatch(/head/);
-            else expect(recovery.status === "ok" && isOneOf(seen(recovery), models)).toBe(true);
+            else expect(recovery.status === "ok" && known.has(keyOf(seen(recovery)))).toBe(true);
           }
         }
       }),

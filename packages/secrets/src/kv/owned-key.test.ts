@@ -46,7 +46,7 @@ describe("a key that a webhook owns", () => {
     await write("secret/rotate/app");
     expect(await write(path, { data })).toContain(`${verb} the key "password"`);
     await write("secret/rotation/app", { period: "3000h" });
-    time.advance(50 * 3_600_000);
+    time.skip(50 * 3_600_000);
     expect(await listed()).toEqual(["secret/data/app"]);
     expect(bodyOf(await node.call("read", "secret/rotation/app"))).toMatchObject({ state: "overwritten" });
     await write("secret/rotate/app");

@@ -57,7 +57,7 @@ describe("a logout", () => {
       async () => expect(await world.write("sys/offboard/ann", {})).toMatchObject({ logins: [{ state: "disabled" }] }),
     ],
     ["a revocation by the accessor", (accessor) => world.write("auth/token/revoke-accessor", { accessor })],
-    ["the token's expiry", () => world.pass(33 * 86_400)],
+    ["the token's expiry", async () => world.time.skip(33 * 86_400_000)],
   ])("leaves nothing after %s", async (_end, end) => {
     await open();
     const { accessor, left } = await issueAndLogOut();

@@ -150,11 +150,6 @@ export function endOf({ resume }: WalContents): { name: string; used: number } {
   return { name: segmentName(resume.segments.at(-1)?.sequence ?? 0), used: resume.usedBytes };
 }
 
-export function isOneOf(model: Model, models: readonly Model[]): boolean {
-  const wanted = keyOf(model);
-  return models.some((other) => keyOf(other) === wanted);
-}
-
 export function keyOf(model: Model): string {
   const { hardState, base, generation } = model;
   const entries = model.entries.map((each) => [
