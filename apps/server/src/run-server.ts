@@ -97,6 +97,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
     ...main,
     config,
     apiAddress: resolved.apiAddress,
+    dataDirectory: resolved.dataDirectory,
     current: {
       listeners: resolved.listeners.map(({ tls }) => tls),
       grpcListeners: resolved.grpcListeners.map(({ tls }) => tls),

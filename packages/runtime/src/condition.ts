@@ -17,6 +17,8 @@ export interface ConditionKind {
   readonly remedy: string;
   /** Clients without a token see the subjects too. It is for a fault that keeps the node from checking tokens. */
   readonly isPublic?: true;
+  /** The folder of the API that has the subjects of a node's condition. A client sees only those that it may read there. */
+  readonly subjectsIn?: string;
   /** The subjects are other members, so the reports of several nodes make one condition. */
   readonly isAboutPeers?: true;
   /** The names of kinds whose remedies would mislead. They are hidden while this condition is open. */

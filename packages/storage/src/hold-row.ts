@@ -17,6 +17,8 @@ export interface Hold {
 
 /** The row with the times of the restores that the cluster descends from, the last one last. It holds nothing back. */
 export const RESTORES_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(5));
+/** The row with the ids of the nodes that were members at the backup of the last restore, in decimal and with commas. */
+export const OLD_MEMBERS_KEY: Uint8Array = makeKey(KEY_KIND.cluster, Uint8Array.of(6));
 
 const FORMAT = 1;
 const HOLD_BYTES = 13;

@@ -44,7 +44,16 @@ export {
   TooLargeError,
   UnavailableError,
 } from "./errors.ts";
-export { decodeHold, decodeRestores, encodeHold, HOLD_KEY, HOLD_VERSION, type Hold, RESTORES_KEY } from "./hold-row.ts";
+export {
+  decodeHold,
+  decodeRestores,
+  encodeHold,
+  HOLD_KEY,
+  HOLD_VERSION,
+  type Hold,
+  OLD_MEMBERS_KEY,
+  RESTORES_KEY,
+} from "./hold-row.ts";
 export type { KeyKind, KeyRange } from "./keys.ts";
 export {
   CLUSTER_KEY,

@@ -102,7 +102,7 @@ const recoveryKey: Drill = {
   kinds: ["recovery_key_uncollected"],
   plan: ONE_NODE,
   async run(site, onCall) {
-    const file = join(site.node(0).dataDir, "recovery-key");
+    const file = join(site.dataPath(0), "recovery-key");
     await site.cluster.kill(0, "SIGTERM");
     writeFileSync(file, "key\n");
     await site.start(0);

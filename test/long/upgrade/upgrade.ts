@@ -56,7 +56,7 @@ export async function checkUpgrade(release: Release): Promise<void> {
     await upgrade.fill(released, release.clusterVersion);
     await upgrade.upgradeOneAndRollBack(released, release.clusterVersion);
     await upgrade.upgradeAll();
-    await upgrade.restoreSnapshot();
+    await upgrade.restoreSnapshot(release.clusterVersion >= SUPPORTED_VERSION - 1 ? released : undefined);
   } finally {
     await upgrade?.close();
     await rm(folder, { recursive: true, force: true });
@@ -116,14 +116,17 @@ class Upgrade {
     report("audit streams of both releases verified");
   }
 
-  /** Rebuilds the cluster as the guide to backups describes it. */
-  async restoreSnapshot(): Promise<void> {
+  /** Rebuilds the cluster as the guide to backups describes it. The release `before` runs first, as after a rollback. */
+  async restoreSnapshot(before: string | undefined): Promise<void> {
     const cluster = this.#cluster;
     await Promise.all(cluster.nodes.map(({ index }) => cluster.kill(index)));
     for (const { dataDir } of cluster.nodes) await rm(dataDir, { recursive: true });
     await this.#snapshotCommand("restore", `-data-dir=${cluster.nodes[0]?.dataDir}`);
+    await this.#launchFrom(before ?? STRONGROOM);
     await cluster.startNode(0);
     await cluster.openNode(0);
+    if (before !== undefined) await this.#replace(0, STRONGROOM);
+    match(JSON.stringify(await this.#api.send(0, "sys/conditions")), /restore_unreconciled/);
     await this.#waitForVersion(SUPPORTED_VERSION);
     await cluster.joinOthers();
     for (const { index } of cluster.nodes) await cluster.openNode(index);

@@ -35,6 +35,7 @@ export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
         /\[warning\] +The server runs .*, but this command is/,
       );
       assert.match(await site.run(machine, "strongroom setup"), /^Updated .*restart and unseal it/s);
+      assert.equal(await machine.shell("systemctl show -P TimeoutStartUSec strongroom"), "infinity\n");
       // 0.5.0 has given the balancer's name only to the first node.
       if (machine !== site.first)
         await machine.shell(`sed -i '/^listener/a tls_alt_names = ["${BALANCER}"]' /etc/strongroom/strongroom.hcl`);
@@ -138,7 +139,7 @@ export const STEPS: Readonly<Record<string, (site: Site) => Promise<void>>> = {
     const lookUp = () => site.run(site.first, `VAULT_TOKEN=${token} strongroom token lookup`);
     await lookUp();
     const hold = (line: string, code = 0) => site.run(site.first, `strongroom operator raft hold ${line}`, { code });
-    await hold("reconcile /mnt/common/audit-*", 2);
+    assert.doesNotMatch(await hold("reconcile /mnt/common/audit-*", 2), /lack the stream/);
     await assert.rejects(lookUp(), /403/);
     const { tasks } = JSON.parse(await hold("status -format=json")) as { tasks: readonly { path: string }[] };
     if (tasks.length > 0) await hold(`done ${tasks.map(({ path }) => `'${path}'`).join(" ")}`);

@@ -150,7 +150,7 @@ describe("operator raft hold reconcile", () => {
         password: sys/offboard/mia (2030-01-01T00:20:00.000Z)
             The records do not name 1 of the secrets that the client knew: add earlier ones, or replace those in the report of the offboarding
         no records: gap-1 (2030-01-01T00:10:00.000Z)
-            the files lack records 1 to N of the stream <stream>, before 2030-01-01T00:20:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show (nothing, for a node that was removed before the backup), and run: strongroom operator raft hold done 'gap-1'
+            the files lack records 1 to N of the stream <stream>, before 2030-01-01T00:20:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show, and run: strongroom operator raft hold done 'gap-1'
         no records: <stream> (2030-01-01T00:20:00.000Z)
             there are no records of <stream> from 2030-01-01T00:20:00.000Z to 2030-01-01T00:30:00.000Z. If it served requests later, find those records, and reconcile again with all files"
     `);
@@ -301,7 +301,7 @@ describe("operator raft hold reconcile", () => {
 
       Still to do:
         no records: all nodes (2030-01-01T00:10:00.000Z)
-            there are no records from 2030-01-01T00:10:00.000Z to 2030-01-01T00:30:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show (nothing, for a node that was removed before the backup), and run: strongroom operator raft hold done 'all nodes'
+            there are no records from 2030-01-01T00:10:00.000Z to 2030-01-01T00:30:00.000Z. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show, and run: strongroom operator raft hold done 'all nodes'
       exit 2"
     `);
     expect(await reconcile((line) => (line.includes("secret/data/b") ? "" : line))).toMatch(/lack records.*exit 2$/s);

@@ -92,7 +92,12 @@ describe("the conditions of a node", () => {
 
   it("name the members that are offline or sealed, and the loss of failure tolerance", async () => {
     setMembers([{ sealed: true }, { ...DOWN, lastContactMs: 4999 }]);
-    expect(await list()).toEqual(["member_sealed 1 node-2", "member_offline 0", "no_failure_tolerance 0"]);
+    expect(await list()).toEqual([
+      "member_sealed 1 node-2",
+      "member_offline 0",
+      "member_too_distant 0",
+      "no_failure_tolerance 0",
+    ]);
     setMembers([{}, DOWN]);
     expect(await list()).toEqual(["no_failure_tolerance 1 node-3", "member_offline 1 node-3"]);
     expect((await report()).conditions[1]).toMatchObject({
@@ -186,7 +191,12 @@ describe("the conditions of the cluster", () => {
     expect(await list(ANYONE)).toEqual([]);
     expect(await list(await readerOf(["kv/*"]))).toEqual(["rotation_failing 1 kv/data/app"]);
     expect(await list(await readerOf(["kv/*", "sys/conditions"]))).toEqual(["rotation_failing 2 kv/data/app"]);
+    await write("sys/namespaces/api-lock/lock/a");
+    await pass(0.1);
+    expect(await scrape()).toContain('strongroom_condition_unknown{kind="rotation_failing"} 1');
+    await write("sys/namespaces/api-lock/unlock/a");
     receiver.respondWith(200);
+    await pass(0.1);
     await pass(0.1);
     expect([await list(), await counted("rotation_failing")]).toEqual([[], "0"]);
   });
@@ -287,7 +297,7 @@ describe("the conditions of the cluster", () => {
     expect(await report(await readerOf(["*"], "b/"))).toMatchObject({ unseen: [], verdict: { answer: "yes" } });
   });
 
-  it("are still counted in a locked namespace, or unknown if its jobs wait", async () => {
+  it("are still counted in a locked namespace, whose healthy jobs raise nothing", async () => {
     await write("sys/namespaces/a");
     await write("a/sys/mounts/pki", { type: "pki" });
     await write("a/pki/root/generate/internal", { common_name: "Example", key_type: "ec", ttl: "100h" });
@@ -297,8 +307,9 @@ describe("the conditions of the cluster", () => {
     await write("a/kv/rotation/app", { period: "1h", key: "password" });
     await write("sys/namespaces/api-lock/lock/a");
     expect(await counted("ca_expiring")).toBe("1");
-    expect(await scrape()).toContain('strongroom_condition_unknown{kind="rotation_failing"} 1');
-    expect(await list()).toEqual(["ca_expiring 1", "rotation_failing 0"]);
+    await pass(2);
+    expect(await scrape()).not.toContain("strongroom_condition_unknown");
+    expect(await list()).toEqual(["ca_expiring 1"]);
   });
 
   it("are unknown if their search fails", async () => {

@@ -22,24 +22,13 @@ async function scheduleFindings(api: ServerApi, name: string, listsConditions: b
   const status = await read("status");
   if (!status) return [];
   const faults = listsConditions ? [] : backupFaults(name, status, await read("config"));
-  return [...faults, ...storeFindings(name, status, listsConditions)];
-}
-
-function storeFindings(
-  name: string,
-  status: Readonly<Record<string, unknown>>,
-  listsConditions: boolean,
-): readonly Finding[] {
-  const findings: Finding[] = [];
-  if (status["last_removal_error"]) {
-    const message = `Old backups of ${name} stay in the store: ${display(status["last_removal_error"])}`;
-    findings.push(finding("backup-removal", "warning", message, "let the key delete, or let the store expire them"));
-  }
   if (!listsConditions && status["shares_data_disk"] === true) {
     const message = `The backups of ${name} are on the file system of a node's data, and would be lost with it`;
-    findings.push(
+    faults.push(
       finding("backup-disk", "warning", message, `strongroom write ${ROOT}/config/${name} path_prefix=FOLDER`),
     );
   }
-  return findings;
+  if (!status["last_removal_error"]) return faults;
+  const message = `Old backups of ${name} stay in the store: ${display(status["last_removal_error"])}`;
+  return [...faults, finding("backup-removal", "warning", message, "let the key delete, or let the store expire them")];
 }

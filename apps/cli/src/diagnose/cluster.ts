@@ -2,19 +2,17 @@
 
 import { connect } from "node:net";
 import { asError } from "@strongroom/runtime";
-import { nodeClock } from "@strongroom/runtime/node";
 import type { Connection } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { display } from "../output/output.ts";
 import { backupFindings } from "./backups.ts";
 import { type Finding, finding } from "./finding.ts";
 import { memberFaults } from "./released-server.ts";
-import { healthOf } from "./server.ts";
+import { clockOffset, healthOf } from "./server.ts";
 
 type Member = Readonly<Record<string, unknown>>;
 
 const CONNECT_TIMEOUT_MS = 3_000;
-const CLOCK_SECONDS_MAX = 2;
 const BEHIND_MAX = 10_000;
 /** From this round trip on, a read spends most of its time between the nodes. */
 const DISTANT_MS = 10;
@@ -104,21 +102,17 @@ async function portFinding(name: string, address: string): Promise<readonly Find
 async function comparisonFindings(name: string, member: Member, connection: Connection): Promise<readonly Finding[]> {
   const address = display(member["api_address"]);
   if (!URL.canParse(address)) return [];
-  const { token: _, ...open } = connection;
   const api = new ServerApi({
-    ...open,
+    ...connection,
     token: undefined,
     address: new URL(address),
     skipVerify: true,
     timeoutMs: CONNECT_TIMEOUT_MS,
   });
   try {
-    const health = await healthOf(api);
-    const seconds = Math.abs(Number(health["server_time_utc"]) - nodeClock.wallMs() / 1000);
-    const message = `The clock of ${name} differs from this machine's by ${Math.round(seconds)} seconds`;
-    return seconds > CLOCK_SECONDS_MAX
-      ? [finding("member-clock", "failure", message, `on ${name}: timedatectl set-ntp true`)]
-      : [];
+    const seconds = clockOffset(await healthOf(api));
+    const message = `The clock of ${name} differs from this machine's by ${seconds} seconds`;
+    return seconds > 0 ? [finding("member-clock", "failure", message, `on ${name}: timedatectl set-ntp true`)] : [];
   } catch (error) {
     return [
       finding(

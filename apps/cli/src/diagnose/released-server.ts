@@ -38,7 +38,7 @@ export async function holdFindings(api: ServerApi): Promise<readonly Finding[]> 
   return [finding("hold", "warning", "The restored cluster is on hold", "strongroom operator raft hold status")];
 }
 
-export function backupFaults(name: string, status: Members, config: Members | null | undefined): readonly Finding[] {
+export function backupFaults(name: string, status: Members, config: Members | null | undefined): Finding[] {
   const advice = `strongroom read sys/storage/raft/snapshot-auto/status/${name}`;
   const age = Number(status["age_seconds"]);
   if (age > 2 * Number(config?.["interval"]) + GRACE_SECONDS)

@@ -40,7 +40,7 @@ export async function serverFindings(
   } catch (error) {
     return { findings: [silent(connection.address.origin, asError(error).message, machine)] };
   }
-  const clock = clockFinding(health);
+  const clock = clockFinding(clockOffset(health));
   const release = machine.pid === undefined ? [] : await releaseFindings(connection);
   const report = await conditionsOf(connection);
   const findings = [...(await faultFindings(connection, health, report)), clock, ...release];
@@ -110,15 +110,14 @@ async function releaseFindings(connection: Connection): Promise<readonly Finding
   return text === undefined ? [] : [finding("release", "warning", text, advice)];
 }
 
-/** The server's clock, and that of this machine. */
-function clockFinding(health: ApiBody): Finding {
+/** Returns the seconds between a server's clock and this machine's, or 0 if they agree. */
+export function clockOffset(health: ApiBody): number {
   const seconds = Math.abs(Number(health["server_time_utc"]) - nodeClock.wallMs() / 1000);
-  return seconds > CLOCK_SECONDS_MAX
-    ? finding(
-        "clock",
-        "warning",
-        `The clocks of the server and of this machine differ by ${Math.round(seconds)} seconds`,
-        "timedatectl set-ntp true, on both",
-      )
-    : finding("clock", "ok", "The server's clock agrees with this machine's");
+  return seconds > CLOCK_SECONDS_MAX ? Math.round(seconds) : 0;
+}
+
+function clockFinding(seconds: number): Finding {
+  if (seconds === 0) return finding("clock", "ok", "The server's clock agrees with this machine's");
+  const message = `The clocks of the server and of this machine differ by ${seconds} seconds`;
+  return finding("clock", "warning", message, "timedatectl set-ntp true, on both");
 }

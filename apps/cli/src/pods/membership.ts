@@ -1,6 +1,6 @@
 /** Lets pods join the cluster and leave it. Each step looks at the members first, so it can be repeated. */
 import { isReady, type Release } from "@strongroom/kubernetes/release";
-import { LocalError, RemoteError } from "../errors.ts";
+import { LocalError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
 import { isIgnored } from "../ignored-signals.ts";
 import { joinToken, read, write } from "../setup/cluster-calls.ts";
@@ -127,20 +127,6 @@ export async function confirmVoters(cluster: PodCluster): Promise<number> {
   throw new LocalError(
     `The voters are ${own}, but the pods are ${pods.join(", ")}. Run: ${release.command("scale", `${pods.length}`)}`,
   );
-}
-
-/** Changes these fields of the cluster's plan, which a release before 0.6.0 lacks. Returns a warning if that is refused. */
-export async function storePlan(
-  api: Caller,
-  fields: { readonly voters: number; readonly tls_names?: readonly string[]; readonly shared_backups?: boolean },
-): Promise<string> {
-  try {
-    await api.call({ method: "POST", path: "sys/plan", body: JSON.stringify(fields) }, [404]);
-    return "";
-  } catch (error) {
-    if (!(error instanceof RemoteError)) throw error;
-    return `\nThe cluster's plan was not changed: ${error.message}\nRun later: strongroom write sys/plan voters=${fields.voters}\n`;
-  }
 }
 
 /** Returns how the chart lets new pods join. */

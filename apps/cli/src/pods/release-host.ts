@@ -3,9 +3,9 @@ import { CLAIM_MARKS, discardClaim, type Release } from "@strongroom/kubernetes/
 import { LocalError } from "../errors.ts";
 import { ServerApi } from "../http/server-api.ts";
 import type { Steps } from "../output/steps.ts";
-import { write } from "../setup/cluster-calls.ts";
+import { write, writeClusterPlan } from "../setup/cluster-calls.ts";
 import { SETUP_PHASES, type SetupHost, type SetupPhase } from "../setup/plan.ts";
-import { joinPods, storePlan } from "./membership.ts";
+import { joinPods } from "./membership.ts";
 import { describe, type PodCluster, type PodView } from "./pod-cluster.ts";
 
 interface HostOptions {
@@ -104,12 +104,12 @@ export function releaseHost(
       if (memberUnseal) await write(api, "sys/member-unseal", { any_address: true });
       const pods = await release.wantedPods();
       await steps.run("Let the other pods join, and wait until all are ready", () => joinPods(cluster, pods, api));
-      const warning = await storePlan(api, {
+      await writeClusterPlan(api, {
         voters: pods.length,
         tls_names: release.secretOf("tls") ? [release.host] : [],
         shared_backups: true,
       });
-      return `${warning}\nTo reach the cluster from this machine, first run:\n\n${reachingLines(release)}`;
+      return `\nTo reach the cluster from this machine, first run:\n\n${reachingLines(release)}`;
     },
   };
 }

@@ -1,6 +1,7 @@
 /** Changes the number of pods together with the members. */
 import { CLAIM_MARKS, discardClaim, type Release, requirePermissions } from "@strongroom/kubernetes/release";
-import { LocalError } from "../errors.ts";
+import { LocalError, RemoteError } from "../errors.ts";
+import { writeClusterPlan } from "../setup/cluster-calls.ts";
 import {
   changeMember,
   confirmVoters,
@@ -10,7 +11,6 @@ import {
   type PodMember,
   requireCapabilities,
   requireSize,
-  storePlan,
   untilOthersHoldData,
 } from "./membership.ts";
 import { lossOf } from "./own-files.ts";
@@ -109,7 +109,13 @@ export async function planScale(cluster: PodCluster, replicas: number): Promise<
   const finish = async (): Promise<string> => {
     await requireSize(release, replicas);
     const voters = await confirmVoters(cluster);
-    return votes ? storePlan(cluster, { voters }) : "";
+    try {
+      if (votes) await writeClusterPlan(cluster, { voters });
+      return "";
+    } catch (error) {
+      if (!(error instanceof RemoteError)) throw error;
+      return `\nThe cluster's plan was not changed: ${error.message}\nRun later: strongroom write sys/plan voters=${voters}\n`;
+    }
   };
   const authorize = async (): Promise<void> => {
     await requirePermissions(release, { pod: surplus[0] ?? wanted.at(-1) });

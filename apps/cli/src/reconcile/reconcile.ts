@@ -47,7 +47,8 @@ export async function reconcile(
     );
   const [backupTime, restoreTime] = [isoOf(hold["snapshot_time"]), isoOf(hold["restore_time"])];
   const heads = (await api.call({ method: "GET", path: "sys/audit-heads" })).json?.data as unknown as AuditHeads;
-  const history = await readHistory(files, { backupTime, restoreTime, heads }).catch((cause: unknown) => {
+  const members = hold["snapshot_members"] as readonly string[] | undefined;
+  const history = await readHistory(files, { backupTime, restoreTime, heads, members }).catch((cause: unknown) => {
     throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
   });
   const run = { api, isPlan, restoreTime, failures: new Failures(undefined, UNAVAILABLE) };
@@ -70,7 +71,7 @@ export async function reconcile(
     path: source,
     time,
     remedy: isLoss
-      ? `${message}. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show (nothing, for a node that was removed before the backup), and run: strongroom operator raft hold done ${shellQuoted(source)}`
+      ? `${message}. Find them, and reconcile again with all files. If they are gone, withdraw by hand what they may show, and run: strongroom operator raft hold done ${shellQuoted(source)}`
       : `${message}. If it served requests later, find those records, and reconcile again with all files`,
     ...(isLoss && { loss: isLoss }),
   }));

@@ -25,7 +25,7 @@ export async function runFinished(
       `This machine is set up already. To change its settings, edit ${layout.config} and restart the server.`,
     );
   terminal.out(machine.service.mend());
-  if (!machine.node.restoresAtStart) machine.forbidFounding();
+  machine.guardCluster();
   const connection = await machine.connect();
   const auditFiles = [join(layout.logs, "audit.log")].filter((file) => existsSync(file));
   terminal.out(`This machine is set up already.\n${finishMachine(machine, auditFiles)}`);

@@ -1,6 +1,6 @@
 /** `strongroom setup` on the machine that founds a cluster. */
-import { existsSync, rmSync } from "node:fs";
-import { dirname, isAbsolute, join } from "node:path";
+import { rmSync } from "node:fs";
+import { dirname, isAbsolute } from "node:path";
 import { writeFileDurably } from "@strongroom/cluster/node";
 import { LocalError } from "../errors.ts";
 import type { ServerApi } from "../http/server-api.ts";
@@ -11,7 +11,6 @@ import { checkHandOver } from "./hand-over.ts";
 import { joinLinesText } from "./join-line.ts";
 import { hasHadCluster, phaseFile, readPhase, writePhase } from "./layout.ts";
 import type { Machine, PlanRows } from "./machine.ts";
-import { JOIN_CONFIG_FILE } from "./node-config.ts";
 import type { SetupHost, SetupPlan } from "./plan.ts";
 import { type SetupWishes, setUpCluster } from "./set-up-cluster.ts";
 
@@ -55,18 +54,19 @@ export async function foundCluster(machine: Machine, founding: Founding): Promis
   await steps.run("Prepare this machine", async () => {
     await machine.install(choices, folders);
     if (hasData) return;
-    const joinConfig = join(layout.config, JOIN_CONFIG_FILE);
+    const guards = machine.foundingGuards();
     // The server may wait for a join token, or an earlier run may have been interrupted while it discarded a node.
-    if (phase === "joining" || existsSync(joinConfig) || (phase !== undefined && machine.node.pid === undefined))
+    if (phase === "joining" || guards.length > 0 || (phase !== undefined && machine.node.pid === undefined))
       await machine.discard();
-    rmSync(joinConfig, { force: true });
+    for (const file of guards) rmSync(file, { force: true });
   });
   const host: SetupHost = {
     publicAddress: new URL(machine.node.apiAddress),
     readPhase: async () => (phase === "joining" ? undefined : phase),
     async writePhase(next) {
       writePhase(layout, next);
-      if (hasHadCluster(next) && !machine.node.restoresAtStart) machine.forbidFounding();
+      // Before its first unseal the node is no member, and would wait for a token after a restart.
+      if (next === "finished") machine.guardCluster();
     },
     // The names in a written configuration may be meant for this node alone.
     clusterPlan: { voters: votersOf(machine, founding), tls_names: choices?.altNames ?? [], shared_backups: true },

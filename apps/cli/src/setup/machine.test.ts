@@ -31,6 +31,21 @@ async function installed(given: Partial<NodeFlags>): Promise<Machine> {
 }
 
 describe("Machine", () => {
+  it.each([
+    ["", ["setup-join.hcl"]],
+    ['retry_join { leader_api_addr = "https://a:8200" }', ["join-token.required", "setup-join.hcl"]],
+    ['restore { file = "/backup.snap" }', []],
+  ])("forbids a second cluster, but no restore at start (%s)", (storage, files) => {
+    const { config, data } = layoutOf(root);
+    mkdirSync(config);
+    const text = `api_addr = "https://a:8200"\nlistener "tcp" {}\nstorage "raft" { path = "${data}"\n${storage} }`;
+    writeFileSync(join(config, "own.hcl"), text);
+    const machine = machineWith({});
+    machine.guardCluster();
+    expect(machine.foundingGuards()).toEqual(files.map((name) => join(config, name)));
+    expect(machine.node.joinFile !== undefined).toBe(files.length > 0);
+  });
+
   it("knows its server from the first moment, and no other program with its number", async () => {
     const machine = await installed({});
     const launcher = join(root, "slow.js");

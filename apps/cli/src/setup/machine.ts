@@ -1,6 +1,6 @@
 /** The node on this machine: its configuration, its data and its server. */
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { checkFilePath } from "@strongroom/audit";
 import { CallError } from "@strongroom/client/api";
 import { DirectoryInUseError, discardNode, holdsData, holdsEntries, lastingHttpsCa } from "@strongroom/cluster";
@@ -178,12 +178,29 @@ export class Machine {
   /** Makes the server wait for a join token if it ever finds no data, so that it founds no second cluster. Returns that token's file. */
   forbidFounding(): string {
     const { config } = this.layout;
-    const { joinFile = join(config, "join-token") } = this.node;
+    const { joinFile = join(config, "join-token"), peers, apiAddress } = this.node;
+    // The first node of `retry_join` would ignore its `join_file`.
+    if (peers[0] === apiAddress) {
+      mkdirSync(dirname(joinFile), { recursive: true });
+      this.writeForServer(`${joinFile}.required`, "");
+    }
     const file = join(config, JOIN_CONFIG_FILE);
     // An interrupted run may have left the file unreadable for the server.
     if (this.node.joinFile === undefined || existsSync(file))
       this.writeForServer(file, assignments({ join_file: joinFile }));
     return joinFile;
+  }
+
+  /** Calls `forbidFounding`, unless that would disable the operator's `restore` block. */
+  guardCluster(): void {
+    if (!this.node.restoresAtStart) this.forbidFounding();
+  }
+
+  /** Returns the files that `forbidFounding` has left. */
+  foundingGuards(): readonly string[] {
+    const { joinFile } = this.node;
+    const files = [...(joinFile ? [`${joinFile}.required`] : []), join(this.layout.config, JOIN_CONFIG_FILE)];
+    return files.filter((file) => existsSync(file));
   }
 
   /** True if the node is unsealed, and has exchanged the CA with which it has started for the cluster's. */

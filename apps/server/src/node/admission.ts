@@ -67,6 +67,7 @@ export class Admission {
       return { settings, supervisor: await Supervisor.start(settings, parts) };
     };
     try {
+      await this.#awaitPeers();
       await this.#restore();
       const { joinToken, joinFile } = this.#settings;
       if (joinToken !== undefined || this.#hasCluster()) return await startWith({});
@@ -105,6 +106,20 @@ export class Admission {
     this.#retryJoin.close();
   }
 
+  /** No operator watches a restore or a set-up by the configuration, so they wait while the silent peers could be a quorum. */
+  async #awaitPeers(): Promise<void> {
+    const { storage, initialRequests } = this.#config;
+    if (!this.#isFounder || this.#hasCluster() || (!storage.restore && initialRequests.length === 0)) return;
+    for (;;) {
+      const silent = await this.#askForCluster();
+      if (this.#peer !== undefined || 2 * silent.length <= storage.retryJoin.length) return this.#notAdmitted.clear();
+      const reason = `this node founds no cluster while most nodes of retry_join are silent, since they may have one: start ${silent.join(", ")}, or remove those that are gone from the list`;
+      this.#report(reason);
+      await this.#parts.waiting.open({ reason, health: WITHOUT_CLUSTER });
+      await sleep(this.#parts.timers, POLL_MS);
+    }
+  }
+
   async #restore(): Promise<void> {
     const { restore } = this.#config.storage;
     const { logger, metrics, clock, waiting } = this.#parts;
@@ -124,11 +139,12 @@ export class Admission {
     restoring.clear();
   }
 
-  /** An unclear answer, such as a proxy's error, is no sign. */
-  async #askForCluster(): Promise<void> {
+  /** Returns the peers without a clear answer. An unclear one, such as a proxy's error, is no sign. */
+  async #askForCluster(): Promise<readonly string[]> {
     const answers = await askPeers(this.#settings, "sys/init");
     const isRevoked = answers.some(({ address, json }) => address === this.#peer && json !== undefined);
     this.#peer = answers.find(isInitialised)?.address ?? (isRevoked ? undefined : this.#peer);
+    return answers.filter(({ json }) => json === undefined).map(({ address }) => address);
   }
 
   /** The workers of an uninitialised node refuse `init` while the condition is open. */

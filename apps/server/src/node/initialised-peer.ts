@@ -28,7 +28,7 @@ export function askPeers(
   path: string,
   signal?: AbortSignal,
 ): Promise<readonly PeerAnswer[]> {
-  const peers = retryJoin.filter(({ leaderApiAddress }) => leaderApiAddress.replace(/\/$/, "") !== apiAddress);
+  const peers = retryJoin.filter(({ leaderApiAddress }) => leaderApiAddress !== apiAddress);
   const end = AbortSignal.any([AbortSignal.timeout(PEER_TIMEOUT_MS), ...(signal ? [signal] : [])]);
   return Promise.all(peers.map((peer) => ask(peer, path, end)));
 }
@@ -65,7 +65,7 @@ async function ask(peer: RetryJoinConfig, path: string, signal: AbortSignal): Pr
   let status: number | undefined;
   try {
     const { cert, key, serverName } = leaderOf({ ...peer, ca: undefined });
-    const [url, tls] = [`${address.replace(/\/$/, "")}/v1/${path}`, { cert, key, serverName, insecure: true }];
+    const [url, tls] = [`${address}/v1/${path}`, { cert, key, serverName, insecure: true }];
     const response = await client.send({ method: "GET", url, tls, followsRedirects: false, signal });
     status = response.status;
     return { address, status, json: (status === 200 && JSON.parse(fromUtf8(response.body))) || undefined };

@@ -15,12 +15,14 @@ it("names a peer of another cluster from its second sighting on, also while it i
   const seeing = async (answer: object) => {
     status = answer;
     await watch.look();
-    return statesIn([metrics.snapshot()]).flatMap(({ subjects }) => subjects);
+    return statesIn([metrics.snapshot()]).flatMap(({ subjects, doubt }): readonly unknown[] =>
+      doubt ? ["unknown"] : subjects,
+    );
   };
   const stranger = [{ name: url, detail: "its cluster is b, and this node's is a" }];
-  expect([await seeing({ cluster_id: "b" }), await seeing({ cluster_id: "b" })]).toEqual([[], []]);
+  expect([await seeing({ cluster_id: "b" }), await seeing({ cluster_id: "b" })]).toEqual([["unknown"], ["unknown"]]);
   own = "a";
-  expect(await seeing({ cluster_id: "b" })).toEqual([]);
+  expect(await seeing({ cluster_id: "b" })).toEqual(["unknown"]);
   expect(await seeing({ cluster_id: "b" })).toMatchObject(stranger);
   expect(await seeing({ initialized: true })).toMatchObject(stranger);
   expect(await seeing({ initialized: false })).toEqual([]);

@@ -30,7 +30,8 @@ export class PeerClusterWatch extends PeriodicDuty {
 
   protected override async pass(): Promise<void> {
     const own = await this.#parts.clusterId();
-    const answers = own === undefined ? [] : await askPeers(this.#parts.settings, "sys/seal-status", this.signal);
+    if (own === undefined) return this.lookIn(SOON_MS);
+    const answers = await askPeers(this.#parts.settings, "sys/seal-status", this.signal);
     const before = this.#strangers;
     this.#strangers = new Map(
       answers.flatMap(({ address, json }) => {
@@ -44,7 +45,8 @@ export class PeerClusterWatch extends PeriodicDuty {
     this.#condition.set(
       confirmed.map(([name, id]) => ({ name, detail: `its cluster is ${id}, and this node's is ${own}` })),
     );
-    if (own === undefined || this.#strangers.size > 0) this.lookIn(SOON_MS);
+    if (confirmed.length < this.#strangers.size) this.#condition.doubt("a peer has just named another cluster");
+    if (this.#strangers.size > 0) this.lookIn(SOON_MS);
   }
 
   protected override failed(error: Error): void {

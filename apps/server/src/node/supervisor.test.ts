@@ -261,17 +261,18 @@ describe("the supervisor", () => {
 });
 
 describe("the admission of a node without a cluster", () => {
-  async function admitting({ isFirst = false, storage = "" } = {}) {
+  async function admitting({ isFirst = false, storage = "", more = "", isMarked = false } = {}) {
     const world = surroundings();
-    const peer = { initialized: true };
-    const { url } = await serve((_request, response) => response.end(JSON.stringify(peer)));
+    const peer = { initialized: true, status: 200 };
+    const { url } = await serve((_request, response) => response.writeHead(peer.status).end(JSON.stringify(peer)));
     const [directory, port] = [temporaryDirectory(), await freePort()];
     const file = join(directory, "token");
+    if (isMarked) writeFileSync(`${file}.required`, "");
     const addresses = [...(isFirst ? [`http://127.0.0.1:${port}`] : []), url];
     const text = await configText(join(directory, "data"), {
       port,
       storage: addresses.map((address) => `retry_join { leader_api_addr = "${address}" }\n`).join("") + storage,
-      more: `join_file = "${file}"`,
+      more: `join_file = "${file}"\n${more}`,
     });
     const admission = new Admission(parseServerConfig(text), settingsOf(text), world.parts);
     const start = async () => {
@@ -329,6 +330,35 @@ describe("the admission of a node without a cluster", () => {
     const later = admission.joinLater(supervisor);
     peer.initialized = true;
     await expect(later).rejects.toThrow("Start this node again: it then waits for a join token.");
+  });
+
+  it("lets the first node wait for a token once its machine has had a cluster", async () => {
+    const { start, waits, peer, file } = await admitting({ isFirst: true, isMarked: true });
+    peer.status = 502;
+    const started = start();
+    await until(() => waits.length > 0);
+    writeFileSync(file, "token");
+    expect((await started).settings.joinToken).toBe("token");
+  });
+
+  it.each([
+    ["restores", 'restore { file = "/nonexistent" }', "", "Cannot restore"],
+    [
+      "sets itself up",
+      "",
+      `seal "static" { current_key = "${"61".repeat(32)}" current_key_id = "one" }
+      initialize "a" { request "b" { operation = "read" path = "sys/mounts" } }`,
+      "started with 0 conditions",
+    ],
+  ])("%s only when the silent peers cannot be a quorum", async (_, block, more, outcome) => {
+    const storage = `retry_join { leader_api_addr = "http://127.0.0.1:${await freePort()}" }\n${block}`;
+    const { threads, start, waits, peer, raised } = await admitting({ isFirst: true, storage, more });
+    peer.status = 502;
+    const ended = start().then(() => `started with ${raised().length} conditions`, String);
+    await until(() => waits.length > 1);
+    expect([threads.events, raised()]).toEqual([[], ["not_admitted"]]);
+    Object.assign(peer, { status: 200, initialized: false });
+    expect(await ended).toContain(outcome);
   });
 
   it("restores only on the first node, which does not start without its backup", async () => {

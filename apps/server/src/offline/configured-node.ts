@@ -54,7 +54,7 @@ export function configuredNode(path: string): ConfiguredNode {
     keyService: config.seal.keyServices.find(({ disabled }) => !disabled),
     joinFile: config.joinFile || undefined,
     restoresAtStart: config.storage.restore !== undefined,
-    peers: config.storage.retryJoin.map(({ leaderApiAddress }) => leaderApiAddress.replace(/\/$/, "")),
+    peers: config.storage.retryJoin.map(({ leaderApiAddress }) => leaderApiAddress),
     pid: serverPid(dataDirectory) ?? waitingServerPid([path]),
     requireFreeClusterPort: () => requireFreeAddresses([clusterListen]),
   };

@@ -1,4 +1,5 @@
 import { makeHttpsCa, makeServerCertificates } from "@strongroom/cluster";
+import { temporaryDirectory } from "@strongroom/network/testing";
 import { type LogFields, MetricsRegistry, silentLogger } from "@strongroom/runtime";
 import { nodeEntropy as entropy } from "@strongroom/runtime/node";
 import { VirtualTime } from "@strongroom/runtime/testing";
@@ -15,6 +16,7 @@ grpc_listener "tcp" { address = "127.0.0.1:4" tls_cert_file = "a" tls_key_file =
 const SECOND = 1000;
 const DAY = 86_400 * SECOND;
 
+let dataDirectory: string;
 let time: VirtualTime;
 /** Contents by file; undefined if unusable. */
 let files: Record<string, string | undefined>;
@@ -40,6 +42,7 @@ const open = () =>
 
 beforeEach(() => {
   time = new VirtualTime();
+  dataDirectory = temporaryDirectory();
   start({ a: "a1", b: "b1" });
 });
 
@@ -58,6 +61,7 @@ function start(first: typeof files): void {
     apply: ({ listeners, grpcListeners }: ListenerCertificates) =>
       void applied.push([...listeners, ...grpcListeners].map((tls) => tls?.certPem)),
     apiAddress: "https://node.example:3",
+    dataDirectory,
     clock: time,
     metrics,
     timers: time,
@@ -145,8 +149,12 @@ describe("CertificateReloader", () => {
     expect(renewWith("node.example")).toEqual([]);
     expect(renewWith("new.example")).toEqual(["certificate_name_lost 127.0.0.1:3"]);
     expect(renewWith("new.example")).toHaveLength(1);
-    expect(renewWith("new.example", "node.example")).toEqual([]);
     expect(warnings).toEqual(["other.example, 10.0.0.1", "node.example"]);
+    start(files);
+    expect(open()).toHaveLength(1);
+    expect(renewWith("new.example", "node.example")).toEqual([]);
+    start({ a: "a1", b: chain(0, ["new.example"]) });
+    expect(open()).toEqual([]);
   });
 
   it("reads nothing once closed", () => {

@@ -3,6 +3,8 @@
  * node's own certificates are renewed. If a new certificate cannot be used, the listener keeps the old one, and a condition
  * is open until the files are mended.
  */
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { formatHostPort } from "@strongroom/cluster/node";
 import { coversHost, dateProblem, lostNames, renewalProblem } from "@strongroom/network/listener-tls";
 import {
@@ -29,6 +31,7 @@ export interface ListenerCertificates {
 export interface CertificateReloaderParts {
   readonly config: { readonly listeners: readonly ListenerConfig[]; readonly grpcListeners: readonly ListenerConfig[] };
   readonly apiAddress: string;
+  readonly dataDirectory: string;
   readonly current: ListenerCertificates;
   readonly read: ReadTls;
   /** Gets all certificates whenever one of them has changed. */
@@ -144,7 +147,7 @@ export class CertificateReloader {
     const chains = { current: before.certPem, next: read.certPem };
     const isRefused = renewalProblem(chains, nowMs) !== undefined;
     listener.tls = isRefused ? { ...before, clientCaPem: read.clientCaPem } : read;
-    if (!isRefused && chains.next !== chains.current) this.#compareNames(formatHostPort(listener.config), chains);
+    if (!isRefused) this.#compareNames(formatHostPort(listener.config), chains);
     const problem = dateProblem(read.certPem, nowMs);
     if (problem === undefined) return;
     throw new (isRefused ? SettingsError : ServedAnywayError)(`tls_cert_file ${certFile}: ${problem}`);
@@ -159,8 +162,16 @@ export class CertificateReloader {
         names: names.join(", "),
       });
     const host = URL.parse(this.#parts.apiAddress)?.hostname;
-    if (host === undefined || coversHost(chains.next, host)) this.#nameLost.clear(listener);
-    else if (coversHost(chains.current, host)) this.#nameLost.raise({ name: listener, detail: `it lacks ${host}` });
+    if (host === undefined) return;
+    // After a restart, only this file says that an earlier certificate had the name.
+    const marker = join(this.#parts.dataDirectory, `name-lost-${listener}-${host}`);
+    if (coversHost(chains.next, host)) {
+      this.#nameLost.clear(listener);
+      if (existsSync(marker)) rmSync(marker);
+    } else if (coversHost(chains.current, host) || existsSync(marker)) {
+      this.#nameLost.raise({ name: listener, detail: `it lacks ${host}` });
+      if (!existsSync(marker)) writeFileSync(marker, "");
+    }
   }
 
   /**

@@ -160,12 +160,13 @@ export function defaultWorkers(cores: number, memoryLimitBytes: number): number 
 
 /** Of nodes that join each other with `retry_join`, only the first in the list founds the cluster. */
 export function foundsCluster(
-  { storage: { retryJoin, nonVoter }, joinFile }: ServerConfig,
+  { storage: { retryJoin, nonVoter, restore }, joinFile }: ServerConfig,
   apiAddress: string,
 ): boolean {
-  if (nonVoter === true) return false;
+  // `setup` leaves a file, because an earlier release would refuse a new key after a rollback.
+  if (nonVoter === true || (joinFile && !restore && existsSync(`${joinFile}.required`))) return false;
   const [first] = retryJoin;
-  return first === undefined ? !joinFile : first.leaderApiAddress.replace(/\/$/, "") === apiAddress;
+  return first === undefined ? !joinFile : first.leaderApiAddress === apiAddress;
 }
 
 /** Returns undefined while the file is missing or empty. */

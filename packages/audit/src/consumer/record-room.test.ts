@@ -41,7 +41,7 @@ function open(consumers: readonly RetentionConsumer[] = []) {
     disk.freeBytes = freeBytes;
     room.look();
     room.deleted(enforceRetention({ maxBytes: 1e9, maxAgeMs: 1e15 }, parts).earlyBytes);
-    return disk.files.size;
+    return disk.list().filter((name) => name.endsWith(".jsonl")).length;
   };
   return { disk, clock, events, passWith, isOpen: () => metrics.snapshot().conditions?.[0]?.subjects.length === 1 };
 }
@@ -53,6 +53,18 @@ describe("audit records on a disk with little room", () => {
     expect([passWith(1.5 * LOW - 2.5 * SEGMENT), isOpen()]).toEqual([17, true]);
     expect([passWith(1.75 * LOW), isOpen()]).toEqual([17, true]);
     expect([passWith(1.9 * LOW), isOpen()]).toEqual([17, false]);
+  });
+
+  it("keep their condition through a restart, until there is a margin", () => {
+    const { disk, clock, passWith } = open();
+    for (const segments of [0.5, 2.5]) passWith(1.5 * LOW - segments * SEGMENT);
+    const restartWith = (share: number) => {
+      const metrics = new MetricsRegistry();
+      disk.freeBytes = share * LOW;
+      new RecordRoom({ disk, clock, metrics, logger: silentLogger }).look();
+      return metrics.snapshot().conditions?.[0]?.subjects.length;
+    };
+    expect([1.6, 1.75, 1.9, 1.6].map(restartWith)).toEqual([1, 1, 0, 0]);
   });
 
   it("go sooner if all devices have them, and the others only with a record of the loss", () => {

@@ -6,7 +6,7 @@ import type { AuditDisk } from "../stream/disk.ts";
 import type { RoomLimits } from "./retention.ts";
 
 interface RecordRoomParts {
-  readonly disk: Pick<AuditDisk, "level">;
+  readonly disk: AuditDisk;
   readonly clock: Clock;
   readonly logger: Logger;
   readonly metrics: Metrics;
@@ -19,6 +19,8 @@ const MARGIN_SHARE = 1 / 4;
 /** The time that a file system such as Btrfs or ZFS may take to show the space of a deleted file. */
 const FREEING_MS = 30_000;
 const STEP_BYTES = 1024 * 1024;
+/** An empty file, for which a full disk has room too, keeps the condition through a restart. Its name ends with `#clearsAt`. */
+const MARKER = "deleted-early-";
 
 export class RecordRoom {
   readonly #parts: RecordRoomParts;
@@ -27,21 +29,25 @@ export class RecordRoom {
   #last: { readonly level: DiskLevel; readonly limits: RoomLimits } | undefined;
   /** The limits do not fall below these while the space of a deletion is still to appear. */
   #held: (RoomLimits & { readonly untilMs: number }) | undefined;
-  /** Set while the condition is open. */
-  #shortage: { readonly deletedBytes: number; readonly clearsAtBytes: number } | undefined;
+  /** The free space that ends the open condition, in per cent of `min_free_bytes`. */
+  #clearsAt: number | undefined;
+  #deletedBytes = 0;
 
   constructor(parts: RecordRoomParts) {
     this.#parts = parts;
     this.#condition = parts.metrics.condition(AUDIT_DELETED_EARLY, parts.clock);
-    this.#condition.clear();
+    const [marker] = this.#markers();
+    if (marker !== undefined) this.#clearsAt = Number(marker.slice(MARKER.length)) || 0;
+    this.#condition.set(marker === undefined ? [] : [{ name: "", detail: "it began before the node's start" }]);
   }
 
   /** Measures the disk. `needsPass` says that retention should run now, and `isTight` that it may have to soon. */
   look(): { readonly needsPass: boolean; readonly isTight: boolean } {
     const level = this.#parts.disk.level();
-    if (this.#shortage !== undefined && level.freeBytes >= this.#shortage.clearsAtBytes) {
-      this.#shortage = undefined;
+    if (this.#clearsAt !== undefined && 100 * level.freeBytes >= this.#clearsAt * level.lowBytes) {
+      this.#deletedBytes = 0;
       this.#condition.clear();
+      this.#mark(undefined);
     }
     const hasMoved = Math.abs(level.freeBytes - (this.#last?.level.freeBytes ?? -STEP_BYTES)) >= STEP_BYTES;
     return {
@@ -73,12 +79,23 @@ export class RecordRoom {
     const level = disk.level();
     if (level.freeBytes - this.#last.level.freeBytes < bytes / 2)
       this.#held ??= { ...this.#last.limits, untilMs: clock.monotonicMs() + FREEING_MS };
-    if (this.#shortage === undefined)
+    if (this.#deletedBytes === 0)
       logger.warn("the disk has no room for all audit records; deleting the oldest ones before their retention ends");
-    const deletedBytes = (this.#shortage?.deletedBytes ?? 0) + bytes;
+    this.#deletedBytes += bytes;
     const reachedBytes = Math.max(this.#last.level.freeBytes + bytes, level.freeBytes - spareBytes(level, "records"));
-    this.#shortage = { deletedBytes, clearsAtBytes: reachedBytes + level.lowBytes * MARGIN_SHARE };
-    const detail = `${mebibytes(deletedBytes)} were deleted early, and ${mebibytes(level.freeBytes)} are free`;
+    const detail = `${mebibytes(this.#deletedBytes)} were deleted early, and ${mebibytes(level.freeBytes)} are free`;
     this.#condition.raise({ name: "", detail });
+    this.#mark(Math.floor(100 * (reachedBytes / level.lowBytes + MARGIN_SHARE)));
+  }
+
+  #markers(): readonly string[] {
+    return this.#parts.disk.list().filter((name) => name.startsWith(MARKER));
+  }
+
+  #mark(clearsAt: number | undefined): void {
+    this.#clearsAt = clearsAt;
+    const [{ disk }, before, name] = [this.#parts, this.#markers(), MARKER + clearsAt];
+    if (clearsAt !== undefined && !before.includes(name)) disk.create(name).close();
+    for (const other of before) if (other !== name) disk.remove(other);
   }
 }

@@ -31,10 +31,11 @@ function fileOf(lines: readonly string[]): string[] {
   return [directory];
 }
 
-const survey = (lines: readonly string[], streams: readonly StreamHeads[] = []) =>
+const survey = (lines: readonly string[], streams: readonly StreamHeads[] = [], members?: readonly string[]) =>
   surveyFiles(fileOf(lines), {
     backupTime: BACKUP,
     restoreTime: RESTORE,
+    members,
     heads: { version: 1, keys: [{ id: "own", public_key: "" }], streams },
   });
 
@@ -49,6 +50,12 @@ describe("the survey of a lost period", () => {
         { source: D, time: RESTORE, message: `${D} still ran after the restore, and its records end at ${RESTORE}` },
       ].map((silence) => ({ ...silence, isLoss: false })),
     });
+  });
+
+  it("asks for no records of a node that had left before the backup", async () => {
+    const heads = [head(B, { member: "c/1" }), head(C, { member: "c/21" }), head(D, { member: "c/3" })];
+    const { silences } = await survey([start(A, 15, "n1"), line(D, 1, 3)], heads, ["1"]);
+    expect(silences.map(({ source }) => source)).toEqual([B, "n1"]);
   });
 
   it("does not count the streams of the restored cluster, or of another one", async () => {

@@ -12,6 +12,8 @@ export interface LostPeriod {
   readonly restoreTime: string;
   /** The heads of the restored cluster, which know the streams that were open at the backup. */
   readonly heads: AuditHeads;
+  /** The ids of the members at the backup, if they are known. A node that had left can have served nothing since. */
+  readonly members?: readonly string[] | undefined;
 }
 
 /** A time for which there are no records. */
@@ -43,7 +45,7 @@ const CONTROL = '","type":"stream"';
 
 /** The files may also have the records of the restored cluster and of other clusters, which do not count. */
 export async function surveyFiles(paths: readonly string[], period: LostPeriod): Promise<Survey> {
-  const { backupTime, restoreTime, heads } = period;
+  const { backupTime, restoreTime, heads, members } = period;
   const coverage = new Coverage();
   const nodes = new Map(heads.streams.map(({ stream, node }) => [stream, node]));
   const foreign = new Set<string>();
@@ -74,7 +76,9 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
     };
   }
   const known = new Map(heads.streams.map((one) => [one.stream, one]));
-  const open = heads.streams.filter(({ end, time }) => end === undefined && time < restoreTime);
+  const left = heads.streams.filter(({ member }) => members?.every((id) => !member.endsWith(`/${id}`)));
+  const departed = new Set(left.map(({ stream }) => stream));
+  const open = heads.streams.filter(({ stream, end, time }) => !end && time < restoreTime && !departed.has(stream));
   const later = starts.filter(({ stream, time }) => streams.has(stream) && time > backupTime);
   const named = later
     .flatMap(({ after = [] }) => after.map(({ stream }) => stream))
@@ -83,7 +87,7 @@ export async function surveyFiles(paths: readonly string[], period: LostPeriod):
   const lastTimes = new Map<string, string>();
   for (const [stream, { lastTime }] of spans) {
     const node = nodes.get(stream) ?? stream;
-    if (lastTime > (lastTimes.get(node) ?? "")) lastTimes.set(node, lastTime);
+    if (!departed.has(stream) && lastTime > (lastTimes.get(node) ?? "")) lastTimes.set(node, lastTime);
   }
   const silences = [
     ...absent.map((stream) => {

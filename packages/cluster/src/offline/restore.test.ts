@@ -15,6 +15,7 @@ import {
   KEYRING_KEY,
   MemoryTable,
   makeKey,
+  OLD_MEMBERS_KEY,
   RESTORES_KEY,
   SEAL_RECORD_KEY,
   type Table,
@@ -139,6 +140,8 @@ describe("a restored state", () => {
     const { table } = await restored(streamOf(first.table), { restoredMs: 2 });
     const restores = decodeRestores(decodeRow(table.getSync(RESTORES_KEY) ?? new Uint8Array(0)).value);
     expect(restores).toEqual([1, 2].map((restoredMs) => ({ snapshotMs: 1_700_000_000_000, restoredMs })));
+    const members = [first.table, table].map((each) => decodeRow(each.getSync(OLD_MEMBERS_KEY) as Uint8Array).value);
+    expect(members).toEqual([utf8("1"), utf8("77")]);
     expect(table.getSync(HOLD_KEY)).toBeUndefined();
   });
 

@@ -5,7 +5,7 @@
  * the log exists.
  */
 import { type ConfState, EMPTY_CONF_STATE, type NodeId, toIndex } from "@strongroom/raft";
-import { assert, equalBytes, present } from "@strongroom/runtime";
+import { assert, ByteReader, equalBytes, present, utf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
   decodeRow,
@@ -16,6 +16,7 @@ import {
   HOLD_VERSION,
   KEY_KIND,
   KEYRING_KEY,
+  OLD_MEMBERS_KEY,
   RESTORES_KEY,
   SEAL_RECORD_KEY,
   type TableOp,
@@ -73,6 +74,7 @@ export interface RestoreParts {
 
 const BATCH_BYTES = 1024 * 1024;
 const DROPPED_KINDS: ReadonlySet<number> = new Set([KEY_KIND.node, KEY_KIND.joinToken, KEY_KIND.removedNode]);
+const DROPPED_KEYS = [MEMBERSHIP_KEY, CHECKPOINT_KEY, OLD_MEMBERS_KEY];
 
 /**
  * Restores a snapshot as the state of a new node. Throws `SnapshotDamagedError` or `SnapshotRefusedError` and then
@@ -107,6 +109,7 @@ class Restore {
   #cluster: Uint8Array | undefined;
   #sealRecord: Uint8Array | undefined;
   #restores: Uint8Array = new Uint8Array(0);
+  readonly #members = new Set<number>();
   #hasKeyring = false;
   #isHeld = false;
   #knowsHolds = false;
@@ -151,8 +154,8 @@ class Restore {
       if (equalBytes(key, REPLICA_STATE_KEY)) this.#state = value;
       return;
     }
-    if (DROPPED_KINDS.has(key[0] as number) || equalBytes(key, MEMBERSHIP_KEY) || equalBytes(key, CHECKPOINT_KEY))
-      return;
+    if (key[0] === KEY_KIND.node && key.length === nodeKey(0).length) this.#members.add(new ByteReader(key, 1).u64());
+    if (DROPPED_KINDS.has(key[0] as number) || DROPPED_KEYS.some((each) => equalBytes(key, each))) return;
     if (equalBytes(key, CLUSTER_VERSION_KEY)) {
       const version = decodeClusterVersion(decodeRow(value).value);
       requireKnown(version);
@@ -188,9 +191,11 @@ class Restore {
     const row = (value: Uint8Array) => encodeRow({ revision: { index, position: 0 }, term: 0, value });
     this.#keep(CLUSTER_KEY, row(renewCluster(this.#cluster)));
     this.#keep(nodeKey(nodeId), row(encodeNodeRecord(node)));
-    const own = restoredMs === undefined ? [] : encodeHold({ snapshotMs: logTimeMs, restoredMs });
-    const restores = Uint8Array.from([...this.#restores, ...own]);
-    if (restores.length > 0) this.#keep(RESTORES_KEY, row(restores));
+    if (restoredMs !== undefined) {
+      const own = encodeHold({ snapshotMs: logTimeMs, restoredMs });
+      this.#keep(RESTORES_KEY, row(Uint8Array.of(...this.#restores, ...own)));
+      this.#keep(OLD_MEMBERS_KEY, row(utf8([...this.#members].join())));
+    }
     if (holdSinceMs !== undefined) {
       this.#keep(HOLD_KEY, row(encodeHold({ snapshotMs: logTimeMs, restoredMs: holdSinceMs })));
       // A member of an earlier release would ignore the hold, so none may join.

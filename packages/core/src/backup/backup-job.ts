@@ -94,14 +94,14 @@ class BackupRun {
       const { nodeId: writerId } = await this.#parts.cluster.status();
       // The seal is read before the snapshot, so a rekey in between costs a backup too many and never one too few.
       const basis = await store.read((tx) => clusterVersionOf(tx) >= PLANS && { writerId, sealIndex: sealIndexOf(tx) });
-      const bytes = await this.#writeAndVerify();
+      const { bytes, sha256 } = await this.#writeAndVerify();
       const { type, pathPrefix } = schedule.destination;
       const sharesDisk = type === "local" && Number.isFinite(await this.#parts.backups.roomIn(pathPrefix));
       const isKept = await this.#change((now) => ({
         running: undefined,
         errors: 0,
         last: ended(""),
-        verified: { ...this.#run, bytes, sharesDisk, ...basis },
+        verified: { ...this.#run, bytes, sharesDisk, ...(basis && { ...basis, sha256 }) },
         dueMs: this.#nextDueMs(now),
       }));
       this.#parts.logger.info("a backup was written and verified", { schedule: name, url: this.#run.url, bytes });
@@ -138,22 +138,23 @@ class BackupRun {
     if (needsRoom && schedule.verified !== undefined) await this.#removeOld(schedule.verified.startMs);
   }
 
-  async #writeAndVerify(): Promise<number> {
+  async #writeAndVerify(): Promise<{ readonly bytes: number; readonly sha256: string }> {
     const { backups } = this.#parts;
     const { signal } = this.#options;
     const { file } = this.#run;
     const written = createHash("sha256");
     const bytes = await this.#files.write(file, this.#paced(this.#snapshot(), written), signal);
+    const sha256 = written.digest("hex");
     try {
       const read = createHash("sha256");
       await backups.verify(this.#paced(this.#files.read(file, signal), read));
-      if (!read.digest().equals(written.digest())) throw new Error("the store returns another file");
+      if (read.digest("hex") !== sha256) throw new Error("the store returns another file");
     } catch (cause) {
       // A file that the store did not return may be sound, and stays until the next run.
       if (!(cause instanceof BackupStoreError)) await this.#files.remove(file, signal).catch(() => {});
       throw new BackupStoreError(`the backup could not be verified: ${asError(cause).message}`, { cause });
     }
-    return bytes;
+    return { bytes, sha256 };
   }
 
   /** Takes the snapshot only when the store reads it, so that a store that fails earlier leaves none open. */

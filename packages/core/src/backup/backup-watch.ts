@@ -1,5 +1,6 @@
 /** Checks that the newest backups would survive and open, and makes a new one due if not. */
-import { BackupStoreError, parseBackupName } from "@strongroom/backup";
+import { createHash } from "node:crypto";
+import { type BackupStore, BackupStoreError, BucketStore, parseBackupName } from "@strongroom/backup";
 import type { Barrier } from "@strongroom/barrier";
 import { asError, type ConditionSubject, type Metrics, type NodeCondition } from "@strongroom/runtime";
 import { clusterVersionOf, type ReplicatedStore, type Transaction } from "@strongroom/storage";
@@ -15,6 +16,8 @@ const ROUND_MS = 5_000;
 /** A bucket charges for each request, so a backup that was found there is trusted for this time. */
 const BUCKET_REST_MS = 300_000;
 const TIMEOUT_MS = 20_000;
+/** The time between two reads of a whole file grows with its size, which limits their cost. */
+const REREAD = { msPerByte: 60_000 / 2 ** 20, maxMs: 86_400_000, timeoutMs: 3_600_000 } as const;
 
 export interface BackupWatchParts {
   readonly store: ReplicatedStore;
@@ -29,8 +32,11 @@ export class BackupWatch {
   readonly #parts: BackupWatchParts;
   /** The last backup of each schedule that was found in a bucket. */
   readonly #found = new Map<string, { readonly url: string; readonly untilMs: number }>();
+  /** The last read of each schedule's whole file, in log time. */
+  readonly #read = new Map<string, { readonly url: string; readonly atMs: number; readonly isIntact: boolean }>();
   #condition: NodeCondition | undefined;
-  #beganMs = Number.NEGATIVE_INFINITY;
+  /** The start of the last round, or its last progress. */
+  #activeMs = Number.NEGATIVE_INFINITY;
   #isRunning = false;
   #inputs = "";
 
@@ -49,13 +55,13 @@ export class BackupWatch {
     if (plan !== undefined) this.#condition ??= metrics.condition(BACKUP_UNREADABLE, store.clock);
     const nowMs = store.clock.monotonicMs();
     if (this.#isRunning) {
-      if (nowMs - this.#beganMs > TIMEOUT_MS) this.#condition?.doubt("the store of the backups does not answer");
+      if (nowMs - this.#activeMs > TIMEOUT_MS) this.#condition?.doubt("the store of the backups does not answer");
       return;
     }
     let inputs = String(plan?.sharedBackups);
     for (const { verified } of all.values()) inputs += verified?.url;
-    if (inputs === this.#inputs && nowMs - this.#beganMs < ROUND_MS) return;
-    [this.#inputs, this.#beganMs, this.#isRunning] = [inputs, nowMs, true];
+    if (inputs === this.#inputs && nowMs - this.#activeMs < ROUND_MS) return;
+    [this.#inputs, this.#activeMs, this.#isRunning] = [inputs, nowMs, true];
     void this.#round([...all.keys()], plan, leader)
       .catch((error: unknown) => this.#condition?.doubt(asError(error).message))
       .finally(() => {
@@ -112,6 +118,7 @@ export class BackupWatch {
       const bytes = (await files.list(run.file, signal)).find((file) => file.name === run.file)?.bytes;
       if (bytes !== run.bytes)
         return `${files.url(run.file)} ${bytes === undefined ? "is missing" : "has another size"}`;
+      if (!(await this.#isIntact(name, files, run))) return `${files.url(run.file)} is damaged`;
       if (destination.type === "local") for await (const _ of files.read(run.file, signal)) break;
       else this.#found.set(name, { url: run.url, untilMs: nowMs + BUCKET_REST_MS });
       return undefined;
@@ -119,5 +126,22 @@ export class BackupWatch {
       if (error instanceof BackupStoreError) return error.message;
       throw error;
     }
+  }
+
+  async #isIntact(name: string, files: BackupStore, run: VerifiedRun): Promise<boolean> {
+    const { store } = this.#parts;
+    const known = this.#read.get(name);
+    const last = known?.url === run.url ? known : { atMs: run.startMs, isIntact: true };
+    const leastMs = files instanceof BucketStore ? BUCKET_REST_MS : 0;
+    const restMs = Math.min(REREAD.maxMs, Math.max(leastMs, run.bytes * REREAD.msPerByte));
+    if (run.sha256 === undefined || store.logTimeMs() < last.atMs + restMs) return last.isIntact;
+    const hash = createHash("sha256");
+    for await (const chunk of files.read(run.file, AbortSignal.timeout(REREAD.timeoutMs))) {
+      hash.update(chunk);
+      this.#activeMs = store.clock.monotonicMs();
+    }
+    const isIntact = hash.digest("hex") === run.sha256;
+    this.#read.set(name, { url: run.url, atMs: store.logTimeMs(), isIntact });
+    return isIntact;
   }
 }

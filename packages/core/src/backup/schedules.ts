@@ -32,9 +32,10 @@ export interface VerifiedRun extends Run {
   readonly bytes: number;
   /** The file is on the file system of its node's data. */
   readonly sharesDisk?: boolean;
-  /** The node that wrote the file, and `sealIndexOf` at its start. Both are absent before cluster version 11. */
+  /** The file's writer, `sealIndexOf` at the start, and the file's digest. All are absent before cluster version 11. */
   readonly writerId?: number;
   readonly sealIndex?: number;
+  readonly sha256?: string;
 }
 
 export interface Schedule extends ScheduleSettings {

@@ -2,7 +2,7 @@
 import { jobAt } from "@strongroom/logical";
 import type { KeyedRow, Transaction } from "@strongroom/storage";
 import { inNamespace } from "../common/namespace.ts";
-import { DUE_JOBS, isBackfill, type JobId, mountOfJob } from "../jobs/job-keys.ts";
+import { DUE_JOBS, FAILING_JOBS, idInJobKey, isBackfill, type JobId, mountOfJob } from "../jobs/job-keys.ts";
 import type { JobOwner, JobOwners } from "../jobs/job-owner.ts";
 import type { JobRows } from "../jobs/job-rows.ts";
 import { type Entry, MOST_ROWS, pathTo, type Source, type Survey, visitRows } from "./entry.ts";
@@ -20,8 +20,6 @@ interface Reached {
 export function jobSource(rows: JobRows, owners: JobOwners): Source {
   const reach = (survey: Survey, id: JobId): Reached | undefined => {
     const owner = owners.find(survey.tx, mountOfJob(id));
-    if (owner === "waits" && survey.viewer.passesLocks && survey.namespace.parent === undefined)
-      survey.warn("Scheduled jobs wait in a sealed or locked namespace, and were not examined.");
     if (typeof owner === "string" || !owner.kinds.some((kind) => kind.subject !== undefined)) return undefined;
     const prefix = pathTo(survey, owner.namespace);
     return prefix !== undefined && survey.viewer.reaches(prefix + owner.path)
@@ -48,6 +46,12 @@ export function jobSource(rows: JobRows, owners: JobOwners): Source {
       // Jobs stay parked for some seconds after an unlock or an unseal.
       for (let key = await firstParked(tx); key !== undefined; key = await firstParked(tx, DUE_JOBS.beside(key).lt)) {
         if (reach(survey, DUE_JOBS.idOf(key))) isComplete &&= await visitRows(tx, DUE_JOBS.beside(key), visit);
+      }
+      if (survey.viewer.passesLocks && survey.namespace.parent === undefined) {
+        await visitRows(tx, FAILING_JOBS, ({ key }) => {
+          if (owners.find(tx, mountOfJob(idInJobKey(key))) === "waits")
+            survey.warn("Jobs that have failed wait in a sealed or locked namespace.");
+        });
       }
       if (!isComplete) survey.warn(`Only the first ${MOST_ROWS} scheduled jobs were examined; later ones are missing.`);
     },

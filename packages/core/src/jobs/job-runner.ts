@@ -138,7 +138,7 @@ export class JobRunner {
     }
     const found = this.#find(tx, due);
     if (found === "gone") rows.remove(tx, due.id);
-    if (found === "waits" && state !== undefined) rows.put(tx, due.id, { ...state, dueMs: PARKED_MS, failures: 0 });
+    if (found === "waits" && state !== undefined) rows.put(tx, due.id, { ...state, dueMs: PARKED_MS });
     if (typeof found === "string") return undefined;
     const { id, owner, job } = found;
     if (job === undefined) return { ...found, due, plan: { dueMs: 0 } };

@@ -106,7 +106,11 @@ export class ConditionList {
         ...partial.map(({ name }) => `The member ${name} has not reported all its conditions.`),
       );
     }
-    return conditionReport({ states: isOperator ? states : states.map(withoutReason), showsSubjects: true, unseen });
+    const readable = (state: ConditionState): ConditionState => {
+      const { subjectsIn } = state.kind;
+      return subjectsIn ? withOnly(state, (name) => place.viewer.may("read", subjectsIn + name)) : state;
+    };
+    return conditionReport({ states: states.map(isOperator ? readable : withoutReason), showsSubjects: true, unseen });
   }
 
   /** Returns the states of each member, and those of the cluster as a member without a name. No acceptance is applied. */
@@ -207,11 +211,16 @@ async function withAllCounts(
   const visible = await surveyRows(sources, place);
   return all.map((state) => {
     const names = new Set(visible.find(({ kind }) => kind === state.kind)?.subjects.map(({ name }) => name));
-    const subjects = state.subjects.filter(({ name }) => names.has(name));
-    const count = countOf(state.subjects) - countOf(subjects);
-    const hidden = { name: "", count, detail: `${count} that the token may not read` };
-    return { ...state, subjects: count > 0 ? [...subjects, hidden] : subjects };
+    return withOnly(state, (name) => names.has(name));
   });
+}
+
+/** Replaces the subjects that are not visible by their number. */
+function withOnly(state: ConditionState, isVisible: (name: string) => boolean): ConditionState {
+  const subjects = state.subjects.filter(({ name }) => isVisible(name));
+  const count = countOf(state.subjects) - countOf(subjects);
+  const hidden = { name: "", count, detail: `${count} that the token may not read` };
+  return { ...state, subjects: count > 0 ? [...subjects, hidden] : subjects };
 }
 
 /** Keeps the count and the start, unless the kind is public. */

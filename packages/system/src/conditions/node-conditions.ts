@@ -170,10 +170,13 @@ function contactStates(view: ClusterSummary): ConditionState[] {
     { kind: NO_LEADER, subjects: contact === "lost" ? reasons : [], doubt },
     stateOf(REMOVED, contact === "removed", { sinceMs }),
     stateOf(DATA_DAMAGED, dataDamaged === true || contact === "damaged", contact === "damaged" ? { sinceMs } : {}),
-    stateOf(CLOCK_WRONG, wrongClock !== undefined, {
-      sinceMs: wrongClock?.sinceMs,
-      detail: `it is off by ${Math.round((wrongClock?.offsetMs ?? 0) / 1000)} s`,
-    }),
+    {
+      doubt,
+      ...stateOf(CLOCK_WRONG, wrongClock !== undefined, {
+        sinceMs: wrongClock?.sinceMs,
+        detail: `it is off by ${Math.round((wrongClock?.offsetMs ?? 0) / 1000)} s`,
+      }),
+    },
   ];
 }
 
@@ -194,8 +197,12 @@ function memberStates({ contact, nodeId: self, members }: ClusterSummary, nowMs:
   const doubt = undecided && `${memberName(undecided)} has not answered for a few seconds`;
   return [
     { kind: MEMBER_OFFLINE, subjects: offline.map(silence), doubt },
-    { kind: MEMBER_SEALED, subjects: sealed.map((each) => ({ name: memberName(each), sinceMs: each.sealedSinceMs })) },
-    { kind: MEMBER_TOO_DISTANT, subjects: known.flatMap(excessDistance) },
+    {
+      kind: MEMBER_SEALED,
+      subjects: sealed.map((each) => ({ name: memberName(each), sinceMs: each.sealedSinceMs })),
+      doubt,
+    },
+    { kind: MEMBER_TOO_DISTANT, subjects: known.flatMap(excessDistance), doubt },
     { kind: NO_FAILURE_TOLERANCE, subjects: isAtRisk ? lost.map(silence) : [], doubt },
   ];
 }

@@ -1,5 +1,5 @@
 /** The plan, the reports of other members and accepted conditions, on two members in memory. */
-import { mkdtempSync, readdirSync, rmSync, truncateSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -205,21 +205,29 @@ describe("the newest backup", () => {
     return join(folder, readdirSync(folder)[0] ?? "");
   }
 
-  it.each([rmSync, truncateSync])(
-    "must be readable for its writer, and for all members if the plan says so (%#)",
-    async (damage) => {
-      const file = await schedule();
-      await world.write("sys/plan");
-      expect(await list()).toEqual(["unknown backup_unreadable", "unknown backup_unreadable @node-2"]);
-      await later(list).toEqual([]);
-      damage(file);
-      await later(list).toEqual(["open backup_unreadable daily"]);
-      await world.write("sys/plan", { shared_backups: true });
-      await later(list).toEqual(["open backup_unreadable daily", "open backup_unreadable @node-2 daily"]);
-      await world.call("delete", "sys/plan");
-      await later(list).toEqual([]);
-    },
-  );
+  it.each([
+    rmSync,
+    truncateSync,
+    (file: string) =>
+      writeFileSync(
+        file,
+        readFileSync(file).map((byte) => ~byte),
+      ),
+  ])("must be readable for its writer, and for all members if the plan says so (%#)", async (damage) => {
+    const file = await schedule();
+    await world.write("sys/plan");
+    expect(await list()).toEqual(["unknown backup_unreadable", "unknown backup_unreadable @node-2"]);
+    await later(list).toEqual([]);
+    damage(file);
+    await later(list).toEqual(["open backup_unreadable daily"]);
+    await world.write("sys/plan", { shared_backups: true });
+    await later(list).toEqual(["open backup_unreadable daily", "open backup_unreadable @node-2 daily"]);
+    const token = await world.token("monitor", { "sys/conditions": "read" });
+    const counted = { count: 1, subjects: [{ name: "", detail: "1 that the token may not read" }] };
+    expect((await report({ token })).conditions).toMatchObject([counted, counted]);
+    await world.call("delete", "sys/plan");
+    await later(list).toEqual([]);
+  });
 
   it.each([
     [

@@ -165,6 +165,13 @@ describe("the tasks of a restore", () => {
     expect(await world.read("sys/conditions")).toMatchObject({ conditions: [{ kind: "restore_unreconciled" }] });
     await report(world, {});
     expect(await open(world)).toEqual([earlier]);
+
+    // Release 0.5.0 restores a backup of this cluster, and copies the record.
+    const rewrite = (tx: Transaction) => tx.put(CLUSTER_KEY, 0, tx.get(CLUSTER_KEY)?.value ?? Uint8Array.of(1));
+    await runTransaction(world.node.store, rewrite, { mode: "write", deadlineMs: Number.POSITIVE_INFINITY });
+    expect(await world.read(HOLD)).not.toHaveProperty("restore_time");
+    await held(4000, world);
+    expect(await open(world)).toEqual([`not reconciled ${HOLD}`, earlier]);
   });
 
   it("cannot be reconciled after a later restore that left no record, but can be done", async () => {

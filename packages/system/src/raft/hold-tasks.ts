@@ -23,7 +23,7 @@ export function holdTaskPaths(services: Services): readonly SystemPath[] {
 }
 
 /** Returns the members of the hold's status. `found` are the tasks that follow from the state itself. */
-export function tasksBody({ list, isLatest }: Restore, found: readonly Task[]): JsonMembers {
+export function tasksBody({ list, isLatest, members }: Restore, found: readonly Task[]): JsonMembers {
   const tasks = openTasks(list, found);
   return {
     ...(isLatest && {
@@ -31,6 +31,7 @@ export function tasksBody({ list, isLatest }: Restore, found: readonly Task[]): 
       restore_time: formatTimestamp(list.restoredMs),
       reconcile_time: list.reconciledMs === 0 ? "" : formatTimestamp(list.reconciledMs),
       repeated: list.repeated,
+      ...(members && { snapshot_members: members }),
     }),
     access_reconciled: !tasks.some(concernsAccess) && !mayHideAccess(list),
     task_count: listedTasks(list, found).length + list.unlisted,

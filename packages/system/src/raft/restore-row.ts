@@ -3,12 +3,14 @@ import type { BarrierView } from "@strongroom/barrier";
 import { ROOT_NAMESPACE, scopesOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { JsonRow, refused } from "@strongroom/logical";
+import { fromUtf8 } from "@strongroom/runtime";
 import {
   CLUSTER_KEY,
   clusterVersionOf,
   decodeHold,
   decodeRestores,
   HOLD_KEY,
+  OLD_MEMBERS_KEY,
   RESTORES_KEY,
   type Transaction,
 } from "@strongroom/storage";
@@ -19,6 +21,8 @@ export interface Restore {
   readonly isHeld: boolean;
   /** False if the list came with a backup that an earlier release restored without a hold. Its times are then those of an earlier restore. */
   readonly isLatest: boolean;
+  /** The ids of the nodes that were members at the backup, if the restore has recorded them. */
+  readonly members: readonly string[] | undefined;
 }
 
 /** Release 0.4.0 wrote only the required members, and keeps the others. */
@@ -36,8 +40,8 @@ const VERSION = 9;
 
 /** Returns undefined unless the cluster, or one that it descends from, has recorded a restore. */
 export function findRestore(services: Services, tx: Transaction): Restore | undefined {
-  const [held, recorded] = [tx.get(HOLD_KEY), tx.get(RESTORES_KEY)];
-  const restores = recorded ? decodeRestores(recorded.value) : [];
+  const [held, recorded] = [tx.get(HOLD_KEY), ofLastRestore(tx, RESTORES_KEY)];
+  const restores = recorded ? decodeRestores(recorded) : [];
   // Up to release 0.5.0, only the hold recorded a restore.
   const hold = held && decodeHold(held.value);
   if (hold && !restores.some(({ restoredMs }) => restoredMs === hold.restoredMs)) restores.unshift(hold);
@@ -50,9 +54,10 @@ export function findRestore(services: Services, tx: Transaction): Restore | unde
   };
   if (list && stored?.closed === undefined) list = withDone(list, list.done);
   for (const later of restores.slice(position + 1)) list = list ? listAfter(list, later) : emptyList(later);
-  return (
-    list && { list, isHeld: held !== undefined, isLatest: restores.length > 0 || stored?.beganAt === beginningOf(tx) }
-  );
+  if (list === undefined) return undefined;
+  const ids = ofLastRestore(tx, OLD_MEMBERS_KEY);
+  const isLatest = restores.length > 0 || stored?.beganAt === beginningOf(tx);
+  return { list, isHeld: held !== undefined, isLatest, members: ids && fromUtf8(ids).split(",") };
 }
 
 /** Throws `LogicalError` unless the cluster has recorded its last restore. */
@@ -69,6 +74,12 @@ export function canStoreTasks(tx: Transaction): boolean {
 export function writeRestore(services: Services, tx: Transaction, { list, isLatest }: Restore): void {
   if (!canStoreTasks(tx)) throw refused(`the tasks of a hold need cluster version ${VERSION}: upgrade all members`);
   ROW.write(viewOf(services, tx), PATH, { ...list, ...(isLatest && { beganAt: beginningOf(tx) }) });
+}
+
+/** A restore by an earlier release copies these rows, which then describe another restore. */
+function ofLastRestore(tx: Transaction, key: Uint8Array): Uint8Array | undefined {
+  const row = tx.get(key);
+  return row && row.revision.index >= beginningOf(tx) ? row.value : undefined;
 }
 
 function beginningOf(tx: Transaction): number {

@@ -22,7 +22,7 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
   async run(context, { flags }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const data = (await api.call({ method: "GET", path: "sys/storage/raft/hold" })).json?.data ?? {};
-    const { jobs, leases, repeated: _, tasks = [], ...summary } = data;
+    const { jobs, leases, repeated: _, snapshot_members: _ids, tasks = [], ...summary } = data;
     const sections = () => [
       keyValueTable(summary),
       ...listed(jobs, { Namespace: "namespace", Mount: "mount", Job: "name", Due: "due_time" }),
