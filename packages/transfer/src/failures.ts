@@ -3,6 +3,8 @@ import { checkPath, LocalError, RemoteError } from "@strongroom/client/commands"
 
 /** These refusals have the status of an unavailable server, but concern only one of its namespaces. */
 const CLOSED_NAMESPACE: ReadonlySet<string> = new Set(["namespace_locked", "namespace_sealed"]);
+/** Vault responds with 500 to many requests that concern only one object. */
+const UNAVAILABLE = 502;
 
 export function isClosedNamespace({ refusal }: RemoteError): boolean {
   return CLOSED_NAMESPACE.has(refusal?.code ?? "");
@@ -20,7 +22,7 @@ export class RefusedError extends RemoteError {
 }
 
 /** Returns why a server has refused a request. Throws any other error again, and one with a status of `unavailable` or more. */
-export function refusalReason(error: unknown, unavailable = 500): string {
+export function refusalReason(error: unknown, unavailable: number = UNAVAILABLE): string {
   if (!(error instanceof RemoteError) || error.status === 0) throw error;
   if (error.status >= unavailable && !isClosedNamespace(error)) throw error;
   return error instanceof RefusedError ? error.reason : error.message;
@@ -29,11 +31,8 @@ export function refusalReason(error: unknown, unavailable = 500): string {
 export class Failures {
   /** The reason of each failure, by path. */
   readonly reasons: Map<string, string>;
-  readonly #unavailable: number;
 
-  /** A status of `unavailable` or more ends the transfer. */
-  constructor(earlier: ReadonlyMap<string, string> = new Map(), unavailable = 500) {
-    this.#unavailable = unavailable;
+  constructor(earlier: ReadonlyMap<string, string> = new Map()) {
     this.reasons = new Map(earlier);
   }
 
@@ -49,7 +48,7 @@ export class Failures {
     try {
       return await work();
     } catch (error) {
-      this.reasons.set(path, refusalReason(error, this.#unavailable));
+      this.reasons.set(path, refusalReason(error));
       return undefined;
     }
   }

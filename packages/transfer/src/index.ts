@@ -4,11 +4,11 @@ export { ExportFileSource, ExportFileTarget, type FileKeys } from "./export/file
 export { readForExport } from "./export/scope.ts";
 export { planFile } from "./export/to-file.ts";
 export { Failures } from "./failures.ts";
-export { inventoryOf, UNAVAILABLE } from "./move/inventory.ts";
+export { inventoryOf } from "./move/inventory.ts";
 export { put } from "./move/kind.ts";
 export { foresee, move } from "./move/move.ts";
 export { deletionsText, movePlanReport, moveReport } from "./move/move-report.ts";
-export { openMove, recordProof } from "./move/move-state.ts";
+export { withdrawProof } from "./move/move-state.ts";
 export type { OtherEffect } from "./move/other-effects.ts";
 export { type MoveOptions, planMove } from "./move/plan.ts";
 export { UNFINISHED } from "./move/store-gaps.ts";

@@ -5,12 +5,15 @@ import { RefusedError } from "./failures.ts";
 import { Pace } from "./pace.ts";
 
 const TOO_MANY_REQUESTS = 429;
+const OPEN_TO_ALL_TOKENS = { method: "GET", path: "sys/internal/ui/mounts" } as const;
 
 interface Server {
   readonly address: string;
   readonly namespace: string | undefined;
   /** Follows a refusal with status 403. */
   readonly tokenAdvice: string;
+  /** A refusal ends the work if the token is no longer valid. Otherwise it would count against each further object. */
+  readonly endsWithToken?: boolean;
   /** Requests a second; 0 for no limit. */
   readonly rate: number;
 }
@@ -46,10 +49,13 @@ export class PacedApi implements Api {
         if (!(error instanceof RemoteError) || error.status !== TOO_MANY_REQUESTS) throw error;
         return { status: error.status, refusal: error.refusal, text: "", json: undefined };
       });
-    return this.#paced(send).catch((error: unknown) => {
-      throw error instanceof RemoteError && error.refusal
-        ? new RefusedError(error, this.reasonOf(request, error))
-        : error;
+    return this.#paced(send).catch(async (error: unknown) => {
+      if (!(error instanceof RemoteError && error.refusal)) throw error;
+      if (error.status === 403 && this.#server.endsWithToken && (await this.send(OPEN_TO_ALL_TOKENS)).status === 403) {
+        const problem = `${this.address} does not accept the token, which may have expired.`;
+        throw new RemoteError(`${problem} ${this.#server.tokenAdvice} Then repeat the command.`, 0);
+      }
+      throw new RefusedError(error, this.reasonOf(request, error));
     });
   }
 

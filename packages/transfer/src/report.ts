@@ -20,7 +20,11 @@ export interface PlanReport extends Report {
 
 /** `others` counts objects that the plan does not list. */
 export function planReport(plan: Plan, table: Table, others: readonly Counts[] = []): PlanReport {
-  const counts = [...others, ...countsOf(plan)];
+  const counts = [...others];
+  for (const { mount, names, existing } of plan.mounts) {
+    const kept = names.filter((name) => existing.has(name)).length;
+    counts.push({ what: `secrets in ${mount.path}`, new: names.length - kept, existing: kept });
+  }
   const failing = plan.unread;
   const rows = counts.map((row) => [row.what, `${row.new}`, `${row.existing}`]);
   const data = { plan: counts, will_fail: Object.fromEntries(failing), ...leftOutData(plan) };
@@ -86,13 +90,6 @@ interface Counts {
   readonly what: string;
   readonly new: number;
   readonly existing: number;
-}
-
-function countsOf({ mounts }: Plan): readonly Counts[] {
-  return mounts.map(({ mount, names, existing }) => {
-    const kept = names.filter((name) => existing.has(name)).length;
-    return { what: `secrets in ${mount.path}`, new: names.length - kept, existing: kept };
-  });
 }
 
 export function reasonLines(reasons: ReadonlyMap<string, string>): string[] {

@@ -105,6 +105,7 @@ export class Load {
   ): Promise<void> {
     /** The last version of each key that this client knows. */
     const versions = new Map<string, number>();
+    const casOf = (key: string) => (random.chance(casPercent) ? (versions.get(key) ?? 0) : undefined);
     for (let n = 0; !this.#stopped; n++) {
       const key = keys.take(random);
       const record = (input: RegisterInput, output: RegisterOutput | undefined, callAt: number): void => {
@@ -120,7 +121,7 @@ export class Load {
           record({ type: "read" }, output, callAt);
         }
       } else {
-        const cas = random.chance(casPercent) ? (versions.get(key) ?? 0) : undefined;
+        const cas = casOf(key);
         const value = `${name}-${n}`;
         const output = await this.#write(place, { key, value, cas }, random);
         if (output === "refused") {

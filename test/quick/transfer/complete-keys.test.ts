@@ -1,6 +1,6 @@
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import { protobuf } from "@strongroom/transfer/testing";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { type Body, has, MemoryServer } from "./memory-server.ts";
 import { countsOf, leftOf, OldVault } from "./old-vault.ts";
 
@@ -287,5 +287,35 @@ describe("a complete move of keys and passwords", () => {
     expect(await to.read("transit/keys/hmac")).toMatchObject({ latest_version: 3 });
     expect(await to.read("secret/data/app")).toMatchObject({ data: { key: "4" } });
     await to.logIn("auth/userpass/login/ann", { password: "set here" });
+  });
+
+  it("brings back CA keys that were deleted here, and foresees the keys and secrets that were set here", async () => {
+    await to.remove("pki/root", "ssh/config/ca");
+    await to.write("ssh/config/ca", { key_type: "ed25519" });
+    const connection = { connection_uri: from.address, username: "admin", password: "again" };
+    await to.write("rabbitmq/config/connection", { ...connection, password: "set here", verify_connection: false });
+    old.put({ "rabbitmq/config/connection": connection });
+    const only = ["-only=pki/", "-only=ssh/", "-only=rabbitmq/"];
+    const { gaps } = await imported("-plan", ...only);
+    expect(gaps).toMatchObject({ "rabbitmq/config/connection": has("is kept") });
+    expect(Object.values(gaps as Body)).toContainEqual(has("import again after: strongroom delete ssh/config/ca"));
+    expect((await imported(...only))["gaps"]).toEqual(gaps);
+    await to.remove("ssh/config/ca");
+    expect(countsOf(await imported(...only))).toMatchObject({ "pki/ CA keys": [1, 0, 0], "ssh/ CA keys": [1, 0, 0] });
+  });
+
+  it("tells Vault's own completion of a role from a client's change", async () => {
+    await from.write("sys/auth/approle", { type: "approle" });
+    await old.storeMounts();
+    const fresh = await MemoryServer.start();
+    onTestFinished(fresh.close);
+    const outdatedBy = async (change: Body) => {
+      old.put({ "auth/approle/role/web": { hmac_key: "k", secret_id_prefix: "" } });
+      old.afterSaving = () =>
+        old.put({ "auth/approle/role/web": { hmac_key: "k", secret_id_prefix: "secret_id/", ...change } });
+      const args = ["import", "-complete", "-only=auth/approle/"];
+      return (await fresh.report(args, { other: from, typed: old.share }))["snapshot_outdated"];
+    };
+    expect([await outdatedBy({}), await outdatedBy({ token_ttl: 1 })]).toEqual([null, has("1 in auth/approle/")]);
   });
 });

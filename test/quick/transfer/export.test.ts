@@ -121,15 +121,18 @@ describe("an export to a file", () => {
 describe("the guard of an import", () => {
   const ROLE = "auth/approle/role/web";
   const withheld = (reason: string) => ({ code: 2, withheld: { [ROLE]: has(reason) } });
+  const accepted = { code: 0, not_compared: { [ROLE]: has("Accepted") }, access: { verdict: { answer: "unknown" } } };
   const importOf = (path: string) => ["import", "-rate=0", `-identity=${identity}`, "-only=auth/approle/", path];
 
   it("withholds a role of a file or of an export whose policy is wider here, unless the operator accepts that", async () => {
     const to = await destination();
     await to.write("sys/policies/acl/reader", { policy: rule("*") });
-    expect(await to.report(importOf(file))).toMatchObject(withheld("reader is not the same"));
+    expect(await to.report(importOf(file))).toMatchObject(
+      withheld(`reader is not the same here. To take it anyway, import with -accept=${ROLE}`),
+    );
     expect(await from.report(["export", "-only=auth/approle/"], { other: to })).toMatchObject(withheld("reader"));
     expect(await to.keys("auth/approle/role")).toEqual([]);
-    expect(await to.report(importOf(file).toSpliced(1, 0, `-accept=${ROLE}`))).toMatchObject({ code: 3 });
+    expect(await to.report(importOf(file).toSpliced(1, 0, `-accept=${ROLE}`))).toMatchObject(accepted);
     expect(await to.keys("auth/approle/role")).toEqual(["web"]);
   });
 
@@ -172,7 +175,7 @@ describe("the guard of an import", () => {
     const remedy = `-accept=${ROLE}`;
     expect(await to.report(importOf(old))).toMatchObject(withheld(remedy));
     expect(await to.keys("auth/approle/role")).toEqual([]);
-    expect(await to.report(importOf(old).toSpliced(1, 0, remedy))).toMatchObject({ code: 3 });
+    expect(await to.report(importOf(old).toSpliced(1, 0, remedy))).toMatchObject(accepted);
     expect(await to.read(`${ROLE}/role-id`)).toEqual({ role_id: "web" });
   });
 });

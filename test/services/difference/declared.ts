@@ -228,6 +228,12 @@ const OF_TOKENS: readonly Declared[] = [
       isAt(it, /-self$/) && vaultSays(it, /invalid token|token not found/) && (it.token["num_uses"] ?? -1) === -1,
   },
   {
+    name: "the lookup of a spent token",
+    manual: [TOKENS, "A token cannot be looked up after its last use"],
+    effect: "stricter",
+    explains: (it) => isAt(it, /token\/lookup$/) && it.vault.facts["num_uses"] === -1,
+  },
+  {
     name: "no_parent at create-orphan",
     manual: [TOKENS, "`create-orphan` takes `no_parent` without `sudo`"],
     effect: "lenient",
@@ -449,6 +455,17 @@ const OF_PKI: readonly Declared[] = [
     manual: [PKI, "A name with an empty first label is below no domain"],
     effect: "stricter",
     explains: (it) => weSay(it, / \.shop\.test not allowed/),
+  },
+  {
+    name: "an invalid alternative name",
+    manual: [PKI, "An invalid host name in `alt_names` is refused, not dropped"],
+    effect: "stricter",
+    explains: (it) => {
+      const name = /alternate name (\S+) not allowed/.exec(it.ours.error)?.[1] ?? "";
+      return (
+        String(given(it, "alt_names")).includes(name) && !JSON.stringify(it.vault.facts).includes(name.toLowerCase())
+      );
+    },
   },
   {
     name: "a wildcard for localhost",

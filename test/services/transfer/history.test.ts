@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { SERVICE_START_MS } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
+import { Postgres } from "@strongroom/secrets/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemoryServer } from "../../quick/transfer/memory-server.ts";
 import { VAULTS } from "../../support/peers.ts";
@@ -21,12 +22,14 @@ const HISTORIES = Array.from({ length: count === undefined ? 1 : VAULTS.length *
 });
 const STEPS_BETWEEN_EPISODES = 5;
 const STEPS_AFTER_THE_MOVE = 150;
+const postgres = new Postgres();
 
 describe("a Vault with a past", { timeout: SERVICE_START_MS }, () => {
   it.each(HISTORIES)("moves without a gap or a difference: seed $seed, $peer", async ({ seed, peer }) => {
     const home = mkdtempSync(join(tmpdir(), "strongroom-history-"));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
-    const vault = await RaftPeer.start(home, peer, { config: { raw_storage_endpoint: true, log_level: "error" } });
+    const config = { raw_storage_endpoint: true, log_level: "error" };
+    const vault = await RaftPeer.start(home, peer, { config, reaches: [postgres.port] });
     onTestFinished(vault.close);
     const node = await MemoryServer.start();
     onTestFinished(node.close);
@@ -34,7 +37,7 @@ describe("a Vault with a past", { timeout: SERVICE_START_MS }, () => {
     const ours = { port: Number(new URL(node.address).port), rootToken: node.node.rootToken };
     const comparison = await Comparison.beforeMove({ vault, ours, close: node.close });
     onTestFinished(() => comparison.close());
-    const [steps, past] = [comparison.steps(seed), await Past.begin(comparison.vault, seed)];
+    const [steps, past] = [comparison.steps(seed), await Past.begin(comparison.vault, postgres, seed)];
 
     async function live(rounds: number): Promise<void> {
       for (const episode of past.episodes(rounds)) {
@@ -76,5 +79,16 @@ describe("a Vault with a past", { timeout: SERVICE_START_MS }, () => {
       if (step.path !== "kv/config") await comparison.take(step, place);
     }
     expect(comparison.undeclared.map(describeFinding)).toEqual([]);
+
+    // Only the copy knows of these requests, so it must have the passwords that Vault has rotated.
+    for (const name of (await node.keys("sql/static-roles")) as string[]) {
+      await node.write(`sql/rotate-role/${name}`);
+      const { username, password } = await node.read(`sql/static-creds/${name}`);
+      expect(await postgres.query("SELECT 1", { user: String(username), password: String(password) })).toEqual([1]);
+    }
+    const leased = () => postgres.query(`SELECT rolname FROM pg_roles WHERE rolname LIKE 'leased-${seed}-%'`);
+    expect(await leased()).not.toEqual([]);
+    await node.write("sys/leases/revoke-prefix/sql/creds");
+    await eventually(async () => expect(await leased()).toEqual([]));
   });
 });

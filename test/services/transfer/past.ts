@@ -4,6 +4,7 @@
  */
 import { generateKeyPairSync } from "node:crypto";
 import { eventually } from "@strongroom/runtime/testing";
+import type { Postgres } from "@strongroom/secrets/testing";
 import { Choices } from "../../quick/simulation/choices.ts";
 import type { Side } from "../difference/side.ts";
 import { type Body, DURATIONS, members, type Request, type Step } from "../difference/step.ts";
@@ -11,7 +12,7 @@ import { type Body, DURATIONS, members, type Request, type Step } from "../diffe
 const TEXT = btoa("text");
 const ENGINES = { transit: "transit", ca: "pki", flat: "kv", kept: "kv-v2", db: "database", ssh: "ssh", totp: "totp" };
 const CLOUDS = { aws: "aws", gcp: "gcp", azure: "azure", rabbitmq: "rabbitmq", kubernetes: "kubernetes" };
-const METHODS = { staff: "approle", userpass: "userpass", jwt: "jwt", ldap: "ldap", kubernetes: "kubernetes" };
+const METHODS = ["userpass", "jwt", "ldap", "kubernetes", "aws", "gcp", "azure", "okta", "radius", "kerberos"];
 const OPEN_ROLE = { bind_secret_id: false, secret_id_bound_cidrs: "127.0.0.0/8" };
 
 /** Objects that one request writes, by their folders. A probe compares the first field. */
@@ -38,9 +39,26 @@ const OBJECTS: Readonly<Record<string, (ttl: string, other: string) => Body>> = 
     bound_service_account_names: "a",
     bound_service_account_namespaces: "a",
   }),
+  "auth/aws/role/": (token_ttl) => ({
+    token_ttl,
+    bound_iam_principal_arn: "arn:aws:iam::123456789012:*",
+    resolve_aws_unique_ids: false,
+  }),
+  "auth/gcp/role/": (token_ttl) => ({ token_ttl, type: "iam", bound_service_accounts: "*" }),
+  "auth/azure/role/": (token_ttl) => ({ token_ttl, bound_service_principal_ids: "a" }),
+  "auth/okta/groups/": (ttl) => ({ policies: [ttl] }),
+  "auth/radius/users/": (ttl) => ({ policies: [ttl] }),
+  "auth/kerberos/groups/": (ttl) => ({ policies: [ttl] }),
+  "ldap/role/": (default_ttl) => ({
+    default_ttl,
+    creation_ldif: "dn: cn={{.Username}}\ncn: a",
+    deletion_ldif: "dn: cn={{.Username}}\nchangetype: delete",
+  }),
   "identity/oidc/key/": (ttl) => ({ rotation_period: ttl, verification_ttl: "1h", algorithm: "ES256" }),
   "identity/oidc/role/": (_, key) => ({ key, ttl: "10m" }),
   "identity/oidc/scope/": (description) => ({ description }),
+  "identity/oidc/client/": (access_token_ttl, key) => ({ access_token_ttl, key, id_token_ttl: "10m" }),
+  "identity/oidc/provider/": (_, scope) => ({ scopes_supported: [scope], issuer: "https://shop.test" }),
   "sys/policies/password/": (ttl) => ({ policy: `length = 20\nrule "charset" { charset = "abc${ttl}" }` }),
   "sys/quotas/rate-limit/": (interval) => ({ interval, rate: 1e6, path: "ssh/" }),
 };
@@ -49,18 +67,32 @@ export class Past {
   readonly #vault: Side;
   readonly #choices: Choices;
   readonly #probes = new Map<string, Step>();
+  readonly #seed: number;
+  readonly #leases: string[] = [];
   #round = 0;
 
   private constructor(vault: Side, seed: number) {
     this.#vault = vault;
+    this.#seed = seed;
     this.#choices = Choices.seeded(seed);
   }
 
-  static async begin(vault: Side, seed: number): Promise<Past> {
+  static async begin(vault: Side, postgres: Postgres, seed: number): Promise<Past> {
     const past = new Past(vault, seed);
-    for (const [path, type] of Object.entries({ ...ENGINES, ...CLOUDS }))
+    for (const [path, type] of Object.entries({ ...ENGINES, ...CLOUDS, sql: "database", ldap: "ldap" }))
       await past.#must(`sys/mounts/${path}`, { type });
-    for (const [path, type] of Object.entries(METHODS)) await past.#must(`sys/auth/${path}`, { type });
+    for (const type of METHODS) await past.#must(`sys/auth/${type}`, { type });
+    await past.#must("sys/auth/staff", { type: "approle" });
+    for (const name of ["admin", ...[0, 1, 2].flatMap((number) => [`static${number}_0`, `static${number}_1`])])
+      await postgres.query(`CREATE ROLE ${name}_${seed} SUPERUSER LOGIN PASSWORD 'first'`);
+    await past.#must("sql/config/main", {
+      plugin_name: "postgresql-database-plugin",
+      connection_url: postgres.url,
+      username: `admin_${seed}`,
+      password: "first",
+      allowed_roles: "*",
+      username_template: `leased-${seed}-{{random 8}}`,
+    });
     await eventually(() => past.#must("kept/config", { max_versions: 20 }));
     await past.#must("azure/config", { subscription_id: "s", tenant_id: "t", client_id: "c", client_secret: "x" });
     await past.#must("ssh/config/ca", { key_type: "ed25519" });
@@ -87,6 +119,8 @@ export class Past {
         () => this.#authority(),
         () => this.#versions(),
         () => this.#mounts(),
+        () => this.#lease(),
+        () => this.#staticRole(),
         () => this.#objects(),
         () => this.#cloudObjects(),
       ];
@@ -210,6 +244,33 @@ export class Past {
     await this.#must("sys/mounts/flat/tune", { options: { version: "2" } });
     await eventually(() => this.#vault.require({ method: "GET", path: "flat/data/app" }));
     this.#probes.set("flat", { method: "GET", path: "flat/data/app", facts: ({ data }) => data?.["data"] as Body });
+  }
+
+  async #lease(): Promise<void> {
+    const [name, earlier] = [this.#name("role"), this.#choices.pick<string | undefined>(this.#leases)];
+    if (earlier !== undefined)
+      await this.#post(`sys/leases/${this.#choices.pick(["renew", "revoke"])}`, { lease_id: earlier, sync: true });
+    const creation_statements = `CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'`;
+    await this.#must(`sql/roles/${name}`, { db_name: "main", creation_statements, default_ttl: "2h" });
+    const binds: Step["binds"] = (reply) => ({ ...reply });
+    const { lease_id } = (await this.#vault.take({ method: "GET", path: `sql/creds/${name}`, binds })).bound;
+    this.#leases.push(String(lease_id));
+    this.#probe("sys/leases/lookup", ["id", "renewable"], { lease_id });
+    if (this.#choices.chance(35)) await this.#delete(`sql/roles/${name}`);
+    if (this.#choices.chance(50)) await this.#must("sql/rotate-root/main");
+  }
+
+  async #staticRole(): Promise<void> {
+    const name = this.#name("static");
+    if (this.#choices.chance(40)) await this.#delete(`sql/static-roles/${this.#name("static")}`);
+    const timing = this.#choices.pick<Body>([{ rotation_period: "5h" }, { rotation_schedule: "0 0 29 2 *" }]);
+    await this.#post(`sql/static-roles/${name}`, {
+      db_name: "main",
+      username: `${name}_${this.#round % 2}_${this.#seed}`,
+      ...timing,
+    });
+    if (this.#choices.chance(60)) await this.#must(`sql/rotate-role/${name}`);
+    this.#probe(`sql/static-creds/${name}`, ["username", "password", "rotation_period", "rotation_schedule"]);
   }
 
   async #objects(): Promise<void> {

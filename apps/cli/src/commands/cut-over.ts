@@ -2,16 +2,7 @@
 
 import { type Verdict, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
-import {
-  Failures,
-  inventoryOf,
-  listed,
-  type PacedApi,
-  put,
-  reasonLines,
-  Selection,
-  UNAVAILABLE,
-} from "@strongroom/transfer";
+import { Failures, inventoryOf, listed, type PacedApi, put, reasonLines, Selection } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
 import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
@@ -77,7 +68,7 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     // An earlier run may have ended the move, and left roles paused.
     const proven = move ?? (paused.length > 0 ? await endedMove(api) : undefined);
     const due = paused.map(({ path }) => path).filter((path) => proven !== undefined && isDue(proven, api, path));
-    const failures = new Failures(unread, UNAVAILABLE);
+    const failures = new Failures(unread);
     for (const { kind, path, mount, name } of acts ? paused : []) {
       await failures.attempt(path, async () => {
         await put(api, kind.resumePath?.({ path }) ?? path, { paused: false });

@@ -16,6 +16,7 @@ import {
   planMove,
   readForExport,
   Selection,
+  withdrawProof,
   withMounts,
 } from "@strongroom/transfer";
 import { type Command, defineCommand } from "../command.ts";
@@ -133,21 +134,21 @@ export function transferCommand(kind: Kind): Command {
       const { rate = DEFAULT_RATE } = flags;
       if (rate < 0) throw new LocalError("Invalid -rate: give a number of requests a second, or 0 for no limit.");
       const progress = (label: string, total: number): ProgressBar => new ProgressBar(context.terminal, label, total);
+      const invocation = { context, kind, flags, progress };
       const connection = connectionFrom(context, flags);
       const wantsComplete = imports && isCompleteImport(flags);
       // The clients wait during the last import of a complete move, and the destination serves none of them yet.
       const ownRate = wantsComplete ? (flags.rate ?? 0) : rate;
-      const own = transferApi({ ...connection, advice: OWN_ADVICE }, ownRate);
-      const other = /^https?:\/\//.test(place)
-        ? { ...limitsOf(connection), ...(await remoteConnection(context, flags, place)) }
-        : undefined;
-      const remote = other && transferApi(other, rate, ActiveNodeApi);
+      const own = transferApi({ ...connection, advice: OWN_ADVICE, endsWithToken: true }, ownRate);
+      const other = /^https?:\/\//.test(place) ? await remoteConnection(invocation, place, connection) : undefined;
+      const remote = other && transferApi({ ...other, endsWithToken: true }, rate, ActiveNodeApi);
       if (imports && other !== undefined && remote !== undefined) {
         const source = { api: remote, connection: other, progress };
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
         const opened = wantsComplete ? await openSource(context, flags, { ...source, root }) : undefined;
         try {
-          return await runImport(context, { kind, flags, progress }, { source: remote, target: own, complete: opened });
+          if (opened && !flags.plan) await withdrawProof(root, opened.snapshot.index);
+          return await runImport(invocation, { source: remote, target: own, complete: opened });
         } finally {
           opened?.snapshot.close();
         }
@@ -157,31 +158,23 @@ export function transferCommand(kind: Kind): Command {
       );
       if (misplaced !== undefined) throw new LocalError(`-${misplaced} needs a server as the source, not a file.`);
       if (imports) refuseValuesFile(place);
-      if (!imports && remote === undefined) return exportFile(context, { kind, flags, progress }, own, place);
+      if (!imports && remote === undefined) return exportFile(invocation, own, place);
       const exported = imports
         ? await new ExportFileSource(place, await fileKeys(context, kind, flags)).read(new Selection(flags.only))
         : await readForExport(own, new Selection(flags.only));
-      return runImport(
-        context,
-        { kind, flags, progress },
-        { exported, source: exported.source, target: remote ?? own },
-      );
+      return runImport(invocation, { exported, source: exported.source, target: remote ?? own });
     },
   });
 }
 
 interface Invocation {
+  readonly context: Context;
   readonly kind: Kind;
   readonly flags: Given & FlagValues<typeof IMPORT_FLAGS>;
   readonly progress: Progress;
 }
 
-async function exportFile(
-  context: Context,
-  { flags, progress }: Invocation,
-  api: PacedApi,
-  path: string,
-): Promise<number> {
+async function exportFile({ context, flags, progress }: Invocation, api: PacedApi, path: string): Promise<number> {
   const format = formatFrom(context, flags.format);
   const file = new ExportFileTarget(path, flags.plan ? {} : await fileKeys(context, "export", flags));
   const plan = await planFile(await readForExport(api, new Selection(flags.only)), table);
@@ -193,8 +186,7 @@ async function exportFile(
 }
 
 async function runImport(
-  context: Context,
-  { kind, flags, progress }: Invocation,
+  { context, kind, flags, progress }: Invocation,
   given: Pick<MoveOptions, "complete" | "exported" | "source" | "target">,
 ): Promise<number> {
   const format = formatFrom(context, flags.format);
@@ -223,24 +215,22 @@ async function confirmDeletions({ terminal }: Context): Promise<void> {
 }
 
 /** The timeout and the retries apply to both servers. The other settings describe this one only. */
-function limitsOf({ timeoutMs, retries }: Connection): Pick<Connection, "timeoutMs" | "retries"> {
-  return { ...(timeoutMs !== undefined && { timeoutMs }), ...(retries !== undefined && { retries }) };
-}
-
-async function remoteConnection({ environment, terminal }: Context, flags: Given, url: string): Promise<Connection> {
+async function remoteConnection({ context, flags }: Invocation, url: string, own: Connection): Promise<Connection> {
   const { address, fallbacks } = parseAddresses(url);
   const ca = flags["remote-ca-cert"];
   return {
     address,
     fallbacks,
+    ...(own.timeoutMs !== undefined && { timeoutMs: own.timeoutMs }),
+    ...(own.retries !== undefined && { retries: own.retries }),
     caCertificates: ca === undefined ? [] : [readPem(ca, "the CA certificate")],
     caFingerprint: undefined,
     serverName: undefined,
     skipVerify: flags["remote-tls-skip-verify"],
     namespace: flags["remote-namespace"],
     token:
-      fromEnvironment(environment, "REMOTE_TOKEN") ??
-      (await terminal.promptHidden(`Token for ${address.origin} (will be hidden): `)).trim(),
+      fromEnvironment(context.environment, "REMOTE_TOKEN") ??
+      (await context.terminal.promptHidden(`Token for ${address.origin} (will be hidden): `)).trim(),
     wrapTtl: undefined,
     advice: REMOTE_ADVICE,
   };

@@ -1,7 +1,7 @@
 /** Reconciles a restored cluster with the audit records that were written after its backup (ADR 52). */
 import type { AuditHeads } from "@strongroom/audit";
 import { asError, shellQuoted } from "@strongroom/runtime";
-import { Failures, inventoryOf, type PacedApi, put, Selection, UNAVAILABLE } from "@strongroom/transfer";
+import { Failures, inventoryOf, type PacedApi, put, Selection } from "@strongroom/transfer";
 import { LocalError } from "../errors.ts";
 import { type History, OVERLAP_MS, readHistory } from "./history.ts";
 import { type LostWrite, TASK_KINDS } from "./lost-writes.ts";
@@ -51,7 +51,7 @@ export async function reconcile(
   const history = await readHistory(files, { backupTime, restoreTime, heads, members }).catch((cause: unknown) => {
     throw new LocalError(`Cannot read the audit records: ${asError(cause).message}.`, { cause });
   });
-  const run = { api, isPlan, restoreTime, failures: new Failures(undefined, UNAVAILABLE) };
+  const run = { api, isPlan, restoreTime, failures: new Failures() };
   const earlier = Array.isArray(hold["repeated"]) ? new Set<string>(hold["repeated"]) : undefined;
   const since = new Date(Date.parse(backupTime) + OVERLAP_MS).toISOString();
   const repeater = new Repeater(api, { isPlan, readPaths: history.readPaths, earlier, since });

@@ -1,6 +1,6 @@
 /** Repeats revocations at the restored cluster, through its API. The cluster remembers those that must be applied only once. */
 import { type Api, scan } from "@strongroom/client/commands";
-import { Failures, UNAVAILABLE } from "@strongroom/transfer";
+import { Failures } from "@strongroom/transfer";
 import { knownSecretTasks } from "./known-secrets.ts";
 import { isHmac, type Task } from "./recorded-request.ts";
 import { idOf, isSweeping, type Revocation } from "./revocations.ts";
@@ -57,7 +57,7 @@ export class Repeater {
       }
     }
     for (const revocation of revocations.filter(({ kind }) => !kind.endsWith("token"))) {
-      const failures = new Failures(undefined, UNAVAILABLE);
+      const failures = new Failures();
       if (await failures.attempt("request", () => this.#once(revocation))) this.repeated.push(revocation);
       for (const reason of failures.reasons.values()) this.#fail(revocation, `It could not be repeated: ${reason}`);
       done(1);

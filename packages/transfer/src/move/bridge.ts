@@ -2,13 +2,12 @@
 import { Failures } from "../failures.ts";
 import type { Copier } from "./copier.ts";
 import type { ImportRun } from "./import-run.ts";
-import { UNAVAILABLE } from "./inventory.ts";
 import { sourceOf } from "./kind.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 
 /** Reserves the name of each transit key that did not arrive, so that no encryption creates another. Returns the failures. */
 export async function reserveKeys(run: ImportRun, copier: Copier): Promise<ReadonlyMap<string, string>> {
-  const failures = new Failures(undefined, UNAVAILABLE);
+  const failures = new Failures();
   for (const item of run.from.items.values()) {
     const isLeftOut =
       item.kind === TRANSIT_KEYS && item.selected && copier.results.get(item.path)?.state === "left out";
@@ -25,7 +24,7 @@ export async function syncBridge({ from, target }: ImportRun): Promise<ReadonlyM
   const hasCredentials = [...from.items.values()].some(({ kind }) => kind.bridged === true || kind === TRANSIT_KEYS);
   // A token that imports only secrets need not know of the bridge.
   const accepted = hasCredentials ? [404] : [403, 404];
-  const failures = new Failures(undefined, UNAVAILABLE);
+  const failures = new Failures();
   const path = "sys/bridge/sync";
   const response = await failures.attempt(path, () => target.call({ method: "PUT", path }, accepted));
   const problems = (response?.json?.data?.["problems"] ?? {}) as Readonly<Record<string, readonly string[]>>;

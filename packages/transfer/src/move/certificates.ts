@@ -8,7 +8,7 @@ import type { LeftOut } from "../items.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Copies } from "./copier.ts";
 import type { ImportRun } from "./import-run.ts";
-import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
+import { mountPathOf } from "./inventory.ts";
 import { get, type Item, put, strings } from "./kind.ts";
 import { ISSUERS } from "./mount-kinds.ts";
 import { MOUNTS } from "./system-kinds.ts";
@@ -40,7 +40,7 @@ export async function planCertificates({ source, target, from, to }: ImportRun):
   for (const item of from.items.values()) {
     if (item.kind !== MOUNTS || !item.selected || item.body["type"] !== "pki") continue;
     const mount = mountPathOf(item);
-    const unread = new Failures(undefined, UNAVAILABLE);
+    const unread = new Failures();
     const isHere = to.items.get(item.path)?.body["type"] === "pki";
     const compare = async (path: string): Promise<{ readonly missing: readonly string[]; readonly count: number }> => {
       const there = (await unread.attempt(path, () => serialsOf(source, path))) ?? [];
@@ -65,16 +65,16 @@ export async function copyCertificates(
   progress: Progress,
 ): Promise<CertificatesOutcome> {
   const bar = progress("Copying certificates", plans.flatMap(({ revoked, issued }) => [...revoked, ...issued]).length);
-  const failures = new Failures(new Map(plans.flatMap(({ unread }) => [...unread])), UNAVAILABLE);
+  const failures = new Failures(new Map(plans.flatMap(({ unread }) => [...unread])));
   const leftOut: LeftOut[] = [];
   const unrevoked = new Map<string, string>();
   let copied = 0;
   for (const { mount, revoked, issued } of plans) {
     const issuers = [...run.from.items.values()].filter((item) => item.kind === ISSUERS && item.mount === mount);
     const [orphans, unstored]: [string[], Set<unknown>] = [[], new Set()];
-    const hasIssuer = issuers.some((issuer) => copier.found(issuer) !== undefined);
+    const hasIssuer = !run.plans && issuers.some((issuer) => copier.found(issuer) !== undefined);
     const copy = (serials: readonly string[], missing: (serial: string) => void): Promise<void> =>
-      forEachAtOnce(serials, async (serial) => {
+      forEachAtOnce(run.plans ? [] : serials, async (serial) => {
         const path = `${mount}cert/${serial}`;
         const result = hasIssuer ? await failures.attempt(path, () => copyOne(run, mount, path)) : "no issuer";
         if (result === "copied") copied++;
@@ -94,7 +94,7 @@ export async function copyCertificates(
       unrevoked.set(mount, `the revocations of the source are incomplete here: ${missing} failed`);
     await copy(issued, () => undefined);
     // The source has deleted their issuer. One that has only not arrived is a gap itself.
-    for (const serial of orphans) run.gaps.mend(`${mount}cert/${parseSerial(serial)}`);
+    for (const serial of orphans) run.gaps.mended.add(`${mount}cert/${parseSerial(serial)}`);
     const reason = "No issuer of the mount has signed them";
     if (orphans.length > 0)
       leftOut.push({ what: `certificates of ${mount}`, names: orphans.sort(), reason, unexportable: true });

@@ -7,7 +7,7 @@ import { type Access, AccessModel, NO_ACCESS, policiesOf, policyPath, UNPACED } 
 import type { Copies } from "./copier.ts";
 import type { Ids } from "./ids.ts";
 import type { ImportRun } from "./import-run.ts";
-import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
+import { mountPathOf } from "./inventory.ts";
 import { type Body, get, type Item, pick, put, strings } from "./kind.ts";
 import { AUTH_MOUNTS, ENTITIES, ENTITY_ALIASES, GROUPS } from "./system-kinds.ts";
 
@@ -42,13 +42,17 @@ export interface Subject {
   readonly principal?: Item;
 }
 
+/** Skips the `accepted` logins, and the namespaces whose policies are unread. The report lists both. */
 export async function compareAccess(
   run: Pick<ImportRun, "source" | "from" | "to">,
   copier: Copies,
+  accepted?: ReadonlyMap<string, string>,
 ): Promise<AccessReport> {
   const source = new AccessModel(run.from.items);
   const target = new AccessModel(afterLogins(run, copier));
-  const subjects = subjectsOf(source, run);
+  const subjects = subjectsOf(source, run).filter(
+    (one) => !accepted?.has(one.login?.path ?? "") && !run.from.unread.has(`${namespaceOf(one)}sys/policies/acl`),
+  );
   const tokens = await tokensOf(run.source, new Set(subjects.map(namespaceOf)));
   const [gains, losses]: [Difference[], Difference[]] = [[], []];
   const doubts = new Map<string, string>();
@@ -231,5 +235,5 @@ async function answersOf(
 
 /** Undefined if the source refuses the request. The evaluator then answers. */
 function optional<T>(work: () => Promise<T>): Promise<T | undefined> {
-  return new Failures(undefined, UNAVAILABLE).attempt("request", work);
+  return new Failures().attempt("request", work);
 }

@@ -6,7 +6,7 @@ import { HiddenSecrets } from "./hidden-secrets.ts";
 import { Ids } from "./ids.ts";
 import type { ImportRun } from "./import-run.ts";
 import { looserSettings } from "./inherited.ts";
-import { mountPathOf, readItem, UNAVAILABLE } from "./inventory.ts";
+import { mountPathOf, readItem } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, secretsOf, without } from "./kind.ts";
 import { LoginEntities } from "./login-entities.ts";
 import { backendOfMount } from "./mount-kinds.ts";
@@ -103,7 +103,7 @@ export class Copier {
   }
 
   async copy(item: Item, options: CopyOptions = {}): Promise<Result> {
-    const failures = new Failures(undefined, UNAVAILABLE);
+    const failures = new Failures();
     const hidden = new HiddenSecrets(this.#run, item);
     const done = await failures.attempt(item.path, () => this.#copy(item, hidden, options));
     const outcome: Result = done ?? { state: "failed", reason: failures.reasons.get(item.path) ?? "" };
@@ -273,7 +273,8 @@ export class Copier {
     // Until the cut-over of a complete move the source wins, but access that was ended here stays so.
     const hasEnded = found === undefined ? earlier?.login || item.kind.withId : found.body["disabled"] === true;
     const sourceWins = snapshot !== undefined && !hasEnded;
-    if (found === undefined) return earlier === undefined || sourceWins ? undefined : "it was deleted here";
+    const remedy = snapshot === undefined ? "" : ". End its access at the source too, and import again with -delete";
+    if (found === undefined) return earlier === undefined || sourceWins ? undefined : `it was deleted here${remedy}`;
     const fields = differences(found.body, wanted).join(", ");
     if (addsOnly && !this.#isBlank(found)) return `it differs in ${fields}`;
     if (earlier === undefined) {
@@ -282,7 +283,7 @@ export class Copier {
       return `it was made here, and differs in ${fields}${remedyFor(found)}`;
     }
     if (!sourceWins && !this.isAsImported(found, item.path))
-      return `it was changed here, and ${found.path} differs in ${fields}`;
+      return `it was changed here, and ${found.path} differs in ${fields}${remedy}`;
     if (item.kind.replacesAll && secretsOf(item).length > 0 && !rejoins) {
       return `the source has changed ${fields}, and writing it would remove its secret here`;
     }
@@ -307,6 +308,7 @@ export class Copier {
     if (found !== undefined && kind === ENTITY_ALIASES && !plans)
       await this.#loginEntities.adopt(target, found, body["canonical_id"]);
     const isCopy = found !== undefined && this.isAsImported(found, item.path) && hidden?.wereImported === true;
+    if (found) await (hidden?.join ?? kind).check?.({ ...this.#run, item, body, found, isCopy });
     const stored = plans
       ? { ...(found ?? item), body: { ...found?.body, ...body } }
       : await writeItem(this.#run, { item, body, found, isCopy }, { isFirst, secrets, hidden });

@@ -38,11 +38,12 @@ export function credentialsOf({ from, catalogue, gaps }: ImportRun, copier: Copi
         : {};
     const command =
       kind.credential?.(body, here) ?? (secrets.length > 0 ? writeCommand(here.path, others, secrets) : undefined);
-    if (command !== undefined) credentials.push({ path: here.path, item, command, isMended: gaps.isMended(item.path) });
+    if (command !== undefined)
+      credentials.push({ path: here.path, item, command, isMended: gaps.mended.has(item.path) });
     const backend = kind.stage === "mount" ? backendOfMount(catalogue, item) : undefined;
     for (const [route, fields] of backend ? unreadableIn(backend) : []) {
       const path = mountPathOf(item) + route;
-      credentials.push({ path, item, command: writeCommand(path, {}, fields), isMended: gaps.isMended(path) });
+      credentials.push({ path, item, command: writeCommand(path, {}, fields), isMended: gaps.mended.has(path) });
     }
   }
   return credentials;

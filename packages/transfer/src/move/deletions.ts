@@ -9,9 +9,10 @@ import { type KvMount, kvPath } from "../items.ts";
 import { ServerSource } from "../server-source.ts";
 import { type Copier, isOtherType } from "./copier.ts";
 import type { ImportRun } from "./import-run.ts";
-import { mountPathOf, UNAVAILABLE } from "./inventory.ts";
-import { get, type Item, strings } from "./kind.ts";
+import { mountPathOf } from "./inventory.ts";
+import { get, type Item, pick, strings } from "./kind.ts";
 import { isAsImported, secretKey } from "./recorded-target.ts";
+import { differences } from "./settings.ts";
 import { NAMESPACES } from "./system-kinds.ts";
 
 const POLL_MS = 250;
@@ -37,7 +38,7 @@ export interface Deletion {
  */
 export async function planDeletions(run: ImportRun, copier: Copier, secrets: Plan): Promise<readonly Deletion[]> {
   const { from, to, record } = run;
-  const unread = [...from.unread.keys(), ...secrets.unread.keys()];
+  const unread = [...from.unread.keys(), ...from.unknown.keys(), ...secrets.unread.keys()];
   const wasRead = (path: string): boolean => !unread.some((each) => path.startsWith(each));
   const paired = new Set([...from.items.values()].map((item) => copier.found(item)));
   const sourceWins = run.snapshot !== undefined;
@@ -47,6 +48,8 @@ export async function planDeletions(run: ImportRun, copier: Copier, secrets: Pla
     item.selected &&
     record.get(item.path) !== undefined &&
     (isOtherType(item, from.items.get(item.path)) ||
+      (sourceWins &&
+        differences(item.body, pick(from.items.get(item.path)?.body ?? {}, item.kind.immutable ?? [])).length > 0) ||
       (sourceWins && strings(item.body["mfa_method_ids"]).some((id) => !pairedIds.has(id))));
   const keys = record.sourcePaths();
   /** The beginnings of the paths in the mounts and namespaces that the source lacks. */
@@ -112,7 +115,7 @@ export function comesFirst({ item }: Deletion): boolean {
 }
 
 export class Deleter {
-  readonly failures: Failures = new Failures(undefined, UNAVAILABLE);
+  readonly failures: Failures = new Failures();
   readonly deleted: Set<string> = new Set();
   readonly #run: ImportRun;
   readonly #keys: ReadonlyMap<string, string>;

@@ -43,7 +43,7 @@ export async function findGaps(
   const issuersKeys = new Set(issuers.map(({ mount, body }) => `${mount}keys/${String(body["key_id"])}`));
   for (const item of run.from.items.values()) {
     const isReserved = item.kind === TRANSIT_KEYS && !outcome.bridge.has(`${item.path}/reservation`);
-    const isCovered = isReserved || issuersKeys.has(item.path) || run.gaps.isMended(item.path);
+    const isCovered = isReserved || issuersKeys.has(item.path) || run.gaps.mended.has(item.path);
     if (item.selected) open.push(...gapsOf(item, outcome, isCovered));
   }
   const unread = [...run.from.unread, ...plan.secrets.unread];

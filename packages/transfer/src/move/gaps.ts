@@ -14,18 +14,6 @@ export class Gaps {
   /** The reasons of the gaps that the import has found, and that no operator has mended or dismissed. */
   readonly open: Map<string, string> = new Map();
   readonly reported: Gap[] = [];
-  readonly #mended = new Set<string>();
-
-  report(gap: Gap): void {
-    this.reported.push(gap);
-  }
-
-  /** Records that an object has its key or its secret here. `path` is the one at the source. */
-  mend(path: string): void {
-    this.#mended.add(path);
-  }
-
-  isMended(path: string): boolean {
-    return this.#mended.has(path);
-  }
+  /** The objects that have their keys or secrets here, by their paths at the source. */
+  readonly mended: Set<string> = new Set();
 }

@@ -71,7 +71,7 @@ export class Guard {
     const [there, held] = [new Set(all.flatMap(policiesOf)), new Set(here.flatMap(policiesOf))];
     const gained = await first(held, async (path) => !there.has(path) || (await this.#isUnsafe(path)));
     const policy = gained ?? (await first(there, async (path) => !held.has(path) && (await this.#restricts(path))));
-    if (policy !== undefined) return `it would gain access through a difference in the policy ${policy}`;
+    if (policy !== undefined) return `it would gain access ${gained ? "through" : "without"} the policy ${policy}`;
     if (principal.body["disabled"] === true && found?.body["disabled"] !== true) return "it is disabled at the source";
     const isWhole = all.every((member) => here.some((each) => each.path === this.#copier.found(member)?.path));
     if (this.#deniesByTemplate && !(isWhole && all.every((member) => this.#arrived(member)))) {
@@ -109,8 +109,7 @@ export class Guard {
         namespace === login.namespace ? path : [],
       );
     const policy = await first(namesAny ? all() : policiesOf(login), (path) => this.#isUnsafe(path));
-    if (policy !== undefined && this.#run.from.unknown.has(POLICIES))
-      return `the file has no policy to compare with ${policy}. If that one is right, import with -accept=${login.path}`;
+    if (policy && this.#run.from.unknown.has(POLICIES)) return `the file has no policy to compare with ${policy}`;
     return policy && `the policy ${policy} is not the same here`;
   }
 

@@ -41,6 +41,7 @@ export interface Join {
   readonly supersedes?: readonly string[];
   /** Takes the place of the kind's own write, and of `secrets`, which then only show a change at the source. */
   readonly write?: Kind["write"];
+  readonly check?: Kind["check"];
   /** Tells whether the object here may take the secrets. By default the import must have written its last ones. */
   readonly fits?: (found: Item, isImported: boolean) => boolean;
 }

@@ -11,9 +11,6 @@ import { backendOfMount, kindsIn } from "./mount-kinds.ts";
 import { withoutOlderNames } from "./settings.ts";
 import { AUTH_MOUNTS, IDENTITY_KINDS, MOUNTS, NAMESPACES, POLICY, SYSTEM_KINDS, TOKEN_KINDS } from "./system-kinds.ts";
 
-/** Vault responds with 500 to many requests that concern only one object. */
-export const UNAVAILABLE = 502;
-
 export interface Inventory {
   /** The key is the path, and the order is that of the tables. */
   readonly items: Map<string, Item>;
@@ -47,7 +44,7 @@ export function mountPathOf({ kind, namespace, name }: Item): string {
   return `${namespace}${kind === AUTH_MOUNTS ? "auth/" : ""}${name}/`;
 }
 
-export function mountItemPath({ path, namespace = "" }: KvMount): string {
+export function mountItemPath({ path, namespace = "" }: Pick<KvMount, "namespace" | "path">): string {
   return `${namespace}sys/${MOUNTS.path}${path.slice(namespace.length, -1)}`;
 }
 
@@ -80,8 +77,8 @@ class InventoryReader {
   readonly #reads: (kind: Kind) => boolean;
   readonly #catalogue: Catalogue;
   readonly #restrictions = new Map<string, string>();
-  readonly #unread = new Failures(undefined, UNAVAILABLE);
-  readonly #unknown = new Failures(undefined, UNAVAILABLE);
+  readonly #unread = new Failures();
+  readonly #unknown = new Failures();
   readonly #kvMounts: KvMount[] = [];
   readonly #covered = new Set<string>();
   readonly inventory: Inventory = {
@@ -127,7 +124,7 @@ class InventoryReader {
 
   async #namespaces(namespace: string, { whole, listed }: { whole: boolean; listed: boolean }): Promise<void> {
     const folder = `${namespace}sys/namespaces`;
-    const failures = listed ? this.#unread : new Failures(undefined, UNAVAILABLE);
+    const failures = listed ? this.#unread : new Failures();
     if (listed) this.#covered.add(`${folder}/`);
     for (const key of strings((await failures.attempt(folder, () => get(this.#api, folder, "LIST")))?.["keys"])) {
       const [child, name] = [namespace + key, key.slice(0, -1)];

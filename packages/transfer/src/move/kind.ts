@@ -23,6 +23,8 @@ export interface Kind {
   readonly clusterWide?: true;
   /** Fields of a response that are no settings. */
   readonly computed?: readonly string[];
+  /** Fields that no write changes. If they differ, the source has deleted the object and created another. */
+  readonly immutable?: readonly string[];
   /** Turns a response into the settings, in the form of a request. */
   readonly body?: (data: Body) => Body;
   /** Reads settings that other endpoints have. */
@@ -100,6 +102,8 @@ export interface Kind {
   readonly unexportable?: true;
   /** What an operator must enter or issue again, with the command. */
   readonly credential?: (body: Body, item: Place) => string | undefined;
+  /** Throws `RemoteError` if `write` would destroy something of the existing object. A plan calls it too. */
+  readonly check?: (write: Omit<Write, "keptId"> & { readonly found: Item }) => Promise<void> | void;
   /** Writes what a single request to its path cannot. All settings are passed on. Returns the ID of a new object. */
   readonly write?: (write: Write) => Promise<string | undefined> | Promise<void>;
 }

@@ -51,6 +51,7 @@ const GOOGLE: Partial<Kind> = { ...CONNECTION, placeholders: [] };
 
 const staticRoles = (credentials: string, handsOut: readonly [string, ...string[]] = ["password"]): Partial<Kind> => ({
   handsOut,
+  immutable: ["username", "dn", "credential_type"],
   computed: ["last_vault_rotation", "next_vault_rotation", "skip_import_rotation"],
   // The password belongs to the active one of two users.
   body: ({ active_username: active, ...data }) =>
@@ -290,6 +291,7 @@ const AUTH_METHODS: Readonly<Record<string, Particulars>> = {
   gcp: {
     config: GOOGLE,
     "role/": {
+      immutable: ["type"],
       // A read shows the labels as a map, and a write takes a list.
       body: ({ bound_labels: labels, ...data }) => ({
         ...data,

@@ -36,7 +36,7 @@ export function movePlanReport(plan: MovePlan, outcome: MoveOutcome, table: Tabl
   for (const { mount, revoked, issued, existing } of certificates) {
     counts.push({ what: `certificates in ${mount}`, new: revoked.length + issued.length, existing });
   }
-  const unread = new Map([...outcome.secrets.failed, ...certificates.flatMap((one) => [...one.unread])]);
+  const unread = new Map([...outcome.secrets.failed, ...outcome.certificates.failed]);
   const report = planReport(withSettings({ ...secrets, unread }, run, copier), table, counts);
   const changed = arriving.map(({ path }) => path).filter((path) => copier.writes.get(path) === "changed");
   const { withheld, kept, effects, ...shared } = sharedSections(plan, outcome);
@@ -126,7 +126,7 @@ export function moveReport(
     .filter((item) => item.selected && copier.found(item)?.body["paused"] === true)
     .map(({ path }) => path);
   const paths = (test: (item: Item) => boolean): string[] =>
-    equal.filter((item) => test(item) && !run.gaps.isMended(item.path)).map(({ path }) => path);
+    equal.filter((item) => test(item) && !run.gaps.mended.has(item.path)).map(({ path }) => path);
   const line = ({ subject, path, capabilities, without: condition }: Difference): string =>
     `${subject}: ${capabilities.join(", ")} on ${path}${condition ? `, without the ${condition} of the source` : ""}`;
   const verdict = verdictOf({
@@ -155,7 +155,7 @@ export function moveReport(
       listed("Deleted here, as at the source", [...deleter.deleted]),
       listed("Withheld, so that no client gains access. Remove the cause, and import again", reasonLines(withheld)),
       shared.text,
-      listed("Credentials to enter again, unless you did so after an earlier import", reasonLines(credentials), ALL),
+      listed("Credentials to enter again at the destination, unless you have done so", reasonLines(credentials), ALL),
       listed(`Static roles and root credentials that do not rotate until \`${command("cut-over")}\``, paused),
       subjects === 0
         ? ""
@@ -172,11 +172,11 @@ export function moveReport(
 }
 
 /** The parts that a plan and a result have in common. */
-function sharedSections(plan: MovePlan, { run, copier, deleter, disabled }: MoveOutcome, doubts = {}) {
+function sharedSections(plan: MovePlan, { run, copier, deleter, disabled, accepted }: MoveOutcome, doubts = {}) {
   const named = [...disabled].map(([path, reason]) => [labelOf(run.from.items.get(path), path), reason] as const);
   const withheld = new Map([...named, ...reasons(run, copier, "withheld")]);
   const removed = plan.deletions.filter(({ path }) => !deleter.deleted.has(path));
-  const uncompared = new Map([...notCompared(run, copier), ...Object.entries<string>(doubts)]);
+  const uncompared = new Map([...notCompared(run, copier), ...accepted, ...Object.entries<string>(doubts)]);
   const missing = credentialsOf(run, copier).filter(({ isMended }) => !isMended);
   const credentials = new Map(missing.map((each) => [each.path, each.command]));
   const noted = new Map(plan.leftovers);
@@ -231,7 +231,7 @@ function withSettings(secrets: Plan, run: ImportRun, copier: Copier): Plan {
   const whatOf = ({ kind, mount }: Item): string =>
     mount === "sys/" || mount === "identity/" ? kind.what : `${kind.what} of ${mount}`;
   const groups = Map.groupBy(
-    having(run, copier, "left out").filter(({ path }) => !run.gaps.isMended(path)),
+    having(run, copier, "left out").filter(({ path }) => !run.gaps.mended.has(path)),
     (item) => `${whatOf(item)}\n${copier.results.get(item.path)?.reason}`,
   );
   const leftOut: LeftOut[] = [...groups].map(([key, items]) => {

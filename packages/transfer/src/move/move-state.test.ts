@@ -17,6 +17,7 @@ async function addressesOf(nodes: readonly string[], announced?: Record<string, 
   const root = {
     call: async ({ body }: { body: string }) => {
       sent = body;
+      return {};
     },
   } as unknown as PacedApi;
   await openMove(root, { source, target: source, clusterId: "old" }, { nodes });

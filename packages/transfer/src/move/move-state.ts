@@ -1,18 +1,8 @@
 /** The state of a complete move at the destination, `sys/move`. */
-import type { Api } from "@strongroom/client/commands";
 import { trimEnd } from "@strongroom/runtime";
+import type { PacedApi } from "../paced-api.ts";
 import type { ImportRun } from "./import-run.ts";
-
-/** The snapshot of an import that has reached its end. */
-export interface MoveProof {
-  readonly snapshotIndex: number;
-  /** When the source saved it, in milliseconds since 1970. */
-  readonly snapshotMs: number;
-  /** One line for each mount, which says what was proven, copied and left. */
-  readonly mounts: readonly string[];
-  /** The time at which the source will next rotate each static role, by its path in the namespace of the move. */
-  readonly rotations: ReadonlyMap<string, number>;
-}
+import { type Body, get, pick, put } from "./kind.ts";
 
 interface OldCluster {
   /** The cluster addresses of its nodes in the snapshot, as `host:port`. */
@@ -32,11 +22,11 @@ interface ListedNode {
  * Throws `RemoteError` if another move is open, or if this one was cut over.
  */
 export async function openMove(
-  root: Pick<Api, "call">,
+  root: PacedApi,
   { source, target, clusterId }: Pick<ImportRun, "source" | "target" | "clusterId">,
   { nodes, caCertificate = "" }: OldCluster,
 ): Promise<void> {
-  await write(root, "sys/move", {
+  await put(root, "sys/move", {
     source: `${clusterId}/${source.namespace}`,
     addresses: [source.address, ...(await addressesOf(source, nodes))].map((address) => trimEnd(address, "/")),
     ca_cert: caCertificate,
@@ -44,15 +34,11 @@ export async function openMove(
   });
 }
 
-/** Allows the cut-over. It is the last write of an import, after the gaps were stored. */
-export function recordProof(root: Pick<Api, "call">, proof: MoveProof): Promise<void> {
-  const timeOf = (ms: number): string => new Date(ms).toISOString();
-  return write(root, "sys/move/proof", {
-    snapshot_index: proof.snapshotIndex,
-    snapshot_time: timeOf(proof.snapshotMs),
-    mounts: proof.mounts,
-    rotations: Object.fromEntries([...proof.rotations].map(([path, dueMs]) => [path, timeOf(dueMs)])),
-  });
+/** Holds up the cut-over once a later import has begun, which may die before its first write. */
+export async function withdrawProof(root: PacedApi, snapshotIndex: number): Promise<void> {
+  const move = (await get(root, "sys/move")) ?? {};
+  if (move["state"] === "open" && snapshotIndex >= Number((move["proof"] as Body | null)?.["snapshot_index"]))
+    await put(root, "sys/move", pick(move, ["source", "addresses", "ca_cert", "namespace"]));
 }
 
 /**
@@ -70,8 +56,4 @@ async function addressesOf(source: ImportRun["source"], nodes: readonly string[]
   for (const { api_address: api = "", cluster_address: cluster = "" } of listed)
     addresses.set(cluster || api, sharing.get(api)?.length === 1 && api !== "" ? api : cluster || api);
   return [...addresses.values()].filter((address) => address !== "");
-}
-
-async function write(root: Pick<Api, "call">, path: string, body: object): Promise<void> {
-  await root.call({ method: "PUT", path, body: JSON.stringify(body) });
 }

@@ -30,7 +30,7 @@ export async function move(
   progress: Progress,
 ): Promise<MoveOutcome & { readonly access: AccessReport }> {
   const outcome = await runStages(plan, progress);
-  const access = await compareAccess(plan.run, outcome.copier);
+  const access = await compareAccess(plan.run, outcome.copier, outcome.accepted);
   await outcome.completeMove?.finish(plan.secrets, outcome.secrets);
   await storeGaps(plan, outcome);
   await outcome.completeMove?.prove();
@@ -102,12 +102,17 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   await completeMove?.after("setting", guard);
   const unreserved = plans ? [] : await reserveKeys(run, copier);
   if (!plans) await keepCaseOfNames(run, copier);
-  const exposed = new Map<string, string>();
+  const [exposed, accepted] = [new Map<string, string>(), new Map<string, string>()];
   await copyStage("login", async (item) => {
-    const objection = await guard.objection(item);
+    let objection = await guard.objection(item);
     // The source of a file may be gone, so that no operator can remove the cause.
-    const isAccepted = run.addsOnly && [item.path, item.mount].some((path) => plan.accepted.includes(path));
-    const result = await copier.copy(item, { withhold: objection && !isAccepted ? WITHHELD + objection : undefined });
+    const isOfFile = plan.secrets.notExported !== undefined;
+    if (objection && isOfFile && [item.path, item.mount].some((path) => plan.accepted.includes(path))) {
+      accepted.set(item.path, `Accepted, although ${objection}`);
+      objection = undefined;
+    }
+    const remedy = isOfFile ? `. To take it anyway, import with -accept=${item.path}` : "";
+    const result = await copier.copy(item, { withhold: objection && WITHHELD + objection + remedy });
     guard.note(item);
     const isUsable = copier.found(item) !== undefined && record.get(item.path) !== undefined;
     const hazard = objection ?? (result.state === "withheld" ? result.reason : undefined);
@@ -117,7 +122,7 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
   bar.end();
   await completeMove?.after("login", guard);
 
-  const certificates = await copyCertificates(run, copier, plans ? [] : plan.certificates, progress);
+  const certificates = await copyCertificates(run, copier, plan.certificates, progress);
   for (const issuer of itemsInStage(run, "setting").filter(({ kind }) => kind === ISSUERS)) {
     const hazard = certificates.unrevoked.get(issuer.mount);
     if (copier.found(issuer) === undefined) continue;
@@ -135,7 +140,7 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
     await copier.copy(item, { withhold: objection && WITHHELD + objection });
   });
   const bridge = new Map([...unreserved, ...(plans || run.addsOnly ? [] : await syncBridge(run))]);
-  return { run, copier, secrets, bridge, certificates, deleter, disabled, exposed, completeMove };
+  return { run, copier, secrets, bridge, certificates, deleter, disabled, exposed, accepted, completeMove };
 }
 
 /** A plan reads the values only from a snapshot. The gap of a mount that has failed stands for its secrets. */

@@ -17,6 +17,8 @@ export interface MoveOutcome {
   readonly disabled: ReadonlyMap<string, string>;
   /** The logins and issuers that work here although a restriction is missing, with the reasons. */
   readonly exposed: ReadonlyMap<string, string>;
+  /** The logins of a file that arrived only because of `-accept`, with the reasons. */
+  readonly accepted: ReadonlyMap<string, string>;
   /** What a complete move has proven, copied and left. */
   readonly completeMove: CompleteMove | undefined;
 }

@@ -149,7 +149,7 @@ export class ImportRecord {
 
   async #attempt(work: (api: PacedApi) => Promise<void>): Promise<void> {
     if (this.problem !== undefined || this.#api === undefined) return;
-    this.problem = (await work(this.#api).catch(refusalReason)) ?? undefined;
+    this.problem = (await work(this.#api).catch((error) => refusalReason(error, 500))) ?? undefined;
   }
 }
 

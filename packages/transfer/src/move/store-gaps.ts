@@ -103,5 +103,6 @@ function sourceOf({ clusterId, source }: ImportRun): string {
 /** A plain import goes on with a warning if the destination refuses. An earlier release has no gaps. */
 async function attempt({ gaps, snapshot, addsOnly }: ImportRun, work: () => Promise<void>): Promise<void> {
   if (gaps.problem !== undefined || addsOnly) return;
-  gaps.problem = (await (snapshot === undefined ? work().catch(refusalReason) : work())) ?? undefined;
+  gaps.problem =
+    (await (snapshot === undefined ? work().catch((error) => refusalReason(error, 500)) : work())) ?? undefined;
 }

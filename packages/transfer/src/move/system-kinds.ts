@@ -310,6 +310,7 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
   "oidc/assignment/": { builtIn: ["allow_all"], isDefault: (_body, name) => name === "allow_all" },
   "oidc/client/": {
     id: "client_id",
+    immutable: ["key", "client_type"],
     // OpenBao names the only flow that Vault and Strongroom have.
     body: (data) => without(data, ["client_id", "client_secret", "authorization_code"]),
     obstacle: (body) =>
@@ -341,4 +342,7 @@ export const ENTITY_ALIASES: Kind = identityKind("entity-alias/id/");
 export const GROUP_ALIASES: Kind = identityKind("group-alias/id/");
 export const ENFORCEMENTS: Kind = identityKind("mfa/login-enforcement/");
 
-export const TOKEN_KINDS: readonly Kind[] = kindsAt("auth/token/");
+export const TOKEN_KINDS: readonly Kind[] = kindsAt("auth/token/", {
+  // A read omits these once they are cleared, and a write without them would keep the earlier values.
+  "roles/": { body: (data) => ({ token_num_uses: 0, token_bound_cidrs: [], ...data }) },
+});

@@ -51,22 +51,17 @@ export const TRANSIT_KEYS: Kind = {
     body["exportable"] === true && (body["allow_plaintext_backup"] === true || isRebuildable(body))
       ? undefined
       : `The source does not hand them out, so their ciphertexts open here only through a bridge, and their names are reserved. To move one, write exportable=true and allow_plaintext_backup=true to ${mount}keys/NAME/config there`,
+  check: ({ body, found }) => {
+    const [old, next] = [found.body["versions"], body["versions"]] as [Body, Body];
+    const [shared, own] = [Object.keys(old).filter((number) => number in next), firstOwnVersion(found.body)];
+    if (own !== undefined && own !== Number(body["latest_version"]) + 1)
+      throw new RemoteError(`version ${own} was made here, and does not follow the source's latest`, 409);
+    const isOther = shared.length === 0 || shared.some((number) => old[number] !== next[number]);
+    if (isOther && found.body["remote_versions"] === undefined)
+      throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
+  },
   write: async (write) => {
     const { source, target, item, body, found } = write;
-    const [old, next] = [found?.body["versions"] ?? {}, body["versions"]] as [Body, Body];
-    const shared = Object.keys(old).filter((number) => number in next);
-    const { remote_versions: remote, first_own_version: filled } = found?.body ?? {};
-    const own = remote === undefined ? filled : Number(remote) + 1;
-    if (own !== undefined && own !== Number(body["latest_version"]) + 1) {
-      throw new RemoteError(`version ${Number(own)} was made here, and does not follow the source's latest`, 409);
-    }
-    if (
-      found !== undefined &&
-      remote === undefined &&
-      (shared.length === 0 || shared.some((number) => old[number] !== next[number]))
-    ) {
-      throw new RemoteError("the source has another key of this name now, and the one here is kept", 409);
-    }
     const backup =
       body["allow_plaintext_backup"] === true
         ? (await get(source, `${item.mount}backup/${item.name}`))?.["backup"]
@@ -75,6 +70,11 @@ export const TRANSIT_KEYS: Kind = {
     await keepFlags(write);
   },
 };
+
+/** The version with which the bridge has continued a key here. */
+export function firstOwnVersion({ remote_versions: remote, first_own_version: filled }: Body): number | undefined {
+  return remote === undefined ? (filled as number | undefined) : Number(remote) + 1;
+}
 
 /** A restore does not make the bridge's own version exportable. That takes the right to configure the key. */
 export async function keepFlags({ target, item, body, found }: Write): Promise<void> {

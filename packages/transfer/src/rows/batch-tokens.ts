@@ -23,7 +23,7 @@ export function noteBatchTokens({ snapshot, run, hasArrived, tally }: RowContext
   const longest = sources.toSorted((a, b) => b.seconds - a.seconds);
   const named = longest.slice(0, PLACES_NAMED).map(({ path, seconds }) => `${formatDuration(seconds)} from ${path}`);
   const more = longest.length > PLACES_NAMED ? `, and no longer from ${longest.length - PLACES_NAMED} more paths` : "";
-  tally(first).note(
+  tally(first).notes.add(
     `Batch tokens do not move, and the source has no record of them. Their clients must log in again. One can last ${named.join(", ")}${more}.`,
   );
 }

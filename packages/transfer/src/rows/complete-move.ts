@@ -1,12 +1,11 @@
 /** What a complete move adds to an import: it runs the importers between the stages, and keeps the count of each mount. */
 import { nodeClock } from "@strongroom/runtime/node";
-import type { Outcome, Plan, Progress } from "../copy-secrets.ts";
-import type { Copier } from "../move/copier.ts";
+import type { Outcome, Plan } from "../copy-secrets.ts";
 import { Guard } from "../move/guard.ts";
 import type { ImportRun } from "../move/import-run.ts";
 import { mountItemPath, mountPathOf } from "../move/inventory.ts";
-import type { Stage } from "../move/kind.ts";
-import { openMove, recordProof } from "../move/move-state.ts";
+import { put, type Stage } from "../move/kind.ts";
+import { openMove } from "../move/move-state.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { Selection } from "../selection.ts";
 import { SnapshotError } from "../snapshot/errors.ts";
@@ -66,7 +65,7 @@ export class CompleteMove {
   /** The last time at which the source is known to have been as its snapshot has it. */
   #currentMs: number;
 
-  constructor(complete: Complete, parts: { run: ImportRun; copier: Copier; plans: boolean; progress: Progress }) {
+  constructor(complete: Complete, parts: Pick<RowContext, "copier" | "plans" | "progress" | "run">) {
     const { snapshot } = complete;
     const mounts = new Set(snapshot.mounts);
     this.#complete = complete;
@@ -77,7 +76,10 @@ export class CompleteMove {
       ...complete,
       rotations: new Map(),
       hasArrived: (mount) => mounts.has(mount) && this.#arrivals.hasArrived(mount),
-      tally: ({ path }) => this.tallies.get(path) ?? this.#newTally(path),
+      tally: ({ path }) => {
+        if (!this.tallies.has(path)) this.tallies.set(path, new Tally());
+        return this.tallies.get(path) as Tally;
+      },
     };
   }
 
@@ -119,19 +121,19 @@ export class CompleteMove {
       if (selected && !paths.has(path))
         tally({ path }).gap("mounts", path, "the source has mounted it after the snapshot");
     }
-    for (const gap of gapsOf(this.tallies)) run.gaps.report(gap);
+    for (const gap of gapsOf(this.tallies)) run.gaps.reported.push(gap);
     this.outdated = (await this.#checkSelection()) ?? (plans ? undefined : await this.#checkSource());
-    if (this.outdated !== undefined) run.gaps.report({ path: "snapshot", reason: this.outdated });
+    if (this.outdated !== undefined) run.gaps.reported.push({ path: "snapshot", reason: this.outdated });
   }
 
   /** Allows the cut-over. It is the last write. */
-  prove(): Promise<void> {
-    const { root, snapshot } = this.#complete;
-    return recordProof(root, {
-      snapshotIndex: snapshot.index,
-      snapshotMs: this.#currentMs,
+  async prove(): Promise<void> {
+    const { root, snapshot, rotations } = this.#context;
+    await put(root, "sys/move/proof", {
+      snapshot_index: snapshot.index,
+      snapshot_time: new Date(this.#currentMs),
       mounts: proofLines(this.tallies),
-      rotations: this.#context.rotations,
+      rotations: Object.fromEntries([...rotations].map(([path, dueMs]) => [path, new Date(dueMs)])),
     });
   }
 
@@ -176,11 +178,5 @@ export class CompleteMove {
     }
     const places = [...changes].slice(0, 5).map(([path, count]) => `${count} in ${path}`);
     return `The source has changed rows since the snapshot: ${places.join(", ")}${changes.size > 5 ? ", and more" : ""}. Cut off its clients, and import again with a new snapshot.`;
-  }
-
-  #newTally(path: string): Tally {
-    const tally = new Tally();
-    this.tallies.set(path, tally);
-    return tally;
   }
 }

@@ -13,6 +13,8 @@ export interface Followed<T> {
   readonly wanted: ReadonlyMap<string, () => T>;
   /** Is called for what is new or changed at the source. It must not replace what was changed here. */
   write(name: string, value: T): Promise<unknown>;
+  /** True for a thing that was deleted here, and is written again because the source wins. */
+  isMissing?(name: string): Promise<boolean> | boolean;
   /** Ends what the source no longer has. After false, the next import tries again. */
   remove(name: string): Promise<unknown>;
   /** The things share a row, so concurrent writes would conflict. */
@@ -32,7 +34,7 @@ export async function follow<T>(
     await tally(mount).attempt(what, prefix + name, async () => {
       const value = read();
       const digest = record.digest(prefix + name, value);
-      if (!plans && record.get(prefix + name + SUFFIX)?.digest !== digest) {
+      if (!plans && (record.get(prefix + name + SUFFIX)?.digest !== digest || (await followed.isMissing?.(name)))) {
         await followed.write(name, value);
         record.set(prefix + name + SUFFIX, { digest });
       }

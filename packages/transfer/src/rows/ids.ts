@@ -1,5 +1,6 @@
 /** The accessors and IDs that clients, policies and certificates name. The copier gives them to new objects. */
 import { mountPathOf } from "../move/inventory.ts";
+import { command } from "../move/settings.ts";
 import type { RowImporter } from "./row-importer.ts";
 
 export const ID_ROWS: RowImporter = {
@@ -13,11 +14,12 @@ export const ID_ROWS: RowImporter = {
       const counts = tally({ path: isMount ? mountPathOf(item) : item.mount });
       const [what, found] = [isMount ? "accessors" : `IDs of ${item.kind.what}`, copier.found(item)];
       if (found === undefined) continue;
+      const remedy = command("delete", item.kind.deletionPath?.(found) ?? found.path);
       if (found.id === item.id) counts.proven(what);
       // Clients send the ID of an MFA method, and certificates have that of their issuer in URLs.
       else if (isMount || item.kind.stage === "alias")
         counts.left(what, "the object was here before with another one, and references to it are translated");
-      else counts.gap(what, item.path, "an earlier import has given it another ID. Delete it here, and import again");
+      else counts.gap(what, item.path, `an earlier import has given it another ID. Import again after: ${remedy}`);
     }
   },
 };

@@ -1,5 +1,6 @@
 /** The secrets that the copier writes together with their objects, and what became of them. */
 import type { ImportRun, JoinOf } from "../move/import-run.ts";
+import { mountItemPath } from "../move/inventory.ts";
 import type { Item } from "../move/kind.ts";
 import type { Snapshot, SnapshotMount } from "../snapshot/snapshot.ts";
 import { eachMount, type Joiner, type RowContext, type RowImporter } from "./row-importer.ts";
@@ -34,7 +35,7 @@ export function joinedItems(
 ): readonly Item[] {
   return itemsIn(run, mount, kindPath).filter(({ path }) => {
     const { joined } = copier.results.get(path) ?? {};
-    if (joined !== undefined) run.gaps.mend(path);
+    if (joined !== undefined) run.gaps.mended.add(path);
     if (typeof joined === "string") tally(mount).gap(what, path, joined);
     return joined === true;
   });
@@ -44,9 +45,14 @@ export function joinedItems(
 export function takeListed({ run, copier }: RowContext, mount: SnapshotMount, kindPath: string): readonly string[] {
   return itemsIn(run, mount, kindPath).map(({ name, path }) => {
     copier.results.set(path, { state: "default" });
-    run.gaps.mend(path);
+    run.gaps.mended.add(path);
     return name;
   });
+}
+
+/** True in a plan for an engine that the import would mount, so that the destination cannot be asked about it. */
+export function isOnlyPlanned({ plans, copier }: RowContext, { path, namespace }: SnapshotMount): boolean {
+  return plans && copier.writes.get(mountItemPath({ path, namespace: namespace.path })) === "new";
 }
 
 /** Returns why an object of the source has no copy here that a secret could join, or undefined if it has one. */

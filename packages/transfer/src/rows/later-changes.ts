@@ -2,6 +2,7 @@
  * Finds out whether clients have changed the source since its snapshot. What it has written or revoked since then is missing
  * here, so only an import during which nothing changed can be the last one.
  */
+import { isDeepStrictEqual } from "node:util";
 import { nodeClock } from "@strongroom/runtime/node";
 import type { PacedApi } from "../paced-api.ts";
 import { tryRow } from "../snapshot/errors.ts";
@@ -75,12 +76,15 @@ class Expiry {
   }
 
   /** Throws `RowError`. */
-  explains({ type }: SnapshotMount, { kind, row }: RowChange): boolean {
+  explains({ type, rows }: SnapshotMount, { kind, row }: RowChange): boolean {
     if (kind === "added") return false;
     // A cubbyhole goes with its token, which is judged itself.
     if (type === "cubbyhole") return kind === "removed";
     const entry = row.json();
     if (type === "auth/token") return this.#hasEnded(entry.text("id"));
+    // The first read of a role, which may be the import's own, stores the default of this member.
+    if (type === "auth/approle" && kind === "changed" && row.path.startsWith("role/"))
+      return isDeepStrictEqual({ ...rows.get(row.path)?.json().body, secret_id_prefix: "secret_id/" }, entry.body);
     if (type === "auth/approle")
       return this.#hasExpired(entry, "expiration_time") && entry.seconds("secret_id_ttl") > 0;
     return type === "system" && (this.#hasExpired(entry) || this.#hasEnded(entry.text("client_token")));

@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import { forEachAtOnce } from "../at-once.ts";
 import { refusalReason } from "../failures.ts";
-import { UNAVAILABLE } from "../move/inventory.ts";
 import { type Body, put, strings } from "../move/kind.ts";
 import type { RowContext } from "./row-importer.ts";
 import type { Tally } from "./tally.ts";
@@ -143,7 +142,7 @@ export class Ledger {
         return refusal === undefined ? (ended.has(name) ? "ended" : "here") : { refusal };
       };
     } catch (error) {
-      const refusal = refusalReason(error, UNAVAILABLE);
+      const refusal = refusalReason(error);
       return () => ({ refusal });
     }
   }

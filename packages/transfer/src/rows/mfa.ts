@@ -54,7 +54,7 @@ export const MFA_ROWS: RowImporter = {
     if (mount.type !== "identity") return;
     for (const kindPath of Object.keys(JOINS))
       tally.copied(SERVICES, joinedItems(context, mount, { what: SERVICES, kindPath }).length);
-    for (const { path } of itemsIn(context.run, mount, "mfa/method/totp/")) context.run.gaps.mend(path);
+    for (const { path } of itemsIn(context.run, mount, "mfa/method/totp/")) context.run.gaps.mended.add(path);
     tally.copied(ENROLMENTS, (await copyEnrolments(mount, context)).length);
   }),
 };

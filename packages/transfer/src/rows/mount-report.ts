@@ -62,7 +62,7 @@ export function proofLines(tallies: Tallies): string[] {
 
 /** A gap has the path of its object. Many objects of one kind, and those without a path, share one gap. */
 export function gapsOf(tallies: Tallies): Gap[] {
-  const found = [...tallies].flatMap(([mount, { reasons }]) =>
+  return [...tallies].flatMap(([mount, { reasons }]) =>
     [...reasons.values()].flatMap((left): Gap[] => {
       const { what, names, count, reason, isGap } = left;
       if (!isGap) return [];
@@ -74,13 +74,6 @@ export function gapsOf(tallies: Tallies): Gap[] {
       return [{ path: (hasOneName && names[0]) || mount + what.replaceAll(" ", "-"), reason: sentenceOf(left) }];
     }),
   );
-  return [...Map.groupBy(found, ({ path }) => path)].map(([path, gaps]) => ({
-    path,
-    reason: gaps
-      .slice(0, NAMES_SHOWN)
-      .map(({ reason }) => reason)
-      .join(" "),
-  }));
 }
 
 function sentenceOf({ what, count, reason, names }: Left): string {

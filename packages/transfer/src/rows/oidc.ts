@@ -62,7 +62,7 @@ export const OIDC_ROWS: RowImporter = {
   copy: eachMount(KEYS, async (mount, context, tally) => {
     const { run, copier, plans } = context;
     for (const client of joinedItems(context, mount, { what: CLIENTS, kindPath: "oidc/client/" })) {
-      if (plans || copier.found(client)?.id === client.id) tally.copied(CLIENTS);
+      if ((plans && copier.writes.has(client.path)) || copier.found(client)?.id === client.id) tally.copied(CLIENTS);
       else tally.gap(CLIENTS, client.path, "it was created again here, and has another client ID");
     }
     const keys = joinedItems(context, mount, { what: KEYS, kindPath: "oidc/key/" });

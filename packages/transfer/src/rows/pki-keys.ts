@@ -54,11 +54,17 @@ async function copyKeys(mount: SnapshotMount, context: RowContext, tally: Tally)
   const rows = [...mount.rows.folder("config/key/").all()];
   const defaultId = mount.rows.get("config/keys")?.json().text("default");
   const hadDefault = plans || isSet((await get(target, `${mount.path}config/keys`))?.["default"]);
+  const publicPart = async (api: PacedApi, id: string): Promise<unknown> =>
+    (await get(api, `${mount.path}key/${id}`))?.["subject_key_id"];
+  const here = new Set<unknown>();
+  for (const id of plans ? [] : strings((await get(target, `${mount.path}keys`, "LIST"))?.["keys"]))
+    here.add(await publicPart(target, id));
   const arrived = await follow(context, mount, {
     what: WHAT,
     folder: "key/",
     inTurn: true,
     wanted: new Map(rows.map((row) => [row.path, () => row.json().text("private_key")])),
+    isMissing: async (id) => !here.has(await publicPart(source, id)),
     write: async (id, pem) => {
       const name = mount.rows.get(`config/key/${id}`)?.json().text("name");
       const { key_id } = await put(target, `${mount.path}keys/import`, {
@@ -66,6 +72,7 @@ async function copyKeys(mount: SnapshotMount, context: RowContext, tally: Tally)
         key_name: name,
         imported_id: id,
       });
+      here.add(await publicPart(target, String(key_id)));
       if (id === defaultId && !hadDefault) await put(target, `${mount.path}config/keys`, { default: key_id });
     },
     // The key stays for as long as its issuer does.
@@ -76,20 +83,15 @@ async function copyKeys(mount: SnapshotMount, context: RowContext, tally: Tally)
     if (!rows.some((row) => row.path === name)) tally.gap(WHAT, `${mount.path}key/${name}`, NOT_IN_SNAPSHOT);
   }
   // An issuer signs as soon as its key is here, and a key that is not here is a gap of its own.
-  for (const issuer of itemsIn(run, mount, "issuers/")) if (copier.found(issuer)) gaps.mend(issuer.path);
+  for (const issuer of itemsIn(run, mount, "issuers/")) if (copier.found(issuer)) gaps.mended.add(issuer.path);
   if (plans) return tally.copied(WHAT, arrived.length);
-  const publicPart = async (api: PacedApi, id: string): Promise<unknown> =>
-    (await get(api, `${mount.path}key/${id}`))?.["subject_key_id"];
-  const here = new Set<unknown>();
-  for (const id of strings((await get(target, `${mount.path}keys`, "LIST"))?.["keys"]))
-    here.add(await publicPart(target, id));
   for (const id of arrived) {
     const path = `${mount.path}key/${id}`;
     await tally.attempt(WHAT, path, async () => {
       const there = await publicPart(source, id);
       if (there === undefined) tally.gap(WHAT, path, "the source does not show its public part");
       else if (here.has(there)) tally.proven(WHAT);
-      else tally.gap(WHAT, path, "no key here has the source's public part: it may have been deleted here");
+      else tally.gap(WHAT, path, "no key here has the source's public part");
     });
   }
 }
@@ -113,7 +115,7 @@ async function proveCrls(mount: SnapshotMount, { run, copier }: RowContext, tall
   }
   for (const serial of listed) {
     if (revoked.has(serial)) tally.proven("revocations");
-    else if (run.gaps.isMended(`${mount.path}cert/${serial}`)) tally.left("revocations", "their issuer is gone");
+    else if (run.gaps.mended.has(`${mount.path}cert/${serial}`)) tally.left("revocations", "their issuer is gone");
     else
       tally.gap("revocations", `${mount.path}cert/${serial}`, "the source's CRL lists it, and it is not revoked here");
   }

@@ -69,7 +69,7 @@ async function copyMount(
     count(tally, WHAT, role, outcome);
     if (typeof outcome !== "string") whole.delete(role);
   });
-  for (const path of whole) run.gaps.mend(path);
+  for (const path of whole) run.gaps.mended.add(path);
 }
 
 function roleOf(mount: SnapshotMount, row: Row): OldRole {

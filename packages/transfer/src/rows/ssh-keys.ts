@@ -1,9 +1,10 @@
 /** The CA keys of SSH mounts: the one of Vault, or the issuers of OpenBao. */
 import { type Body, get, put } from "../move/kind.ts";
+import { command } from "../move/settings.ts";
 import type { PacedApi } from "../paced-api.ts";
 import type { SnapshotMount } from "../snapshot/snapshot.ts";
 import { follow } from "./follow.ts";
-import { NOT_IN_SNAPSHOT } from "./joins.ts";
+import { isOnlyPlanned, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type RowImporter } from "./row-importer.ts";
 
 interface Authority {
@@ -48,14 +49,16 @@ export const SSH_ROWS: RowImporter = {
       return publicKey === undefined ? undefined : nameOf(publicKey);
     };
     const caPath = `${mount.path}config/ca`;
-    gaps.mend(caPath);
-    const before = context.plans ? undefined : await defaultAt(target);
+    gaps.mended.add(caPath);
+    const before = isOnlyPlanned(context, mount) ? undefined : await defaultAt(target);
     const followsSource = before === undefined || before === record.get(`${caPath}?default`)?.digest;
     const arrived = await follow(context, mount, {
       what: WHAT,
       folder: "issuer/",
       inTurn: true,
       wanted: new Map([...authorities].map(([name, { isDefault }]) => [name, () => ({ isDefault })])),
+      isMissing: async (name) =>
+        (before === undefined && authorities.get(name)?.isDefault) || !(await issuersAt(target)).has(name),
       write: async (name, { isDefault }) => {
         const { id, name: issuerName, publicKey, privateKey } = authorities.get(name) as Authority;
         // The name may have passed to this issuer from one that the source has deleted, and that is removed below.
@@ -73,9 +76,10 @@ export const SSH_ROWS: RowImporter = {
         if (id !== undefined) await target.call({ method: "DELETE", path: `${mount.path}issuer/${id}` });
       },
     });
-    if (context.plans) return tally.copied(WHAT, arrived.length);
-    const [defaultThere, defaultHere] = [await defaultAt(source), await defaultAt(target)];
-    const [there, here] = [await issuersAt(source), await issuersAt(target)];
+    const [there, defaultThere] = [await issuersAt(source), await defaultAt(source)];
+    const defaultHere = context.plans && followsSource ? defaultThere : await defaultAt(target);
+    const here = context.plans ? undefined : await issuersAt(target);
+    const remedy = `If no host trusts it, import again after: ${command("delete", caPath)}`;
     if (defaultHere !== undefined && authorities.get(defaultHere)?.isDefault) {
       record.set(`${caPath}?default`, { digest: defaultHere });
     }
@@ -84,10 +88,10 @@ export const SSH_ROWS: RowImporter = {
       const path = id === undefined ? caPath : `${mount.path}issuer/${id}`;
       if (!authorities.has(name) || !(there.has(name) || name === defaultThere)) tally.gap(WHAT, path, NOT_IN_SNAPSHOT);
       else if (!arrived.includes(name)) continue;
-      else if (!here.has(name)) tally.gap(WHAT, path, "it was deleted here");
       else if (name === defaultThere && name !== defaultHere)
-        tally.gap(WHAT, path, "the mount signs with another key here, which is kept");
-      else tally.proven(WHAT);
+        tally.gap(WHAT, path, `the mount signs with another key here, which is kept. ${remedy}`);
+      else if (here?.has(name)) tally.proven(WHAT);
+      else tally.copied(WHAT);
     }
   }),
 };

@@ -21,7 +21,7 @@ export const STATIC_ROLE_ROWS: RowImporter = {
     const folder = mount.type.endsWith("ldap") ? "static-role/" : "static-roles/";
     const roles = itemsIn(run, mount, folder).filter((role) => {
       const reason = whyNoCopy(context, role);
-      run.gaps.mend(role.path);
+      run.gaps.mended.add(role.path);
       if (reason !== undefined) tally.gap(WHAT, role.path, reason);
       return reason === undefined;
     });
@@ -61,8 +61,7 @@ export const STATIC_ROLE_ROWS: RowImporter = {
 function countCredential(role: Item, { copier, plans }: RowContext, tally: Tally): void {
   const [field = ""] = role.kind.handsOut ?? [];
   if (!isSet(role.body[field])) tally.left(WHAT, "the source has not rotated it yet, and knows none");
-  else if (plans) tally.copied(WHAT);
-  else if (copier.found(role)?.body[field] === role.body[field]) tally.proven(WHAT);
+  else if (copier.found(role)?.body[field] === role.body[field]) tally[plans ? "copied" : "proven"](WHAT);
   else tally.gap(WHAT, role.path, "the role rotates here, and has another credential");
 }
 

@@ -1,6 +1,5 @@
 /** Counts what became of the contents of one mount. `what` is a plural, such as "keys". No text contains a secret. */
 import { refusalReason } from "../failures.ts";
-import { UNAVAILABLE } from "../move/inventory.ts";
 import { RowError } from "../snapshot/errors.ts";
 
 /** The number of names that are kept for one reason. */
@@ -27,6 +26,7 @@ export class Tally {
   /** The key is `what`. */
   readonly counts: Map<string, Counts> = new Map();
   readonly reasons: Map<string, Left> = new Map();
+  /** Sentences below the table, such as how long batch tokens can last. */
   readonly notes: Set<string> = new Set();
 
   /** They are here, and were checked against the running source. A repeated import counts them again. */
@@ -50,11 +50,6 @@ export class Tally {
     if (names.length < NAMES_MAX) names.push(name);
   }
 
-  /** Adds a sentence below the table, such as how long batch tokens can last. */
-  note(sentence: string): void {
-    this.notes.add(sentence);
-  }
-
   /**
    * Returns the result of `work`. If a server refuses a request or a row has an unknown form, it counts a gap and returns
    * undefined. Throws if a server is unavailable.
@@ -64,7 +59,7 @@ export class Tally {
       return await work();
     } catch (error) {
       if (error instanceof RowError) this.gap(what, name, `a row was not understood: ${error.message}`);
-      else this.gap(what, name, refusalReason(error, UNAVAILABLE));
+      else this.gap(what, name, refusalReason(error));
       return undefined;
     }
   }

@@ -6,7 +6,7 @@ import { forEachAtOnce } from "../at-once.ts";
 import type { ImportRun } from "../move/import-run.ts";
 import { type Body, type Item, put } from "../move/kind.ts";
 import { command, differences, isSet } from "../move/settings.ts";
-import { keepFlags } from "../move/transit-keys.ts";
+import { firstOwnVersion, keepFlags } from "../move/transit-keys.ts";
 import type { StoredJson } from "../snapshot/stored-json.ts";
 import { joinedItems, NOT_IN_SNAPSHOT } from "./joins.ts";
 import { eachMount, type Joiner, type RowImporter } from "./row-importer.ts";
@@ -38,14 +38,14 @@ const joinKey: Joiner = (item, { rows }) => {
   return {
     secrets: { versions: [...times], keys: policy.body["keys"] },
     fits: () => true,
+    check: async ({ found, isCopy, ...servers }) => {
+      if ((isCopy && found.body["first_own_version"] === undefined) || (await isSameKey(servers, times, found))) return;
+      const remedy = `${command("write", `${item.path}/config`, "deletion_allowed=true")} && ${command("delete", item.path)}`;
+      const reason = "the key here has a version that the source's lacks, and is kept. If no ciphertext needs it";
+      throw new RemoteError(`${reason}, import again after: ${remedy}`, 409);
+    },
     write: async (write) => {
-      const { target, found, isCopy } = write;
-      const isReplaceable = found === undefined || (isCopy && found.body["first_own_version"] === undefined);
-      if (!isReplaceable && !(await isSameKey(write, times, found))) {
-        const remedy = `${command("write", `${item.path}/config`, "deletion_allowed=true")} && ${command("delete", item.path)}`;
-        const reason = "the key here has a version that the source's lacks, and is kept. If no ciphertext needs it";
-        throw new RemoteError(`${reason}, import again after: ${remedy}`, 409);
-      }
+      const { target, found } = write;
       const backup = Buffer.from(JSON.stringify({ policy: policy.body, archived_keys: archive?.body ?? {} }));
       await put(target, `${item.mount}restore/${item.name}`, {
         backup: backup.toString("base64"),
@@ -95,10 +95,8 @@ function hasVersionsOf(times: ReadonlyMap<number, number>, { body }: Item): bool
 
 /** True if the source's key continues the one here, so that replacing it loses no version. */
 async function isSameKey(servers: Servers, times: ReadonlyMap<number, number>, found: Item): Promise<boolean> {
-  const { remote_versions: remote, first_own_version: filled } = found.body;
-  // The bridge has continued the key here. Its versions must follow the source's last one.
-  const own = remote === undefined ? filled : Number(remote) + 1;
-  if (own !== undefined) return times.has(Number(own) - 1) && !times.has(Number(own));
+  const own = firstOwnVersion(found.body);
+  if (own !== undefined) return times.has(own - 1) && !times.has(own);
   const latest = Number(found.body["latest_version"]);
   if (!times.has(latest) || !hasVersionsOf(times, found)) return false;
   // A read of an HMAC key shows no times, and two keys can be made in one second.

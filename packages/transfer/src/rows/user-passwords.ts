@@ -16,7 +16,7 @@ export const USERPASS_ROWS: RowImporter = {
     const wanted = new Map<string, () => string>();
     const users = itemsIn(run, mount, "users/");
     for (const user of users) {
-      run.gaps.mend(user.path);
+      run.gaps.mended.add(user.path);
       const row = mount.rows.get(`user/${user.name}`);
       const { state, reason = "it was not copied" } = copier.results.get(user.path) ?? {};
       // A user whose settings were changed here is still that user. A withheld one must not log in.
