@@ -6,10 +6,12 @@ import { run } from "./testing/harness.ts";
 const tooWide = (text: string): readonly string[] => text.split("\n").filter((line) => Array.from(line).length > 80);
 
 describe("help", () => {
-  it("fits a terminal of 80 columns", async () => {
+  it("fits a terminal of 80 columns, and opens with an example", async () => {
     expect(tooWide(overview(""))).toEqual([]);
-    for (const [name, entry] of Object.entries(COMMANDS))
-      expect(tooWide(commandHelp(name, await entry.load()))).toEqual([]);
+    for (const [name, entry] of Object.entries(COMMANDS)) {
+      const help = commandHelp(name, await entry.load());
+      expect([tooWide(help), help.split("\n\n")[1]]).toEqual([[], expect.stringMatching(/^ .*strongroom /s)]);
+    }
   });
 
   it("lists the commands by group", () => {

@@ -82,9 +82,9 @@ export function commandHelp(name: string, command: Command): string {
   const own = flags.filter(([flag, { help }]) => connection[flag]?.help !== help);
   const common = flags.filter(([flag, { help }]) => connection[flag]?.help === help);
   const paragraphs = command.description.trim().split(/\n{2,}/);
-  const examples = paragraphs.filter((text, i) => /^ .*\bstrongroom /.test(text) && !paragraphs[i - 1]?.endsWith(":"));
+  const examples = paragraphs.filter((text, i) => /^ .*\bstrongroom /s.test(text) && !paragraphs[i - 1]?.endsWith(":"));
   const first = /^ {2}strongroom .*[^\\\n]$/m.exec(command.description)?.[0];
-  const fallback = first ?? (command.usage === "[options]" ? `  strongroom ${name}` : []);
+  const fallback = first ?? (["", "[options]"].includes(command.usage) ? `  strongroom ${name}` : []);
   return [
     `Usage: strongroom ${name} ${command.usage}\n`,
     ...(examples.length > 0 ? examples : [fallback].flat()).map((text) => `${text}\n`),

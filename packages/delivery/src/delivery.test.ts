@@ -257,6 +257,12 @@ describe("a leased secret", () => {
 });
 
 describe("a KV secret", () => {
+  it("has its name resolved to the path of the API", async () => {
+    const { cluster, delivery } = start({});
+    const [path] = await Promise.all([delivery.resolve("kv/app", { isName: true }), cluster.pass(1)]);
+    expect(path).toBe("kv/data/app");
+  });
+
   it("reaches its consumer after any sequence of writes, outages and logins", async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom("a", "b", "down", "up", "revoke"), fc.nat(3)), { maxLength: 20 });
     const property = fc.asyncProperty(steps, fc.nat(), async (all, seed) => {

@@ -26,7 +26,7 @@ import { parseState, SavedState } from "./saved-state.ts";
 import { Sources } from "./sources.ts";
 import { Subscriber } from "./subscription.ts";
 import type { Surroundings } from "./surroundings.ts";
-import type { DeliveryOptions, DeliveryParts, DeliveryStatus, Subscription } from "./types.ts";
+import type { DeliveryOptions, DeliveryParts, DeliveryStatus, SecretOptions, Subscription } from "./types.ts";
 
 type CloseOptions = Readonly<Partial<Record<"revoke" | "withdraw" | "passedOn", boolean>>>;
 
@@ -145,6 +145,11 @@ export class Delivery {
     );
     this.#subscribers.add(subscriber);
     return subscriber;
+  }
+
+  /** Returns the path that a reader reads for `path`, such as `secret/data/app` for `secret/app`. */
+  async resolve(path: string, options: SecretOptions = {}): Promise<string> {
+    return (await this.#sources.mounts.secret(path, undefined, options)).request.path;
   }
 
   /** Makes a request that is harmless to repeat, such as a decryption, and returns the body. Throws `CallError`. */

@@ -189,7 +189,7 @@ export function approvalLines({
 function absenceOf({ folder, role, to, state }: StoredShare): readonly string[] {
   if (state === "enabled") return [];
   const effect = role === "approver" ? `approves no change in ${folder}` : `gets nothing from the share of ${folder}`;
-  return [`The ${to.kind} ${to.name} is ${state}, and ${effect}.`];
+  return [`The ${to.kind} ${to.label ?? to.name} is ${state}, and ${effect}.`];
 }
 
 /** Returns the names of the logins that a token or a user belongs to, in lower case. */

@@ -119,7 +119,7 @@ export async function shareWithApplication(api: Api, wish: ApplicationWish): Pro
       const stored = await read<{ policy: string }>(api, policyPath(policy));
       await write(api, policyPath(policy), { policy: stored?.policy ?? POLICY, ttl });
     };
-    return run([{ text: `Write the policy ${policy}`, run: writePolicy }, writing(api, share, { ttl })], wish);
+    return run([{ text: `Write a policy for ${name}`, run: writePolicy }, writing(api, share, { ttl })], wish);
   };
   const asked = wish.ttlSeconds ?? 0;
   const stored = await store(asked);

@@ -71,6 +71,6 @@ function stuckEditors(shares: readonly Share[], path: string, approvers: readonl
     if (to.kind === "application")
       return `The application ${to.name} cannot ask for approval, so it can no longer write in ${path}.`;
     const isAlone = to.kind === "person" && approvers.every(({ id }) => id === to.id);
-    return isAlone ? `Nobody approves their own changes, so ${to.name} needs a second approver.` : [];
+    return isAlone ? `Nobody approves their own changes, so ${to.label ?? to.name} needs a second approver.` : [];
   });
 }

@@ -7,6 +7,7 @@ import { type Folder, valuesPath } from "./folder.ts";
 import type { Recipient } from "./share.ts";
 
 export interface Reads {
+  readonly names: readonly string[];
   /** The versions that were read, by the API path of the secret. 0 stands for an unknown one. */
   readonly versions: ReadonlyMap<string, ReadonlySet<number>>;
   /** Answers whether these are all. */
@@ -63,6 +64,7 @@ export async function readsBy(api: Api, folder: Folder, recipient: Recipient): P
   const all = [...last, ...earlier.filter(({ result }) => result === "ok" || result === "wrapped")];
   const byPath = Map.groupBy(all, (each) => each.path);
   return {
+    names: [...byPath.keys()].map((at) => folder.path + at.slice(path.length)).sort(),
     versions: new Map([...byPath].map(([at, reads]) => [at, new Set(reads.map(({ version }) => version))])),
     verdict: verdictOf({ doubts: [...doubts] }),
   };

@@ -46,7 +46,7 @@ export async function share(api: Api, wish: Wish): Promise<Outcome & { readonly 
   const to = recipientOf(holder);
   if (holder.state === "disabled")
     throw new SharingError(
-      `${to.name} is disabled, and would get the folder when enabled again. Enable the person first.`,
+      `${to.label ?? to.name} is disabled, and would get the folder when enabled again. Enable the person first.`,
     );
   const own = sharesWith(shares, folder, to);
   const lasts = own.some((each) => each.role === role && each.expiration === "");

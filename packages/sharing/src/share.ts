@@ -8,6 +8,8 @@ export interface Recipient {
   /** The ID of an entity or a group, or else the name of a policy. */
   readonly id: string;
   readonly name: string;
+  /** A shorter name for people to read. */
+  readonly label?: string;
 }
 
 export interface Share {
@@ -27,6 +29,7 @@ export interface HolderBody {
   readonly kind: "entity" | "group" | "policy";
   readonly id: string;
   readonly name: string;
+  readonly label?: string;
   readonly state: "enabled" | "disabled" | "deleted";
 }
 
@@ -100,11 +103,11 @@ export async function sharesAround(api: Api, folder: string): Promise<readonly S
   return shares;
 }
 
-export function recipientOf({ kind, id, name }: Omit<HolderBody, "state">): Recipient {
+export function recipientOf({ kind, id, name, label }: Omit<HolderBody, "state">): Recipient {
   const application = kind === "policy" ? APPLICATION.exec(id)?.[1] : undefined;
   return application
     ? { kind: "application", id, name: application }
-    : { kind: kind === "entity" ? "person" : kind, id, name };
+    : { kind: kind === "entity" ? "person" : kind, id, name, ...(label && { label }) };
 }
 
 export function writing(
@@ -135,8 +138,8 @@ export function givesAccess<T extends Share>(share: T): share is T & { readonly 
 }
 
 /** Names a recipient in a sentence. */
-export function named({ kind, name }: Recipient): string {
-  return kind === "person" ? name : `the ${kind} ${name}`;
+export function named({ kind, name, label = name }: Recipient): string {
+  return kind === "person" ? label : `the ${kind} ${name}`;
 }
 
 export function described({ folder, role, to }: Share): string {

@@ -114,7 +114,9 @@ describe("a request at a gate", () => {
     await site.run(`delete identity/entity/id/${people.bob.id}`);
     expect(await shown()).toMatch(/Approved by +a deleted or disabled person\n.*\nWaits for +"cat"\n/);
     await site.write(`identity/entity/id/${cat.id}`, { disabled: true });
-    expect(await shown()).toMatch(/Waits for +more approvers than there are/);
+    expect(await shown()).toMatch(/cannot run.*too few people can give 1 approval/s);
+    for (const line of ["kv get -approval-reason=debug secret/db", "access request -for=1h -reason=debug prod"])
+      expect((await site.run(ann(line))).err).toContain("has ended, because too few people");
   });
 
   it("has one name for both forms of a secret's path", async () => {

@@ -40,20 +40,20 @@ describe("audit search", () => {
     expect(await site.session(...lines)).toMatchInlineSnapshot(`
       "$ audit search -path=secret/
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
-      2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/data/app | ok
-      2030-01-01T00:01:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/data/app | ok, version 1
-      2030-01-01T00:02:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/data/other | denied
-      2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/data/app | ok
+      2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/app | ok
+      2030-01-01T00:01:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/app | ok, version 1
+      2030-01-01T00:02:00.000Z | token-ann | <id> | <id> | - | - | 127.0.0.1 | read | secret/other | denied
+      2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok
       $ audit search -client=token-ann -errors -format=csv
       "time","client","entity_id","address","operation","path","via","version","result","error","request_id","node","token","parent","role","person","person_id","created"
       "2030-01-01T00:02:00.000Z","token-ann","","127.0.0.1","read","secret/data/other","","","denied","permission denied","<id>","","<id>","<id>","","root","",""
       $ audit search -path=secret/ -operation=create,update -source=127.0.0.0/8 -since=2030-01-01T00:01Z
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
-      2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/data/app | ok
+      2030-01-01T00:03:00.000Z | root | <id> | - | - | - | 127.0.0.1 | update | secret/app | ok
       $ audit search -path=secret/ -until=2030-01-01T00:02:30Z -limit=1
       ! More requests match than -limit=1 shows.
       Time | Client | Token | Parent | Role | Person | Address | Operation | Path | Result
-      2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/data/app | ok
+      2030-01-01T00:00:00.000Z | root | <id> | - | - | - | 127.0.0.1 | create | secret/app | ok
       $ audit search -path=secret/app -source=10.0.0.1
       ! No request matches.
       $ audit search -path=secret/data/none -format=json
@@ -79,8 +79,9 @@ describe("audit search", () => {
   it("finds a secret by its name and by its path in the API, also in files", async () => {
     const { site, save } = await open();
     for (const name of ["shop/db", "shop/data/db"]) await site.put(name, { n: 1 });
+    await site.write("secret/destroy/app", { versions: [1] });
     save();
-    const counts = { app: 3, "shop/db": 1, "shop/data/db": 1, "shop/data/": 1, "shop/": 2, "sh*": 2 };
+    const counts = { app: 4, "shop/db": 1, "shop/data/db": 1, "shop/data/": 1, "shop/": 2, "sh*": 2 };
     for (const [name, count] of Object.entries(counts)) {
       for (const words of [name, `data/${name}`, `${name} ~/audit`, `data/${name} ~/audit`]) {
         const { requests } = await site.json<{ requests: unknown[] }>(

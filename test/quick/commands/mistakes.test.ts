@@ -39,7 +39,12 @@ const MISTAKES: readonly Mistake[] = [
   ["import ~/.env", COMMAND, "$1", "secret/NAME"],
   ["run secret/shop -- true", /folder, write (\S+)/, "run $1 -- true", "", "ann"],
   ["run secret/data/shop/db -- true", MEANT, "run $1 -- true", ""],
-  ["kv get secret/shop/db", /expired.*\n.*password: strongroom (.*)NAME/, "$1ann -no-store", "token", "expired"],
+  ...[
+    "kv get secret/shop/db",
+    "run secret/shop/ -- true",
+    "run -on-change=restart secret/shop/db -- true",
+    "render ~/app.tpl",
+  ].map((line): Mistake => [line, /expired.*\n.*password: strongroom (.*)NAME/, "$1ann -no-store", "token", "expired"]),
   ["kv get secret/shop/db", /not logged in.*\n.*password: strongroom (.*)NAME/, "$1ann", "Success", "nobody"],
 ];
 
@@ -55,6 +60,7 @@ describe("the advice of a message", () => {
   it("leads from each common mistake to success", async () => {
     const site = await open();
     for (const name of ["app.txt", "app.yaml"]) site.file(name, "port: 80\n");
+    site.file("app.tpl", '{{ secret "secret/shop/db" }}');
     site.file(".env", "PORT=80\n");
     const tokens = { root: site.node.rootToken, nobody: "", expired: "hvs.gone", ann: site.tokenOf("ann") };
     for (const [line, advice, next, result, user = "root"] of MISTAKES) {
@@ -73,7 +79,7 @@ describe("the advice of a message", () => {
     const as = (user: string, line = "") => site.run({ line, token: site.tokenOf(user) });
     const { err } = await as("ann", "kv patch secret/shop/db port=1");
     expect(err).toContain("needs 1 approval, like all changes of secret/shop/");
-    expect(err).not.toContain("capability");
+    expect(err).not.toMatch(/capability|API|data\//);
     const approved = async (words: string) => {
       const held = await as("ann", `kv ${words} ${/-approval-reason=TEXT/.exec(err)?.[0]}`);
       expect((await as("bob", /use: strongroom (.*)/.exec(held.err)?.[1])).out).toMatch(
@@ -87,8 +93,14 @@ describe("the advice of a message", () => {
     ];
     expect((await as("ann", first)).code).toBe(0);
     expect((await as("ann", second)).err).toContain("has ended, because the secret was changed after this request");
-    expect((await as("ann", "approvals list -mine")).out).toMatch(/done.*withdrawn/s);
+    expect((await as("ann", "approvals list -mine")).out).toMatch(/done.*cannot run.*the secret was changed/s);
     expect(await site.get("shop/db")).toEqual({ password: "hunter2", port: "1" });
+
+    const waiting = await as("ann", "kv patch -approval-reason=TEXT secret/shop/db port=3");
+    await site.person("cat");
+    await site.write("sys/shares/secret/shop/approver:person:cat", {});
+    await site.run("delete sys/shares/secret/shop/approver:person:bob");
+    expect((await as("ann", COMMAND.exec(waiting.err)?.[1])).err).toMatch(/has ended.*"cat".*make a new request/);
   });
 });
 
@@ -111,6 +123,21 @@ describe("a secret's name", () => {
     }
     const hidden = await site.run({ line: "policy explain secret/shop/db", token: site.tokenOf("bob") });
     expect(hidden.out).toContain("Denied: read secret/shop/db");
+  });
+
+  it("stands for all routes of the secret, and is what the answers print", async () => {
+    const site = await open();
+    await site.get("shop/db");
+    await site.run("kv destroy -versions=1 secret/shop/db");
+    const rows = async (words: string) =>
+      (await site.session(`audit search -path=secret/${words}`)).match(/\w+ \| secret[^|]*(?= \|)/g);
+    const [read, destroy] = ["read | secret/shop/db", "update | secret/shop/db (destroy)"];
+    for (const name of ["shop/db", "data/shop/db", "shop/d*"])
+      expect(await rows(name)).toEqual(["create | secret/shop/db", read, `${read} (metadata)`, destroy]);
+    expect([await rows("shop/db -operation=read"), await rows("destroy/shop/db")]).toEqual([[read], [destroy]]);
+    expect((await site.run("policy explain secret/data/shop/db")).out).toMatch(
+      /read secret\/shop\/db\n\n.*"secret\/shop/,
+    );
   });
 
   it("is in the answer of a command that changes nothing", async () => {
@@ -141,6 +168,19 @@ describe("a secret's name", () => {
       Success! Destroyed secret/shop/db with all its versions"
     `);
   });
+});
+
+it("calls people and applications by the names that a share has taken", async () => {
+  const site = await open();
+  await site.write("auth/userpass/users/eve", { password: "pw" });
+  const shown = await site.session("kv share secret/shop eve viewer", "kv share secret/shop");
+  expect(shown).toMatch(/Add eve as.*with eve as.*\neve \| person/s);
+  await site.write("identity/entity", { name: "eve" });
+  expect(await site.session("kv share secret/shop")).toContain("userpass-eve | person");
+  const { out: token } = await site.run("kv share -app=token -field=token secret/shop web viewer");
+  const secrets = [{ path: "secret/data/shop/db", version: 1 }];
+  await site.write("sys/consumer-reports", { host: "a", instance: "1", secrets }, { token });
+  expect(await site.session("consumers secret/shop/db")).toContain("a/1 | token-web | 1");
 });
 
 describe("a token with limited uses", () => {

@@ -274,9 +274,9 @@ describe("offboard", () => {
       ! Kind | Name | State | Detail
       ! entity | mia | enabled
       ! token | <accessor> | live | userpass-mia, login
-      ! secret | secret/data/api | current | knows password; via secret/data/copy
-      ! secret | secret/data/copy | current | knows url
-      ! secret | secret/data/db | current | knows password; can rotate
+      ! secret | secret/api | current | knows password; via secret/copy
+      ! secret | secret/copy | current | knows url
+      ! secret | secret/db | current | knows password; can rotate
       !
       ! This is the plan for mia. Nothing was changed.
       ! Offboard mia and rotate? Type "yes": Nothing was changed.
@@ -285,9 +285,9 @@ describe("offboard", () => {
       Kind | Name | State | Detail
       entity | mia | disabled
       token | <accessor> | revoked | userpass-mia, login
-      secret | secret/data/db | rotated
-      secret | secret/data/api | due | knows password; via secret/data/copy
-      secret | secret/data/copy | due | knows url
+      secret | secret/db | rotated
+      secret | secret/api | due | knows password; via secret/copy
+      secret | secret/copy | due | knows url
 
       Clean: mia has no access left.
       2 secrets need new values: see \`strongroom expiring\`."

@@ -54,13 +54,13 @@ describe("kv share", () => {
       ),
     ).toMatchInlineSnapshot(`
       "$ kv share -app=token -plan secret/shop web viewer
-      Write the policy share/web-viewer-<id>
+      Write a policy for web
       Add the application web as viewer of secret/shop/
       Create the token token-web
       This is the plan. Nothing was changed.
       $ kv share -app=token -for=1h secret/shop web viewer
       ! WARNING! The line leaves out subfolders. Add those that the program needs.
-      Write the policy share/web-viewer-<id>
+      Write a policy for web
       Add the application web as viewer of secret/shop/
       Create the token token-web
       Success! Shared secret/shop/ with the application web as viewer for 1h.
@@ -144,8 +144,8 @@ describe("kv unshare", () => {
       Remove ann as viewer of secret/shop/
       This is the plan. Nothing was changed.
       Read by ann:
-        secret/data/shop/db
-        secret/data/shop/prod/db"
+        secret/shop/db
+        secret/shop/prod/db"
     `);
     expect(await may(ann.token)).toBe("read");
     const declined = { line: "kv unshare secret/shop ann", answer: "no" };
@@ -155,8 +155,8 @@ describe("kv unshare", () => {
       Success! Took back the share of secret/shop/ with ann.
       No other way to the folder remains.
       Read by ann:
-        secret/data/shop/db
-        secret/data/shop/prod/db
+        secret/shop/db
+        secret/shop/prod/db
       To mark them as due, repeat the command with -mark-due.
       $ kv unshare secret/shop ann
       ! WARNING! secret/shop/ itself was not shared with ann.
@@ -164,8 +164,8 @@ describe("kv unshare", () => {
       Nothing was changed.
       No other way to the folder remains.
       Read by ann:
-        secret/data/shop/db
-        secret/data/shop/prod/db"
+        secret/shop/db
+        secret/shop/prod/db"
     `);
     expect(await may(ann.token)).toBe("deny");
     const due = async () => (await site.run("expiring")).out.match(/secret\/\S+/g) ?? [];
@@ -178,8 +178,8 @@ describe("kv unshare", () => {
       Nothing was changed.
       No other way to the folder remains.
       Read by ann:
-        secret/data/shop/db
-        secret/data/shop/prod/db
+        secret/shop/db
+        secret/shop/prod/db
       1 secret needs new values: see \`strongroom expiring\`."
     `);
     expect(await due()).toEqual([expect.stringContaining("shop/prod/db")]);
@@ -213,7 +213,7 @@ describe("kv unshare", () => {
       Success! Took back the share of secret/shop/ with the application web.
       No other way to the folder remains.
       Read by the application web:
-        secret/data/shop/db
+        secret/shop/db
       To mark them as due, repeat the command with -mark-due and the name application:web."
     `);
     expect((await site.run({ line: "token lookup", token })).code).toBe(2);

@@ -38,8 +38,8 @@ describe("the audit trail", () => {
     await fill({ Client: "mia", Operation: "read" });
     await submit("Client");
     await shows(withoutIds("Requests"), [
-      `TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | ${PATH} version 1 | ok | 127.0.0.1`,
-      "TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | secret/data/other | denied | 127.0.0.1",
+      `TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | secret/shop/db version 1 | ok | 127.0.0.1`,
+      "TIME | mia userpass-mia · auth/userpass/users/mia · token ID | read | secret/other | denied | 127.0.0.1",
     ]);
     expect([address(), commands()]).toEqual([
       "audit/search?client=mia&operation=read&since=1h",
@@ -59,8 +59,8 @@ describe("the audit trail", () => {
     await site.write("secret/data/live", { data: { a: "1" } });
     await expect(site.read("secret/data/live", { token: mia.token })).rejects.toThrow("permission denied");
     await shows(rows("Requests"), [
-      "TIME | mia | read | secret/data/live | denied | 127.0.0.1 | node-1",
-      "TIME | root | create | secret/data/live | ok | 127.0.0.1 | node-1",
+      "TIME | mia | read | secret/live | denied | 127.0.0.1 | node-1",
+      "TIME | root | create | secret/live | ok | 127.0.0.1 | node-1",
     ]);
     await press("Pause");
     await shows(actions, ["Apply", "Resume"]);
@@ -108,7 +108,7 @@ describe("an incident", () => {
         "mia userpass-mia | person | shop, line 1: secret/data/shop/* from the person's own policies | Offboard",
       );
     await press("Offboard mia");
-    await shows(rows("Secrets"), [`${PATH} knows password; can rotate | current`]);
+    await shows(rows("Secrets"), ["secret/shop/db knows password; can rotate | current"]);
     expect(notices()).toEqual(["This is the plan. Nothing has been changed."]);
     expect(commands()).toEqual([`offboard -plan ${mia.id}`]);
     await press("Offboard now");

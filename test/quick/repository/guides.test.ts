@@ -25,6 +25,11 @@ const markers = pages.flatMap((page) =>
 );
 
 describe("the start and the guides", () => {
+  it("enable nothing that setup has enabled", () => {
+    const again = /(?<!\|\| )strongroom (?:auth enable userpass|audit enable file|secrets enable -path=secret )/;
+    expect(pages.filter((page) => again.test(text(page)))).toEqual([]);
+  });
+
   it("name only tests that read their page", () => {
     const unread = markers.filter(
       ({ page, test, below }) => !below.startsWith("1. ") && !text(test).includes(`${page}"`),

@@ -154,7 +154,7 @@ describe("a move", () => {
     await requireApproval(office.api, { folder: SHOP, approvers: ["bob"] });
     await requireApproval(office.api, { folder: move.from, approvers: ["ann"] });
     expect((await planMove(office.api, move)).obstacles).toEqual([
-      "Changes in secret/shop/ need the approval of userpass-bob, and those of secret/prod/ would not.",
+      "Changes in secret/shop/ need the approval of bob, and those of secret/prod/ would not.",
     ]);
     await requireApproval(office.api, { folder: move.from, approvers: ["bob"] });
     expect((await planMove(office.api, move)).obstacles).toEqual([]);

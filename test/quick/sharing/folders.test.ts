@@ -42,7 +42,7 @@ describe("requiring approval", () => {
     expect(await office.condition("approver_missing")).toContain("secret/shop/");
     await office.api.send({ operation: "delete", path: `identity/entity/id/${office.ids.get("bob")}` });
     expect(await office.tries("ann", "update", DB)).toBe("gated");
-    expect((await accessTo(office.api, SHOP)).notes).toEqual([expect.stringContaining("userpass-bob is deleted")]);
+    expect((await accessTo(office.api, SHOP)).notes).toEqual([expect.stringContaining("bob is deleted")]);
     await office.group("security", []);
     await requireApproval(office.api, { folder: SHOP, approvers: ["security"] });
     expect(await office.condition("approver_missing")).toContain("secret/shop/");
@@ -116,7 +116,7 @@ describe("a moved folder", () => {
     expect(await planMove(office.api, { from: PROD, to: folder("secret/prod") })).toEqual({
       carried: [],
       obstacles: ["Changes in secret/shop/ need approval, and those of secret/prod/ would not."],
-      notes: ["The share of secret/shop/ with userpass-ann does not reach secret/prod/."],
+      notes: ["The share of secret/shop/ with ann does not reach secret/prod/."],
     });
     expect((await planMove(office.api, { from: SHOP, to: folder("secret/team") })).obstacles).toEqual([
       expect.stringContaining("has other secrets"),

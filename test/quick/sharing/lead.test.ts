@@ -44,7 +44,7 @@ describe("a team lead", () => {
     for (const at of [SHOP, PROD]) await share(office.api, editor("ann", at));
     expect((await unshare(office.as("lea"), viewer("ann"))).verdict).toMatchObject({
       answer: "no",
-      reasons: expect.arrayContaining(["userpass-ann is still editor of secret/shop/prod/"]),
+      reasons: expect.arrayContaining(["ann is still editor of secret/shop/prod/"]),
     });
   });
 

@@ -147,7 +147,7 @@ describe("sharing at a terminal", () => {
       code: 1,
       err: expect.stringContaining("need approval"),
     });
-    expect(await done("kv move secret/live/ secret/prod/")).toContain("Moved the share with userpass-anna as editor");
+    expect(await done("kv move secret/live/ secret/prod/")).toContain("Moved the share with anna as editor");
     expect((await as(ann, "kv put secret/prod/db password=second")).err).toContain("approval");
     expect((await root("kv move -shares=leave secret/prod/ secret/later/")).err).toContain("stays behind");
     await done("kv move -shares=only secret/prod/ secret/later/");

@@ -129,7 +129,7 @@ describe("people and groups", () => {
     await row(page, /secret\/data\/shop\/\* shop, line 1.*from group <i>on call/).waitFor();
     await inspect(page, "person-access");
     await link(page, "Activity").click();
-    await row(page, /userpass-mia.* read secret\/data\/shop\/vendor/).waitFor();
+    await row(page, /userpass-mia.* read secret\/shop\/vendor/).waitFor();
 
     await page.goto(url("access/groups/%3Ci%3Eon%20call"));
     await button(page, "Delete").click();
@@ -300,7 +300,7 @@ describe("an incident", () => {
     await page.getByRole("searchbox", { name: "Search readers" }).fill("ada");
     await sees(page, /^1 of \d$/);
     await link(readers, "Offboard userpass-ada").press("Enter");
-    await row(page, /secret\/data\/shop\/db knows password; can rotate current/).waitFor();
+    await row(page, /secret\/shop\/db knows password; can rotate current/).waitFor();
     await inspect(page, "offboard-plan");
     await read(ada.client_token);
     await button(page, "Offboard now").press("Enter");

@@ -120,7 +120,7 @@ describe("sharing a folder", () => {
     await button(page, "Share").click();
     await tabTo(page, field(page, "Require approval for changes"));
     await page.keyboard.press("Space");
-    await sees(page, "Changes in secret/shop/ need the approval of userpass-ada.");
+    await sees(page, "Changes in secret/shop/ need the approval of ada.");
     for (const line of [/still write without it:/, /person userpass-ada, through/, /group admins, through/])
       await sees(page, line);
     await page.keyboard.press("Escape");
@@ -137,7 +137,7 @@ describe("sharing a folder", () => {
     expect(await start()).toBe("hunter2\n");
 
     await button(page, "Share").click();
-    await sees(page, "Changes in secret/store/ need the approval of userpass-ada.");
+    await sees(page, "Changes in secret/store/ need the approval of ada.");
     await button(page, "End the access of web").click();
     await button(page, "End access").click();
     await sees(page, "No other way to the folder remains.");

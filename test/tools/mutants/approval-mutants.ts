@@ -90,12 +90,7 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     ],
   ]),
   ...mutantsOf(unit("gatekeeper"), [
-    [
-      "stricter-gate-ignored",
-      "old approvals pass a stricter gate",
-      "if (missing.length === 0) return;",
-      "if (missing) return;",
-    ],
+    ["stricter-gate-ignored", "old approvals pass a stricter gate", "missing.length === 0 ?", "missing ?"],
     [
       "request-runs-twice",
       "an approved request runs again",
@@ -151,7 +146,7 @@ export const APPROVAL_MUTANTS: readonly Mutant[] = [
     ["new-grant-revives", "a new membership revives what an earlier one allowed", "return isSame && ", "return "],
   ]),
   ...mutantsOf(unit("access", ACCESS), [
-    ["access-unbounded", "a membership outlasts the group's limit", "ttlSeconds > maxTtlSeconds", "false"],
+    ["access-unbounded", "a membership outlasts the group's limit", "ttlSeconds > access.maxTtlSeconds", "false"],
   ]),
   ...mutantsOf({ file: "packages/core/src/identity/identities.ts", test: ACCESS }, [
     ["cached-membership-stays", "a cached identity outlasts its membership", " && !hasEnded"],

@@ -19,6 +19,7 @@ interface Report {
   readonly grants?: Items<{ kind: string; name: string; detail: string }>;
   readonly secrets: Items<{
     path: string;
+    name?: string;
     keys: string[];
     certain: boolean;
     can_rotate: boolean;
@@ -39,6 +40,8 @@ export function reportOf(body: ApiBody | undefined): Report {
 
 export function reportText(report: Report): string {
   const { client, clean, logins, tokens, leases, standing, grants = [], secrets, problems, verdict } = report;
+  const names = new Map(secrets.map(({ path, name }) => [path, name]));
+  const nameOf = (path: string): string => names.get(path) ?? path;
   const against = verdict.answer === "no" ? verdict.reasons : [];
   const doubts = problems.filter((problem) => !against.includes(problem));
   const rows = [
@@ -57,7 +60,12 @@ export function reportText(report: Report): string {
       each.destination + (each.has_owner ? "" : ", no owner"),
     ]),
     ...grants.map(({ kind, name, state, detail }) => [kind, name, state, detail]),
-    ...secrets.map((each) => ["secret", each.path, each.state, secretDetail(each)]),
+    ...secrets.map((each) => [
+      "secret",
+      nameOf(each.path),
+      each.state,
+      secretDetail({ ...each, via: each.via?.map(nameOf) ?? [] }),
+    ]),
   ];
   const due = secrets.filter(({ state }) => state === "due").length;
   const lines = [

@@ -80,10 +80,11 @@ With -on-change the command is restarted or signalled when a value changes. Inst
     const defaults = cache === undefined && reaction === undefined ? {} : { timeoutMs: SHORT_TIMEOUT_MS };
     // The token is read again when it ends, because a new login may have replaced the stored one.
     const stored = auth.token(() => connectionFrom(context, flags).token ?? "");
+    const login = loginFrom(context, flags);
     const feed = new SecretFeed({
-      connection: { ...defaults, ...given },
+      connection: { ...defaults, ...given, ...(login && { token: undefined }) },
       consumer: await claimConsumerName(basename(program), [...envFiles, ...positional], context.environment),
-      login: loginFrom(context, flags) ?? (given.token === undefined ? undefined : stored),
+      login: login ?? (given.token === undefined ? undefined : stored),
       follows: reaction !== undefined,
       overlapMs: stopTimeoutMs + OVERLAP_MS,
       sharesToken: flags["keep-token"],

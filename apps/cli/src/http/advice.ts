@@ -32,6 +32,7 @@ interface Refused {
 
 const LOG_IN =
   "Log in with a token: strongroom login\nOr with a password: strongroom login -method=userpass username=NAME";
+export const TOKEN_ENDED: string = `The token in VAULT_TOKEN or ~/.vault-token is unknown or has expired. ${LOG_IN}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
 const EXPLAIN = "sys/policies/explain";
 const LOGIN = /(?:^|\/)auth\/.{1,500}\/(?:login|oidc\/(?:auth_url|callback|poll))(?:\/|$)/;
 const OPERATIONS: Readonly<Record<string, string>> = { GET: "read", LIST: "list", PATCH: "patch", DELETE: "delete" };
@@ -59,8 +60,7 @@ function denialHint({ method, path, namespace, subcode, isAnonymous }: Refused, 
   // The other advice is about the token of another server, which `policy explain` would not use.
   if (advice.token !== DEFAULT_ADVICE.token) return advice.token;
   if (subcode === "invalid_token" && isAnonymous) return `You are not logged in. ${LOG_IN}`;
-  if (subcode === "invalid_token")
-    return `The token in VAULT_TOKEN or ~/.vault-token is unknown or has expired. ${LOG_IN}\nA token of a namespace needs -namespace or VAULT_NAMESPACE.`;
+  if (subcode === "invalid_token") return TOKEN_ENDED;
   if (subcode !== "denied") return advice.token;
   if (path === EXPLAIN)
     return `The token's policies need update on ${EXPLAIN}, which the built-in policy "default" grants.`;

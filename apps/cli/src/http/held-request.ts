@@ -25,6 +25,7 @@ export interface HeldRequest {
   readonly request_data: Readonly<Record<string, unknown>> | null;
   readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
   readonly outdated?: boolean;
+  readonly obstacle?: string;
   readonly change?: { readonly outdated: boolean } | null;
   readonly group?: { readonly name: string };
   readonly request_entity: {
@@ -68,7 +69,7 @@ export async function followGate(api: Api, response: ApiResponse, settings: Appr
   // A response that the client wanted wrapped has no warnings.
   if (typeof id !== "string" || (response.json?.warnings ?? []).length === 0) return response;
   const held = heldRequestOf(await api.call({ ...about("sys/control-group/request", id), preflight: true }));
-  if (!settings.waits) {
+  if (!settings.waits && !held.ended) {
     const text = `${pendingText(held)}\nThen run it with: strongroom approvals run ${id}`;
     throw new RemoteError(`The request has not run. ${text}`, response.status);
   }

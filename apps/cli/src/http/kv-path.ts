@@ -22,7 +22,7 @@ export interface KvPath {
   readonly name: string;
   /** True for version 2 of the engine. */
   readonly versioned: boolean;
-  /** The token has limited uses, so a request that only improves a message could take its last one. */
+  /** The token may have limited uses, so a request that only improves a message could take its last one. */
   readonly isCounted?: boolean;
 }
 
@@ -79,7 +79,7 @@ export async function kvPath(
       `Did you mean ${mount}${name.slice(section.length)}? This command takes ${section} for a folder. If it is one, write -mount=${trim(mount)} ${name}`,
     );
   }
-  return { mount, name, versioned, isCounted: response.json?.data?.["token_has_limited_uses"] === true };
+  return { mount, name, versioned, isCounted: response.json?.data?.["token_has_limited_uses"] !== false };
 }
 
 /** The name that commands take and print, such as `secret/app`. */

@@ -137,6 +137,12 @@ export class ServerApi implements Api {
     const refused = { ...refusal, method: request.method, path: request.path, namespace, status, isAnonymous };
     const gate = isBatch ? BATCH_AT_GATE : request.preflight === true ? PREFLIGHT_AT_GATE : undefined;
     const hint = hintFor(refused, gate === undefined ? advice : { gate, ...advice });
+    if (refusal.subcode === "approval_required") {
+      // A command with several requests must say which one it was.
+      const which = (gate ?? advice.gate) ? ` for ${request.path}` : "";
+      const needs = errors.join(" ").replace("permission denied: ", "");
+      return new RemoteError(`Approval is required${which}: ${needs}.\n${hint}`, status, { refusal });
+    }
     const message = `Error making API request.\n\nURL: ${request.method} ${url.href}\nCode: ${response.status}. Errors:\n${list}${named}${hint === undefined ? "" : `\n\n${hint}`}`;
     return new RemoteError(withWarnings(message, response.json), status, { refusal });
   }

@@ -13,7 +13,7 @@ import { HttpClient } from "@strongroom/network/http";
 import { fromUtf8, StrongroomError } from "@strongroom/runtime";
 import { VariableError } from "@strongroom/runtime/env-file";
 import { LocalError, RemoteError } from "../errors.ts";
-import { DEFAULT_ADVICE } from "../http/advice.ts";
+import { DEFAULT_ADVICE, TOKEN_ENDED } from "../http/advice.ts";
 import { callerSettings, TIMEOUT_MS } from "../http/caller-settings.ts";
 import { type Connection, MAX_TIMER_MS } from "../http/connection.ts";
 import { parseBody, ServerApi } from "../http/server-api.ts";
@@ -53,7 +53,8 @@ export async function commandError(
   if (!(error instanceof CallError)) return new RemoteError(`Cannot read the secrets: ${error.message}.`, 200);
   if (error.cause instanceof NetworkError) return unanswered(connection, error, [error]);
   const reply = replyOf(error);
-  if (path === undefined) return new RemoteError(error.message, reply?.status ?? 0, { cause: error });
+  const hint = connection.token && reply && refusalOf(reply).subcode === "invalid_token" ? `\n${TOKEN_ENDED}` : "";
+  if (path === undefined) return new RemoteError(error.message + hint, reply?.status ?? 0, { cause: error });
   if (reply === undefined) return new RemoteError(`Cannot read the secrets: ${error.message}.`, 0);
   const text = fromUtf8(reply.body);
   const response = { status: reply.status, address: new URL(error.address), refusal: refusalOf(reply), text };

@@ -41,6 +41,7 @@ export interface HeldRequest {
   readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
   /** Stands for that of `change`, where there is none. */
   readonly outdated?: boolean;
+  readonly obstacle?: string;
   /** Lists do not have it. */
   readonly change?: Change | null;
   /** The group, if the request is for a membership. */

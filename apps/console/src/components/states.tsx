@@ -85,6 +85,8 @@ export function Failure({ error }: { readonly error: Error | null | undefined })
 export interface Explanation {
   readonly allowed: boolean;
   readonly explanation: string;
+  readonly path: string;
+  readonly name?: string;
   readonly capabilities: readonly string[];
   readonly policies: readonly string[];
   readonly rules: readonly { readonly policy: string; readonly path: string; readonly line: number }[];
@@ -96,7 +98,7 @@ function Reason({ call }: { readonly call: ApiError["call"] }): ReactNode {
   const enabled = useRules(useSession()?.namespace).may(path, "update");
   const { data, isLoading } = useLoad(["explain", call], () => write<Explanation>(path, call), { enabled });
   if (isLoading) return null;
-  if (data?.allowed === false) return <pre>{data.explanation}</pre>;
+  if (data?.allowed === false) return <pre>{sentenceOf(data)}</pre>;
   return (
     <p>
       Your token was refused <code>{call.operation}</code> on <code>{call.path}</code>.
@@ -128,4 +130,8 @@ export function Loaded<T>({ query, children }: LoadedProps<T>): ReactNode {
       {query.data !== undefined && (!query.isError || isPassing) && children(query.data)}
     </>
   );
+}
+
+export function sentenceOf({ explanation, path, name = path }: Explanation): string {
+  return explanation.replace(JSON.stringify(path), () => JSON.stringify(name));
 }

@@ -106,7 +106,8 @@ export class Collector {
       time > this.#until ? [] : [{ node: "", kind: "counted", message: `${reason}, and some of them may match` }],
     );
     const page = { requests: this.#found, more: this.#end !== undefined, gaps, namesTokens: true } as const;
-    return this.#query.alsoRead === undefined ? page : { ...page, hasAlsoRead: true };
+    const { alsoAt, alsoRead } = this.#query;
+    return { ...page, ...(alsoAt && { hasAlsoAt: true }), ...(alsoRead && { hasAlsoRead: true }) };
   }
 
   #line(bytes: Buffer): void {

@@ -31,13 +31,12 @@ export class Selection {
   readonly #admitted = new Map<string, boolean>();
 
   constructor(query: SearchQuery) {
-    const { path, alsoRead = [], tenant, requestId, client, errors, operations } = query;
+    const { path, alsoAt = [], alsoRead = [], tenant, requestId, client, errors, operations } = query;
     this.#query = query;
     this.#tenantPath = tenant?.path ?? "";
     this.#tenantIds = tenant && new Set(tenant.ids);
-    this.#isAsked = pathMatcher(path);
-    const [exact, patterns] = [new Set(alsoRead), alsoRead.filter((each) => each.includes("*")).map(pathMatcher)];
-    this.#isAlsoRead = (other) => exact.has(other) || patterns.some((matches) => matches(other));
+    this.#isAsked = matcherOfAll([path, ...alsoAt]);
+    this.#isAlsoRead = matcherOfAll(alsoRead);
     this.#networks = present(Networks.parse(query.addresses), "the query was checked");
     this.#names = query.names ?? (client === "" ? undefined : literalNames(client, this.#tenantPath));
     const [first = [""], ...others] = [
@@ -46,7 +45,7 @@ export class Selection {
       errors ? ['"error'] : [],
       operations.length === 1 ? [`"operation":"${operations[0]}"`] : [],
     ].filter((texts) => texts.length > 0);
-    const ofPath = requestId === "" ? needlesOfAll([path, ...alsoRead]) : undefined;
+    const ofPath = requestId === "" ? needlesOfAll([path, ...alsoAt, ...alsoRead]) : undefined;
     this.needles = (ofPath ?? first).map((text) => Buffer.from(text));
     this.#texts = (ofPath ? [first, ...others] : others).map((texts) =>
       texts.map((text) => Buffer.from(text).toString("latin1")),
@@ -94,10 +93,13 @@ export class Selection {
    */
   mayHide(record: SearchedRecord): boolean {
     const { request, shortened } = record;
-    const { path, only, operations, addresses } = this.#query;
+    const { path, alsoAt = [], only, operations, addresses } = this.#query;
     if (shortened === true) {
       const hasOperation = operations.length === 0 || operations.includes(request?.operation ?? "");
-      return hasOperation && (this.#hasPath(request?.path ?? "") || path.endsWith(`/${request?.path}`));
+      return (
+        hasOperation &&
+        (this.#hasPath(request?.path ?? "") || [path, ...alsoAt].some((each) => each.endsWith(`/${request?.path}`)))
+      );
     }
     if (only !== undefined) return false;
     const address = request?.remote_address ?? "other";
@@ -144,6 +146,11 @@ export function pathMatcher(asked: string): (path: string) => boolean {
     }
     return at <= path.length - last.length && path.endsWith(last);
   };
+}
+
+function matcherOfAll(asked: readonly string[]): (path: string) => boolean {
+  const [exact, patterns] = [new Set(asked), asked.filter((each) => /^$|\*|\/$/.test(each)).map(pathMatcher)];
+  return (path) => exact.has(path) || patterns.some((matches) => matches(path));
 }
 
 /** Leaves out the quotes: a token's id is the start of an HMAC, and a role's name the end of a path. */

@@ -5,6 +5,8 @@ import type { ClientNames } from "./client-names.ts";
 export interface SearchQuery {
   /** An exact path, a folder with a trailing slash, or a pattern with `*`. It is relative to `tenant`. */
   readonly path: string;
+  /** Further paths that count like `path`. A member of release 0.5.0 ignores them. */
+  readonly alsoAt?: readonly string[] | undefined;
   /** Further paths or patterns, of which only the reads are selected. A member of release 0.4.0 ignores them. */
   readonly alsoRead?: readonly string[] | undefined;
   /** A name of the client as records have it. A member of release 0.3.0 takes only a display name or an entity id. */
@@ -62,6 +64,8 @@ export interface FoundRequest {
   readonly address: string;
   readonly operation: string;
   readonly path: string;
+  /** The name of the secret at `path`, if that differs. Only the endpoint knows it. */
+  readonly name?: string;
   /** The path of the request that this read was a part of, such as a copy. */
   readonly via: string;
   /** The name that a consumer has sent with a read. */
@@ -104,4 +108,5 @@ export interface SearchPage {
   readonly namesTokens?: true;
   /** Set if the query has `alsoRead`, and the member knows it. */
   readonly hasAlsoRead?: true;
+  readonly hasAlsoAt?: true;
 }

@@ -1,5 +1,5 @@
 /** What the pipeline asks about approvals. `@strongroom/system` implements it. */
-import type { LogicalRequest } from "@strongroom/logical";
+import type { LogicalError, LogicalRequest } from "@strongroom/logical";
 import type { Gate } from "@strongroom/policy";
 import type { Transaction } from "@strongroom/storage";
 import type { CoreRequest, CoreResult } from "../request/request.ts";
@@ -23,17 +23,17 @@ export interface GatedRequest<Services> extends Requester<Services> {
   readonly asked: LogicalRequest;
 }
 
-/** The methods refuse by throwing `LogicalError`. */
+/** The methods refuse by throwing `LogicalError`. They return it if they have ended the request, which must be committed. */
 export interface Gatekeeper<Services> {
   /** Stores the request for its approvers, and returns the response with its wrapping token. */
   hold(gated: GatedRequest<Services>): { readonly result: CoreResult; readonly afterCommit: AfterCommit };
   /** Requires that the held request has the approvals that its gate needs now. */
-  pass(gated: GatedRequest<Services>, id: string): void;
+  pass(gated: GatedRequest<Services>, id: string): LogicalError | undefined;
   /** Requires that the object of an approved write is as its approvers saw it. It is asked also if the gate is gone. */
   requireUnchanged(
     run: Requester<Services> & Pick<GatedRequest<Services>, "request" | "target">,
     id: string,
-  ): Promise<void>;
+  ): Promise<LogicalError | undefined>;
   /** Ends the held request in the transaction that runs it. */
   finish(requester: Requester<Services>, id: string): void;
 }

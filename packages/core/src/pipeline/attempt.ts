@@ -19,7 +19,7 @@ import { type Admitted, admit, noHandler } from "./admit.ts";
 import { grant, wrap } from "./answer.ts";
 import { writeAll } from "./batch-writes.ts";
 import { unfilterable } from "./filtered-list.ts";
-import { atGate, finishApproved, requireUnchanged } from "./gate.ts";
+import { atGate, finishApproved, refuseChanged } from "./gate.ts";
 import { callHandler, help, prepare, unmetNeed } from "./handler.ts";
 import { identify } from "./identify.ts";
 import { mendGap } from "./mend-gap.ts";
@@ -84,7 +84,8 @@ async function serve(attempt: Attempt): Promise<Outcome> {
   const admitted = admit(attempt, resolved, permit);
   if (admitted === undefined) return answerWithoutHandler(attempt);
   const { target, asked, context } = admitted;
-  if (state.request.approved !== undefined) await requireUnchanged(attempt, target, state.request.approved);
+  const refusal = state.request.approved && (await refuseChanged(attempt, target, state.request.approved));
+  if (refusal) return refusal;
   if (target.kind === "system" && target.declared?.run === "effect") {
     if (admitted.showsKey !== undefined) throw unfilterable();
     const origin = state.request.wrapTtlSeconds === undefined ? undefined : originOf(attempt);

@@ -1,5 +1,5 @@
 /** The stage for a request that a gate on its path or on its effect has stopped (ADR 65). */
-import { type Call, callOf, effectOf } from "@strongroom/logical";
+import { type Call, callOf, effectOf, type LogicalError } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { Requester } from "../endpoint/gatekeeper.ts";
 import type { CoreServices } from "../endpoint/services.ts";
@@ -18,7 +18,7 @@ import type { Resolved } from "./resolve.ts";
 const GATE_HEADER = "strongroom-gate";
 
 /**
- * Holds a new request if its client can wait. Returns undefined for an approved one, which passes. Throws
+ * Holds a new request if its client can wait. Returns undefined for an approved one that passes. Throws
  * `PermissionDeniedError` for any other.
  */
 export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Outcome | Promise<Outcome> | undefined {
@@ -32,10 +32,7 @@ export function atGate(attempt: Attempt, resolved: Resolved, permit: Gated): Out
   const gated = { ...requesterOf(attempt), gate, request, target: admitted.target, asked };
   state.approval = permit;
   if (admitted.context instanceof SystemContext) admitted.context.approval = permit;
-  if (request.approved !== undefined) {
-    services.gatekeeper.pass(gated, request.approved);
-    return undefined;
-  }
+  if (request.approved !== undefined) return ending(attempt, services.gatekeeper.pass(gated, request.approved));
   if (attempt.preparing) return prepare(attempt, admitted);
   if (mode === "read") return MUST_WRITE;
   state.trail.request(services.auditTable.settings(tx), true);
@@ -62,11 +59,16 @@ async function rehearse(attempt: Attempt, admitted: Admitted, call: Call): Promi
 }
 
 /** Refuses an approved write that would now do something else. */
-export function requireUnchanged(attempt: Attempt, target: Target, id: string): Promise<void> {
-  return attempt.services.gatekeeper.requireUnchanged(
-    { ...requesterOf(attempt), request: attempt.state.request, target },
-    id,
-  );
+export async function refuseChanged(attempt: Attempt, target: Target, id: string): Promise<Outcome | undefined> {
+  const run = { ...requesterOf(attempt), request: attempt.state.request, target };
+  return ending(attempt, await attempt.services.gatekeeper.requireUnchanged(run, id));
+}
+
+/** Commits the end of a request together with its refusal. */
+function ending({ services, state, tx }: Attempt, error: LogicalError | undefined): Outcome | undefined {
+  if (error === undefined) return undefined;
+  state.trail.request(services.auditTable.settings(tx), true);
+  return { kind: "refusal", error };
 }
 
 /** Ends an approved request in the command that runs it. Of two concurrent runs, one therefore commits. */

@@ -66,9 +66,11 @@ describe("a request for access", () => {
     await expect(ask({ ttl: "3h" })).rejects.toThrow("at most 2h");
     await expect(ask({ reason: " " })).rejects.toThrow("a reason");
     for (const group of ["security", "missing"]) await expect(ask({ group })).rejects.toThrow("takes requests");
-    const request = await ask();
+    const [long, single, request] = [await ask(), await ask({ ttl: "1m" }), await ask()];
     await world.write(GROUP, { max_access_ttl: "10m" });
-    await expect(approve(request)).rejects.toThrow("at most 10m");
+    await expect(approve(long)).rejects.toThrow(/has ended.*at most 10m/);
+    await world.write(GROUP, { required_approvals: 2 });
+    await expect(approve(single)).rejects.toThrow(/has ended.*changed its approvers/);
     await world.write(GROUP, { approver_group_ids: [] });
     await expect(approve(request)).rejects.toThrow("changed its approvers");
     await expect(read()).rejects.toThrow("permission denied");

@@ -60,7 +60,8 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
           if (ttlSeconds === 0 || reason === "") throw invalidField("a request for access needs a ttl and a reason");
           const group = groups.byName(context.transaction, fields.get("group"));
           if (group?.access === undefined) throw refused("no group with this name takes requests for access");
-          requireGrantable(entity, group.id, group.access, ttlSeconds);
+          const obstacle = whyUngrantable(entity, group.id, group.access, ttlSeconds);
+          if (obstacle !== undefined) throw refused(obstacle);
           const requests = new HeldRequests(services, context, context.namespace);
           const asked: HeldRequest = {
             id: fromUtf8(randomBase62(context.entropy, ID_LENGTH)),
@@ -86,24 +87,34 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
 }
 
 /** Begins the membership, if today's settings of the group allow it. It never shortens one. Throws `LogicalError`. */
-export function grantAccess({ requests, request }: FoundRequest, { groupId, ttlSeconds }: AskedAccess): void {
-  const { tx, nowMs } = requests;
+export function grantAccess({ requests, request }: FoundRequest, asked: AskedAccess): void {
+  const [{ tx, nowMs }, { groupId, ttlSeconds }] = [requests, asked];
   const { groups } = requests.services.identities;
-  const access = groups.get(tx, groupId)?.access;
-  if (access === undefined || requests.missing(request, [factorOf(access)]).length > 0) {
-    throw refused("the group has changed its approvers: refuse this request, and let the requester make a new one");
-  }
+  const obstacle = obstacleOfAccess({ requests, request }, asked, (factors) => requests.missing(request, factors));
+  if (obstacle !== undefined) throw refused(obstacle);
   const entity = present(requests.identityOf(request.requesterId)?.entity, "the requester was checked");
-  requireGrantable(entity, groupId, access, ttlSeconds);
   groups.setMember(tx, entity, groupId, Math.max(nowMs + ttlSeconds * 1000, entity.groupEndsMs?.[groupId] ?? 0));
   groups.touch(tx, [groupId]);
 }
 
-function requireGrantable(entity: Entity, groupId: string, { maxTtlSeconds }: GroupAccess, ttlSeconds: number): void {
-  if (ttlSeconds > maxTtlSeconds) throw refused(`the group grants access for at most ${formatDuration(maxTtlSeconds)}`);
-  if (entity.groupIds.includes(groupId) && entity.groupEndsMs?.[groupId] === undefined) {
-    throw refused("the requester is already a member of the group, without an end");
-  }
+/** Says why today's settings of the group do not allow the membership. `unmet` returns the factors that lack approvals. */
+export function obstacleOfAccess(
+  { requests, request }: FoundRequest,
+  { groupId, ttlSeconds }: AskedAccess,
+  unmet: (factors: readonly Factor[]) => readonly Factor[],
+): string | undefined {
+  const access = requests.services.identities.groups.get(requests.tx, groupId)?.access;
+  if (access === undefined || unmet([factorOf(access)]).length > 0)
+    return "the group has changed its approvers: the requester must make a new request";
+  const entity = requests.identityOf(request.requesterId)?.entity;
+  return entity && whyUngrantable(entity, groupId, access, ttlSeconds);
+}
+
+function whyUngrantable(entity: Entity, groupId: string, access: GroupAccess, ttlSeconds: number): string | undefined {
+  if (ttlSeconds > access.maxTtlSeconds)
+    return `the group grants access for at most ${formatDuration(access.maxTtlSeconds)}`;
+  const isMember = entity.groupIds.includes(groupId) && entity.groupEndsMs?.[groupId] === undefined;
+  return isMember ? "the requester is already a member of the group, without an end" : undefined;
 }
 
 function factorOf({ approverGroupIds, approvals }: GroupAccess): Factor {

@@ -158,6 +158,31 @@ describe("a gate", () => {
     await expect(unwrap(held)).rejects.toThrow(refusal);
   });
 
+  it.each<[string, () => Promise<unknown>]>([
+    ["too few people can give", () => setApprovers(world, "ann")],
+    ["policies have changed", () => world.policy("own", gated("secret/data/*").replace("security", "others"))],
+    ["no mount serves", () => world.node.call("delete", "sys/mounts/secret")],
+  ])("ends a pending request with the reason %j", async (reason, change) => {
+    const [shown, run] = [await hold(), await hold()];
+    await change();
+    const text = expect.stringContaining(reason);
+    expect((await listed("ann", { mine: "true" })).requests).toMatchObject([{ obstacle: text }, { obstacle: text }]);
+    expect(await sendAccessor(world, "ann", REQUEST, shown.accessor)).toMatchObject({ ended: { reason: text } });
+    await expect(sendAccessor(world, "ann", "approvals/run", run.accessor)).rejects.toThrow(reason);
+    expect(await identityRows(world, "approval-queue/")).toEqual([]);
+  });
+
+  it("ends an approved request at a stricter gate, and keeps one that can still meet it", async () => {
+    const [held, pending] = [await approved(), await hold()];
+    await world.policy("own", gated("secret/data/*", 2));
+    await expect(unwrap(held)).rejects.toThrow("has ended, because");
+    await sendAccessor(world, "ann", REQUEST, pending.accessor);
+    expect((await listed("ann", { mine: "true" })).requests).toMatchObject([
+      { state: "withdrawn" },
+      { state: "pending" },
+    ]);
+  });
+
   it("does not let an approved creation overwrite a secret", async () => {
     const held = await approved("update", "secret/data/new", { body: SECRET });
     await world.write("secret/data/new", SECRET);

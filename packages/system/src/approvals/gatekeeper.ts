@@ -8,10 +8,10 @@ import { invalid, LogicalError, refused } from "@strongroom/logical";
 import { present, toHex } from "@strongroom/runtime";
 import { counted } from "./approval-metrics.ts";
 import { checkedReason, describeNamed, requireApproved, requireEntity, requireOpen, requireRequest } from "./checks.ts";
-import { HeldRequests } from "./held-requests.ts";
+import { type FoundRequest, HeldRequests } from "./held-requests.ts";
 import { heldWrite, isOutdated } from "./held-write.ts";
 import { notify } from "./notices.ts";
-import { obstacleOf } from "./obstacle.ts";
+import { changedGate, end, obstacleOfWrite } from "./obstacle.ts";
 import { type HeldRequest, PAYLOAD_ROW, PAYLOADS } from "./request-rows.ts";
 import { sealToken } from "./sealed-token.ts";
 import { shownParameters, shownPath } from "./shown-parameters.ts";
@@ -82,31 +82,37 @@ function hold(gated: GatedRequest<CoreServices>): ReturnType<Gatekeeper<CoreServ
   return { result, afterCommit: counted(services, "request") };
 }
 
-function pass(gated: GatedRequest<CoreServices>, id: string): void {
+function pass(gated: GatedRequest<CoreServices>, id: string): LogicalError | undefined {
   const found = requireRequest(requestsOf(gated), id);
   const { requests, request } = found;
   requireApproved(found);
-  if (request.subject.kind !== "call" || request.subject.operation !== gated.asked.operation) {
-    throw refused("the path was created or deleted since the request was made: make a new request");
-  }
+  if (request.subject.kind !== "call" || request.subject.operation !== gated.asked.operation)
+    return ended(found, "the path was created or deleted since the request was made: make a new request");
   const missing = requests.missing(request, gated.gate.factors);
-  if (missing.length === 0) return;
-  throw refused(
-    `the policies have changed, and now also require ${describeNamed(requests, missing)}: make a new request`,
-  );
+  return missing.length === 0 ? undefined : ended(found, changedGate(found, missing));
 }
 
-async function requireUnchanged(...[run, id]: Parameters<Gatekeeper<CoreServices>["requireUnchanged"]>): Promise<void> {
+async function requireUnchanged(
+  ...[run, id]: Parameters<Gatekeeper<CoreServices>["requireUnchanged"]>
+): Promise<LogicalError | undefined> {
   const found = requireRequest(requestsOf(run), id);
   const payload = found.requests.payloadOf(found.request);
   const write = payload?.basis ? await heldWrite(run, found, payload) : undefined;
+  const obstacle = write && obstacleOfWrite(write);
+  if (obstacle !== undefined) return ended(found, obstacle, "object_changed");
   if (write === undefined || !isOutdated(write)) return;
   throw refused(
-    obstacleOf(write) ??
-      "the object has changed since the approval, so the write would do something else: " +
-        "ask the approvers to look at it and approve it again, or make a new request",
+    "the object has changed since the approval, so the write would do something else: " +
+      "ask the approvers to look at it and approve it again, or make a new request",
     "object_changed",
   );
+}
+
+function ended(found: FoundRequest, reason: string, subcode?: "object_changed"): LogicalError {
+  // A preparation cannot write. The next attempt to run the request ends it.
+  if (found.requests.tx.readOnly) throw refused(reason, subcode);
+  end(found, reason);
+  return refused(`the request has ended, because ${reason}`, subcode);
 }
 
 function finish(requester: Requester<CoreServices>, id: string): void {

@@ -1,12 +1,77 @@
-/** Ends a held write that no approval could make run any more. */
+/** Ends a held request that no approval could make run any more. */
+
 import { DEFAULT_JSON_LIMITS, type JsonNode, parseJson } from "@strongroom/logical";
+import type { Factor } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
+import { policyCheckOf } from "../policies/policy-body.ts";
+import { obstacleOfAccess } from "./access.ts";
+import { awaitedOf } from "./awaited-people.ts";
+import { describeNamed } from "./checks.ts";
 import type { FoundRequest } from "./held-requests.ts";
 import { type HeldWrite, type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { notify } from "./notices.ts";
+import type { HeldCall } from "./request-rows.ts";
+import { heldTarget } from "./shown-parameters.ts";
 
-/** Returns the reason why the write can never run, if there is one. */
-export function obstacleOf(write: HeldWrite): string | undefined {
+/** Returns the reason why an open request can never run, if there is one. */
+export async function obstacleOf(inspector: Inspector, found: FoundRequest): Promise<string | undefined> {
+  const { requests, request } = found;
+  if (request.end !== undefined) return undefined;
+  const payload = requests.payloadOf(request);
+  if (payload && !heldTarget(found, payload, inspector.systems)) return "no mount serves its path any more";
+  const awaited = await awaitedOf(found);
+  const short = awaited.flatMap(({ factor, people, isAll }) =>
+    isAll && people.length < factor.approvals ? factor : [],
+  );
+  // An approver can still agree, and then find another.
+  if (short.length > 0 && requests.isOwn(request, inspector.context.identity))
+    return `too few people can give ${describeNamed(requests, short)}: ask an administrator to add an approver, and make a new request`;
+  // The best that can happen is that all of these approve.
+  const possible = awaited.flatMap(({ people }) => people.map(({ id }) => ({ entityId: id, timeMs: 0 })));
+  const best = { ...request, approvals: [...request.approvals, ...possible] };
+  const isKnown = short.length === 0 && awaited.every(({ isAll }) => isAll);
+  const unmet = (factors: readonly Factor[]) => (isKnown ? requests.missing(best, factors) : []);
+  // A membership is decided by the approval that completes it, so no further one can follow.
+  const exceeds = ({ approvals }: Factor): boolean => request.factors.every((own) => own.approvals < approvals);
+  if (request.subject.kind === "access")
+    return obstacleOfAccess(found, request.subject, (factors) => (factors.some(exceeds) ? factors : unmet(factors)));
+  const missing = payload ? unmet(currentFactors(inspector, found, request.subject)) : [];
+  return missing.length > 0 ? changedGate(found, missing) : withHeldWrite(inspector, found, obstacleOfWrite);
+}
+
+/** Returns the request if this has ended it. */
+export async function endIfFutile(inspector: Inspector, found: FoundRequest): Promise<FoundRequest | undefined> {
+  const reason = await obstacleOf(inspector, found);
+  return reason === undefined ? undefined : end(found, reason);
+}
+
+/** Withdraws a request in no entity's name. */
+export function end({ requests, request: open }: FoundRequest, reason: string): FoundRequest {
+  const request = requests.close(open, { state: "withdrawn", entityId: "", reason });
+  notify(requests, request, "withdrawn");
+  return { requests, request };
+}
+
+export function changedGate({ requests }: FoundRequest, missing: readonly Factor[]): string {
+  return `the policies have changed, and now also require ${describeNamed(requests, missing)}: make a new request`;
+}
+
+/** Gates follow from a token, so only the requester's shows them. The run also meets those of the call's effect. */
+function currentFactors(
+  { services, systems, context }: Inspector,
+  found: FoundRequest,
+  call: HeldCall,
+): readonly Factor[] {
+  if (!found.requests.isOwn(found.request, context.identity)) return [];
+  const { acl, asked } = policyCheckOf(services, systems, context.transaction, {
+    token: context.token,
+    path: call.path,
+  });
+  const { reason } = acl.check({ ...asked, operation: call.operation });
+  return reason.type === "approval" ? reason.gate.factors : [];
+}
+
+export function obstacleOfWrite(write: HeldWrite): string | undefined {
   const { route, fields, operation, stored } = write;
   const noun = route.object?.noun ?? "object";
   const because = (event: string): string =>
@@ -19,16 +84,6 @@ export function obstacleOf(write: HeldWrite): string | undefined {
     return given !== undefined && schema.isOvertaken?.(given, stored, operation);
   });
   return isOvertaken ? because("changed") : undefined;
-}
-
-/** Withdraws such a write in no entity's name, and returns it. Returns undefined for a request that stays as it is. */
-export async function endIfFutile(inspector: Inspector, found: FoundRequest): Promise<FoundRequest | undefined> {
-  const { requests } = found;
-  const reason = await withHeldWrite(inspector, found, obstacleOf);
-  if (reason === undefined) return undefined;
-  const request = requests.close(found.request, { state: "withdrawn", entityId: "", reason });
-  notify(requests, request, "withdrawn");
-  return { requests, request };
 }
 
 function givenValue({ operation, body, payload }: HeldWrite, name: string): JsonNode | undefined {

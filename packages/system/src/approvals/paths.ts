@@ -30,7 +30,7 @@ import {
 import { type FoundRequest, HeldRequests, type RequestServices } from "./held-requests.ts";
 import { type Inspector, isOutdated, withHeldWrite } from "./held-write.ts";
 import { webhookPath } from "./notices.ts";
-import { endIfFutile } from "./obstacle.ts";
+import { endIfFutile, obstacleOf } from "./obstacle.ts";
 import { requestBody, summaryOf } from "./request-body.ts";
 import { type HeldRequest, idAt } from "./request-rows.ts";
 import { runHeld } from "./run-held.ts";
@@ -115,9 +115,11 @@ export function approvalPaths(services: Services, systems: () => readonly System
             const found = find(context, fields.get("accessor"));
             requireApprover(found, context);
             requireRuleOrFolder(services.policies.aclOf(context.transaction, context.token, "write"), found, context);
-            const ended = await endIfFutile(inspector(context), found);
-            if (ended !== undefined) return { kind: "data", data: await shownRequest(inspector(context), ended) };
             const write = await withHeldWrite(inspector(context), found, (held) => held);
+            if (!write && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
+            // Released clients expect no error for the approval of a write with an old `cas`.
+            const ended = write && (await endIfFutile(inspector(context), found));
+            if (ended !== undefined) return { kind: "data", data: await shownRequest(inspector(context), ended) };
             // The object cannot be read once the transaction has written.
             const { change, ...shown } = await shownRequest(inspector(context), found);
             const request = approve(rebased(found, write, fields.get("change_id")), context);
@@ -177,12 +179,10 @@ export function approvalPaths(services: Services, systems: () => readonly System
             requireRequester(found, context.identity);
             if (found.request.subject.kind === "access")
               throw refused("a membership begins by itself, with its last approval");
-            const response = runHeld(context, found, {
-              token: present(context.request.token, "the path needs a token"),
-            });
-            // The end is committed first, and the call then fails with its reason.
-            await endIfFutile(inspector(context), found);
-            return response;
+            // The gatekeeper judges an approved one.
+            const isPending = found.requests.stateOf(found.request) === "pending";
+            if (isPending && (await failsAsFutile(inspector(context), found))) return { kind: "empty" };
+            return runHeld(context, found, { token: present(context.request.token, "the path needs a token") });
           },
         },
       },
@@ -195,6 +195,14 @@ export function approvalPaths(services: Services, systems: () => readonly System
     approvalsWatchPath(services, systems),
     webhookPath(services),
   ];
+}
+
+/** Ends a request that can never run. An error would undo that, so the call is repeated after the commit, and fails then. */
+async function failsAsFutile(inspector: Inspector, found: FoundRequest): Promise<boolean> {
+  const ended = await endIfFutile(inspector, found);
+  const { context } = inspector;
+  if (ended !== undefined) context.forwarded = { ...context.request, id: `${context.request.id}.1` };
+  return ended !== undefined;
 }
 
 function listPath(services: Services, systems: () => readonly SystemBackend[]): SystemPath {
@@ -219,8 +227,11 @@ function listPath(services: Services, systems: () => readonly SystemBackend[]): 
           const inspector = { services, systems: systems(), context };
           if (fields.get("mine")) {
             const own: JsonMembers[] = [];
-            for (const request of requests.ofEntity(entity.id))
-              own.push(await listed(inspector, { requests, request }));
+            for (const request of requests.ofEntity(entity.id)) {
+              // A list cannot write, so it only names the reason.
+              const obstacle = await obstacleOf(inspector, { requests, request });
+              own.push({ ...(await listed(inspector, { requests, request })), ...(obstacle && { obstacle }) });
+            }
             return { kind: "data", data: { requests: own, next: "" } };
           }
           const { pacer } = context;

@@ -56,7 +56,7 @@ interface GivenApproval {
 
 export interface RequestEnd {
   readonly state: "done" | "refused" | "withdrawn";
-  /** Empty if the server has withdrawn a write that could never run. */
+  /** Empty if the server has withdrawn a request that could never run. */
   readonly entityId: string;
   readonly timeMs: number;
   readonly reason: string;

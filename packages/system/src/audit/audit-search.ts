@@ -14,10 +14,10 @@ import { verdictOf } from "@strongroom/runtime";
 import { readSnapshot } from "@strongroom/storage";
 import { resolveClient } from "../clients/resolve-client.ts";
 import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
-import { namedSecret } from "../policies/secret-names.ts";
+import { namedSecret, otherPathsOf } from "../policies/secret-names.ts";
 import { requireAuditAccess } from "./audit-access.ts";
 import { followerReads } from "./follower-reads.ts";
-import { withPeople } from "./name-people.ts";
+import { withNames } from "./name-people.ts";
 import { forClient, searchMembers, tenantOf } from "./search-members.ts";
 
 type Context = Omit<SystemContext, "transaction">;
@@ -100,8 +100,7 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   const { namespace } = context;
   const nowMs = services.dependencies.clock.wallMs();
   const parsed = parseSearchQuery(given, nowMs);
-  const secret = await reviewed(services, context, async (review) => namedSecret(review, namespace, parsed.path));
-  const asked = { ...parsed, path: secret?.path ?? parsed.path };
+  const asked = await reviewed(services, context, async (review) => atAllPaths(review, namespace, parsed));
   const client =
     asked.client === ""
       ? undefined
@@ -109,9 +108,7 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   const { query, gaps: untraced } = client ? await forClient(services, asked, client) : { query: asked, gaps: [] };
   const followers = await reviewed(services, context, (review) => followerReads(review, namespace, query));
   const pages = await searchMembers(services, { ...query, alsoRead: followers.alsoRead });
-  // The name itself was the secret's path until its mount got versions.
-  const literal = secret ? await searchMembers(services, { ...query, path: parsed.path }) : [];
-  const { requests, more, ...page } = mergePages([...pages, ...literal], query.limit);
+  const { requests, more, ...page } = mergePages(pages, query.limit);
   // The last reads are known only once the whole period is read, so no later page could continue them.
   const isCut = more && query.only === "readers";
   const unseen = [...new Map(page.gaps.map((gap) => [describeGap(gap), gap])).values(), ...untraced, ...followers.gaps];
@@ -121,9 +118,15 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
       ? "recorded"
       : client?.kind;
   const last = more && !isCut ? requests.at(-1) : undefined;
-  const named = await reviewed(services, context, (review) => withPeople(review, namespace, requests));
+  const named = await reviewed(services, context, (review) =>
+    withNames(
+      review,
+      namespace,
+      requests.map((found) => followers.asReadOfSource(found)),
+    ),
+  );
   const data = {
-    requests: named.map((found) => ({ ...followers.asReadOfSource(found) })),
+    requests: named.map((found) => ({ ...found })),
     ...(kind && { client_kind: kind }),
     next: last === undefined ? "" : positionOf(last),
     until: query.until === "" ? new Date(nowMs).toISOString() : query.until,
@@ -133,6 +136,14 @@ async function search(services: ReviewServices, context: Context, given: SearchQ
   };
   const unknown = `no entity, login, role, token or searched record has the name ${JSON.stringify(asked.client)}`;
   return withWarnings({ kind: "data", data }, kind === "unknown" ? [unknown] : []);
+}
+
+/** A search for reads asks who has got the values, so it leaves out a secret's other routes. */
+function atAllPaths(review: Review, namespace: Context["namespace"], query: SearchQuery): SearchQuery {
+  const path = namedSecret(review, namespace, query.path)?.path ?? query.path;
+  const others = query.operations.join() === "read" ? [] : otherPathsOf(review, namespace, path);
+  const alsoAt = path === query.path ? others : [query.path, ...others];
+  return { ...query, path, ...(alsoAt.length > 0 && { alsoAt }) };
 }
 
 /** True if any record has the client's name, whatever the other conditions of the query. */

@@ -1,22 +1,27 @@
-/** Names the person of each found request as the identity store knows it now. */
+/** Names the person and the secret of each found request as the cluster knows them now. */
+
 import type { FoundRequest } from "@strongroom/audit";
 import { inNamespace, isBehindSeal, isWithin, type Namespace } from "@strongroom/core/common";
 import { authMountsOf, personOf } from "../clients/login-names.ts";
 import type { Review } from "../policies/review.ts";
+import { nameOfPath } from "../policies/secret-names.ts";
 
 /** A request keeps its recorded name if the entity is deleted, or belongs to a namespace above `within`. */
-export async function withPeople(
+export async function withNames(
   review: Review,
   within: Namespace,
   requests: readonly FoundRequest[],
 ): Promise<FoundRequest[]> {
   const people = new Map<string, string | undefined>();
+  const named: FoundRequest[] = [];
   for (const found of requests) {
-    if (found.person_id === "" || people.has(found.person_id)) continue;
     await review.pacer.step();
-    people.set(found.person_id, nameOf(review, within, found));
+    const { person_id: id, path } = found;
+    if (id !== "" && !people.has(id)) people.set(id, nameOf(review, within, found));
+    const name = nameOfPath(review, within, path);
+    named.push({ ...found, person: people.get(id) ?? recordedName(found), ...(name !== path && { name }) });
   }
-  return requests.map((found) => ({ ...found, person: people.get(found.person_id) ?? recordedName(found) }));
+  return named;
 }
 
 /** A record has the login name without its namespace, which the role of that login has. */

@@ -1,5 +1,12 @@
 /** Searches the audit records of all members, of which some may run the previous release. */
-import { EVERY_REQUEST, type FoundRequest, type SearchGap, type SearchPage, type SearchQuery } from "@strongroom/audit";
+import {
+  EVERY_REQUEST,
+  type FoundRequest,
+  mergePages,
+  type SearchGap,
+  type SearchPage,
+  type SearchQuery,
+} from "@strongroom/audit";
 import { type Namespace, outermost } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import type { Client } from "../clients/client.ts";
@@ -28,7 +35,7 @@ export async function searchMembers(
   const departed = { requests: [], more: false, gaps: await departedMembers(dependencies, members, query.since) };
   const pages = await Promise.all(
     members.map(async (member) => {
-      let page = await member.search(query);
+      let page = await atEachPath((each) => member.search(each), query);
       if (query.alsoRead !== undefined && !page.hasAlsoRead && page.gaps.length === 0) {
         const message = "it runs an older release, which does not find the reads of a secret's followers";
         page = { ...page, gaps: [{ node: member.name, kind: "old_release", message }] };
@@ -46,6 +53,19 @@ export async function searchMembers(
     }),
   );
   return [...pages, departed];
+}
+
+/** A member of release 0.5.0 takes one path at a time. */
+async function atEachPath(
+  search: (query: SearchQuery) => Promise<SearchPage>,
+  query: SearchQuery,
+): Promise<SearchPage> {
+  let page = await search(query);
+  for (const path of page.hasAlsoAt ? [] : new Set(query.alsoAt)) {
+    if (page.gaps.some(({ kind }) => ["unreachable", "sealed", "failed"].includes(kind))) break;
+    page = { ...page, ...mergePages([page, await search({ ...query, path, alsoRead: undefined })], query.limit) };
+  }
+  return page;
 }
 
 /**

@@ -1,7 +1,9 @@
 /** The identity that owns a consumer's reports. It stays the same from one login to the next. */
+
 import { ownerId } from "@strongroom/core/common";
 import type { TokenEntry } from "@strongroom/core/token";
 import { shortHash } from "@strongroom/logical";
+import { FORMER_PREFIX } from "../shares/former-share.ts";
 
 export interface ClientIdentity {
   /** Is safe as a segment of a path. */
@@ -15,7 +17,10 @@ export function identityOf(token: TokenEntry): ClientIdentity {
   const { entityId, displayName, policies, origin } = token;
   if (entityId === "") {
     const sorted = policies.toSorted();
-    return { key: shortHash(["policies", ownerId(token), ...sorted]), name: `token(${sorted.join(",")})` };
+    // `kv share -app` generates the name of the policy, and gives the token that of the application.
+    const isShared = sorted.length === 1 && sorted[0]?.startsWith(FORMER_PREFIX);
+    const name = isShared ? displayName : `token(${sorted.join(",")})`;
+    return { key: shortHash(["policies", ownerId(token), ...sorted]), name };
   }
   return { key: shortHash(["entity", entityId]), name: origin?.role || displayName };
 }

@@ -115,7 +115,7 @@ export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mo
             data: {
               ...mountBody(withLifetimes(table, mounts.shown(mount.entry))),
               path: prefix + mount.entry.path,
-              ...(token.numUses !== 0 && { token_has_limited_uses: true }),
+              token_has_limited_uses: token.numUses !== 0,
             },
           };
         },

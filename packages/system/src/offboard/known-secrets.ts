@@ -1,4 +1,5 @@
 /** Asks the engines which of the secrets that a client has read still have those values, and marks them as due. */
+
 import { enterNamespace, isBehindSeal, lockedBy, type Namespace, namespaceOf } from "@strongroom/core/common";
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { refsOf } from "@strongroom/core/lease";
@@ -9,6 +10,7 @@ import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import type { ClientRead } from "../clients/client-reads.ts";
 import { Flows } from "../flows.ts";
 import type { Review } from "../policies/review.ts";
+import { nameOfPath } from "../policies/secret-names.ts";
 import type { Holdings } from "./holdings.ts";
 
 /** A path below a mount. */
@@ -21,6 +23,7 @@ export interface Place {
 export interface KnownSecret extends Pick<Exposure, "keys" | "isCertain" | "isDue"> {
   /** This path and `rotatePath` begin at the request's namespace. */
   readonly path: string;
+  readonly name: string;
   readonly rotatePath: string | undefined;
   /** The reason why a rotation could hand the new value to the client; empty if it could not. */
   readonly obstacle: string;
@@ -69,6 +72,7 @@ export async function knownSecrets(
       return {
         ...exposure,
         path: mount + exposure.path,
+        name: nameOfPath(review, within, mount + exposure.path),
         rotatePath: exposure.rotatePath && mount + exposure.rotatePath,
         obstacle: obstacleAt(holdings, place.namespace, own, open),
       };

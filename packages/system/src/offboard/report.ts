@@ -81,12 +81,12 @@ export class Report {
   }
 
   secret(secret: KnownSecret, state: "current" | "due" | "rotated", detail = ""): void {
-    const { path, isCertain, rotatePath, obstacle, via } = secret;
+    const { path, name, isCertain, rotatePath, obstacle, via } = secret;
     const keys = secret.keys.slice(0, KEYS_MAX);
     if (keys.length < secret.keys.length)
       this.#warnings.add(`Only ${KEYS_MAX} of the known keys of ${path} are listed.`);
     const canRotate = rotatePath !== undefined && obstacle === "";
-    this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, path, state, via });
+    this.#lists.secrets.set(path, { can_rotate: canRotate, certain: isCertain, detail, keys, name, path, state, via });
   }
 
   response(

@@ -13,7 +13,7 @@ import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen
 import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "./open-paths.ts";
 import { pathOf, policyCheckOf, tokenOfAccessor, tokenOfId } from "./policy-body.ts";
-import { namedSecret } from "./secret-names.ts";
+import { namedSecret, nameOfPath, storePathOf } from "./secret-names.ts";
 
 export function policiesExplainPath(
   services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies" | "tokens">,
@@ -83,8 +83,7 @@ export function policiesExplainPath(
           const wrapTtlSeconds = fields.get("wrap_ttl");
           const given = pathOf(fields.get("path"));
           const operation = operationOf(fields.get("operation"));
-          const secret = namedSecret({ services, tx: transaction }, context.namespace, given, operation);
-          const path = visiblePath(acl, secret, given);
+          const { path, name } = visibleNames(acl, { services, tx: transaction }, context.namespace, given, operation);
           const {
             acl: asker,
             target,
@@ -106,16 +105,19 @@ export function policiesExplainPath(
           const names = inNamespace(transaction, home, () => policies.namesOf(transaction, token));
           const reader = inNamespace(transaction, home, () => policies.aclOf(transaction, own, "read"));
           let mayReadAll = true;
-          for (const name of names) {
-            await pacer.step(name.length);
-            mayReadAll &&= mayRead(reader, name);
+          for (const policy of names) {
+            await pacer.step(policy.length);
+            mayReadAll &&= mayRead(reader, policy);
           }
           const explanation = takesPolicy(target, operation)
             ? explain(asker, query, mayReadAll)
             : explainOpen(asker, query);
           await pacer.step(path.length);
           const granted = withOpenOperations(explanation.granted, target);
-          return { kind: "data", data: explanationBody(query, { ...explanation, granted }, names) };
+          return {
+            kind: "data",
+            data: { ...explanationBody(query, { ...explanation, granted }, names), ...(name !== path && { name }) },
+          };
         },
       },
     },
@@ -128,8 +130,12 @@ export function policiesExplainPath(
 }
 
 /** A client learns nothing about a mount that is hidden from it. */
-function visiblePath(acl: CompiledAcl, secret: ReturnType<typeof namedSecret>, given: string): string {
-  return secret?.isEndpoint === false && acl.reaches(secret.mount) ? secret.path : given;
+function visibleNames(acl: CompiledAcl, ...[scope, within, given, operation]: Parameters<typeof namedSecret>) {
+  const mount = storePathOf(scope, within, given)?.mount;
+  if (mount === undefined || !acl.reaches(mount)) return { path: given, name: given };
+  const secret = namedSecret(scope, within, given, operation);
+  const path = secret?.isEndpoint === false ? secret.path : given;
+  return { path, name: nameOfPath(scope, within, path) };
 }
 
 function operationOf(raw: string): Operation {

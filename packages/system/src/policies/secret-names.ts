@@ -1,5 +1,5 @@
 /** People call a secret `secret/shop/db`, and the API serves it at `secret/data/shop/db`. Questions take either. */
-import type { Namespace } from "@strongroom/core/common";
+import { isBehindSeal, type Namespace } from "@strongroom/core/common";
 import { type CoreServices, type Target, targetOf } from "@strongroom/core/endpoint";
 import { valuesRoute } from "@strongroom/core/shares";
 import type { PathDefinition } from "@strongroom/logical";
@@ -16,7 +16,8 @@ interface StorePath {
   readonly mount: string;
   readonly target: Target;
   readonly values: PathDefinition;
-  readonly routes: readonly PathDefinition[];
+  /** The starts of the routes that end in a secret's name, such as `data/` and `destroy/`. */
+  readonly sections: readonly string[];
 }
 
 interface NamedSecret {
@@ -31,11 +32,15 @@ const prefixOf = (pattern: string): string => pattern.split(/[*:]/)[0] ?? "";
 
 export function storePathOf({ services, tx }: Scope, within: Namespace, given: string): StorePath | undefined {
   const { namespace, path } = services.namespaces.tree(tx, "read").resolve(within, given);
+  if (isBehindSeal(namespace)) return undefined;
   const target = targetOf([], services.mounts.all(tx, "read").of(namespace.id), path);
   if (target?.kind !== "engine") return undefined;
   const values = valuesRoute({ mount: target.engine, folder: "" });
   const mount = namespace.path.slice(within.path.length) + target.mount.path;
-  return values && { mount, target, values, routes: target.engine.backend.paths };
+  const sections = target.engine.backend.paths.flatMap(({ pattern }) =>
+    pattern.includes("/*") ? prefixOf(pattern) : [],
+  );
+  return values && { mount, target, values, sections };
 }
 
 /** Reads `given` as the name of a secret, a folder or a pattern. Returns undefined if it already is their path in the API. */
@@ -47,14 +52,13 @@ export function namedSecret(
 ): NamedSecret | undefined {
   const found = storePathOf(scope, within, given);
   if (found === undefined) return undefined;
-  const { mount, target, values, routes } = found;
+  const { mount, target, values, sections } = found;
   const { below } = target;
   const isListed = operation === "list" || operation === "scan";
   const section = prefixOf((isListed && values.object?.list) || values.pattern);
   const start = below.split(/\*|^\+(?:\/|$)/)[0] ?? "";
   // The whole mount, and a pattern that covers the section, already include the secrets.
   if (section === "" || (start === below ? below === "" && !isListed : section.startsWith(start))) return undefined;
-  const sections = routes.filter(({ pattern }) => pattern.includes("/*")).map(({ pattern }) => prefixOf(pattern));
   if (sections.some((each) => below.startsWith(each))) return undefined;
   const coversSection = start !== below && sections.some((each) => each.startsWith(start));
   return {
@@ -62,4 +66,27 @@ export function namedSecret(
     path: mount + section + below,
     isEndpoint: coversSection || prefixOf(target.match?.route.pattern ?? "") !== "",
   };
+}
+
+/** Returns `secret/db` for `secret/data/db`, `secret/db (destroy)` for `secret/destroy/db`, and any other path as it is. */
+export function nameOfPath(scope: Scope, within: Namespace, path: string): string {
+  const secret = secretAt(scope, within, path);
+  return secret ? secret.mount + secret.name + (secret.hasValues ? "" : ` (${secret.section.slice(0, -1)})`) : path;
+}
+
+/** For the path of a secret's values, returns those of its other routes, and the one from before its mount got versions. */
+export function otherPathsOf(scope: Scope, within: Namespace, path: string): readonly string[] {
+  const secret = secretAt(scope, within, path);
+  if (!secret?.hasValues) return [];
+  const { mount, name, section, sections } = secret;
+  const former = namedSecret(scope, within, mount + name)?.isEndpoint === false ? [""] : [];
+  return [...sections.filter((each) => each !== section), ...former].map((each) => mount + each + name);
+}
+
+function secretAt(scope: Scope, within: Namespace, path: string) {
+  const found = storePathOf(scope, within, path);
+  const section = found?.sections.find((each) => found.target.below.startsWith(each));
+  if (found === undefined || section === undefined) return undefined;
+  const name = found.target.below.slice(section.length);
+  return { ...found, section, name, hasValues: section === prefixOf(found.values.pattern) };
 }

@@ -17,6 +17,8 @@ export interface Scope {
 
 export interface CurrentHolder extends ShareHolder {
   readonly state: "enabled" | "disabled" | "deleted";
+  /** The user's name in a login such as `userpass-ann`, unless another person has it too. */
+  readonly label?: string | undefined;
   /** Names it in the path of a share, also at the destination of an import. */
   readonly key: string;
   /** The IDs under which its shares are stored. */
@@ -38,7 +40,10 @@ export function currentHolder(scope: Scope, holder: ShareHolder): CurrentHolder 
   if (entity !== undefined) {
     const name = personOf(authMountsOf(scope, namespaceOf(tx)), entity);
     const state = entity.disabled ? "disabled" : "enabled";
-    return { kind, id: entity.id, name, state, key: `entity:${entity.name}`, ids: idsOf(entity) };
+    const user = name === entity.name ? undefined : entity.aliases.find((each) => name.endsWith(`-${each.name}`))?.name;
+    const owners = user === undefined ? [] : entitiesNamed(scope, user, true).filter((each) => each !== user);
+    const label = [...new Set(owners)].join() === entity.id ? user : undefined;
+    return { kind, id: entity.id, name, label, state, key: `entity:${entity.name}`, ids: idsOf(entity) };
   }
   const group = kind === "group" ? identities.groups.get(tx, id) : undefined;
   const name = (group && GENERATED_GROUP.test(group.name) && group.alias?.name) || (group?.name ?? holder.name);

@@ -66,8 +66,8 @@ export function shareBody(
   };
 }
 
-export function holderBody({ kind, id, name, state }: CurrentHolder): JsonMembers {
-  return { kind, id, name, state };
+export function holderBody({ kind, id, name, label, state }: CurrentHolder): JsonMembers {
+  return { kind, id, name, state, ...(label && { label }) };
 }
 
 export function byEnd(a: Share, b: Share): number {

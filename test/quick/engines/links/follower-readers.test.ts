@@ -151,12 +151,16 @@ describe("a read of a follower", () => {
     const members = await world.node.dependencies.auditMembers();
     const older = members.map((member) => ({
       ...member,
-      search: (query: Parameters<typeof member.search>[0]) => member.search({ ...query, alsoRead: undefined }),
+      search: (query: Parameters<typeof member.search>[0]) =>
+        member.search({ ...query, alsoRead: undefined, alsoAt: undefined }),
     }));
     const core = world.node.openCore({ auditMembers: async () => older });
     const unknown = (text: string) => ({ answer: "unknown", reasons: [expect.stringContaining(text)] });
     expect((await search(DB, {}, { core })).verdict).toEqual(unknown("older release"));
     expect((await search(WEB, {}, { core })).verdict).toEqual({ answer: "yes" });
+    const updates = await search(WEB, { operations: "update", client: "" });
+    expect(JSON.stringify(updates)).toContain("/references/");
+    expect(await search(WEB, { operations: "update", client: "" }, { core })).toEqual(updates);
     await world.write("sys/namespaces/team", { seal: 'seal "shamir" { shares = 1\n threshold = 1 }' });
     expect((await search(`team/${DB}`)).verdict).toEqual(unknown("team/ is sealed"));
     const whoCan = async (path: string) => (await world.write("sys/policies/who-can", { path }))?.["verdict"];

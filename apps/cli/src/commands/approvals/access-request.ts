@@ -30,8 +30,10 @@ export const accessRequest: Command = defineCommand({
       path: "sys/approvals/access",
       body: JSON.stringify({ group, ttl, reason }),
     });
-    const held = heldRequestOf(response);
-    if (flags.wait) {
+    let held = heldRequestOf(response);
+    // Nobody can approve it. Looking at it ends it, with the reason.
+    if (held.waits_for === "") held = heldRequestOf(await api.call(about("sys/control-group/request", held.id)));
+    if (flags.wait || held.ended) {
       await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
       response = await api.call(about("sys/control-group/request", held.id));
     }

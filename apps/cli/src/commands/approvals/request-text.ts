@@ -7,9 +7,12 @@ import { withoutControls } from "../../output/stream-output.ts";
 export const COLUMNS: readonly string[] = ["ID", "State", "Requester", "Request", "Reason", "Details"];
 
 export function rowOf(held: HeldRequest): readonly string[] {
-  const { id, reason } = held;
+  const { id, reason, obstacle, ended } = held;
+  const why = obstacle ?? (ended?.entity_id === "" ? ended.reason : undefined);
   const state = (held.outdated ?? held.change?.outdated) ? "needs new approvals" : held.state;
-  return [id, state, requesterOf(held), subjectOf(held), reason, parametersOf(held)].map(withoutControls);
+  return [id, why ? "cannot run" : state, requesterOf(held), subjectOf(held), reason, why ?? parametersOf(held)].map(
+    withoutControls,
+  );
 }
 
 export function detailsOf(held: HeldRequest): string {
@@ -21,10 +24,7 @@ export function detailsOf(held: HeldRequest): string {
     ["Waits for", held.waits_for ?? ""],
     ended === null
       ? ["Expires", held.expire_time]
-      : [
-          ended.entity_id === "" ? "Ended because" : "Ended by",
-          [nameOf(ended), ended.reason].filter(Boolean).join(": "),
-        ],
+      : ["Ended by", ended.entity_id && [nameOf(ended), ended.reason].filter(Boolean).join(": ")],
   ];
   const rows = [...COLUMNS.map((name, i) => [name, cells[i] ?? ""]), ...more.map((row) => row.map(withoutControls))];
   return table(

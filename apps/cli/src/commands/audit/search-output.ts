@@ -57,7 +57,7 @@ export const SEARCH_PRINTERS: ReadonlyMap<string, SearchPrinter> = new Map<strin
     "json",
     {
       page: (requests, isFirst) =>
-        `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf(found)).join(",\n")}`,
+        `${isFirst ? JSON_START : ","}\n${requests.map((found) => jsonOf({ ...found, name: undefined })).join(",\n")}`,
       end: ({ isEmpty, more, gaps, verdict }) =>
         `${isEmpty ? JSON_START : "\n"}],"more":${more},"complete":${verdict.answer === "yes"},"gaps":${jsonOf(gaps)},"verdict":${jsonOf(verdict)}}\n`,
     },
@@ -92,7 +92,7 @@ function tableRow(found: FoundRequest): string[] {
     found.person_id && person,
     address,
     operation,
-    path,
+    found.name ?? path,
     outcome.filter(Boolean).join(", "),
   ];
   return cells.map((cell) => withoutControls(cell) || "-");

@@ -2,7 +2,6 @@ import {
   describeGap,
   EVERY_REQUEST,
   type FoundRequest,
-  mergePages,
   parseSearchQuery,
   positionOf,
   type SearchGap,
@@ -10,6 +9,7 @@ import {
   type SearchQuery,
   searchFiles,
 } from "@strongroom/audit";
+import { CATALOGUE } from "@strongroom/catalogue";
 import { asError, utf8, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
@@ -155,7 +155,7 @@ async function printPages(
 
 function serverSource(
   api: ServerApi,
-  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoRead">,
+  { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoAt" | "alsoRead">,
 ): Source {
   // The first page fixes the end of the period, or the search of a busy cluster would never end.
   let { since, until } = query;
@@ -180,9 +180,7 @@ function fileSource(paths: readonly string[], given: SearchQuery): Source {
   return async (after, wanted) => {
     try {
       const query = parseSearchQuery({ ...given, after, limit: Math.min(wanted, FILES_PAGE) }, nowMs);
-      const pages: SearchPage[] = [];
-      for (const path of readingsOf(query.path)) pages.push(await searchFiles(paths, { ...query, path }));
-      const page = mergePages(pages, query.limit);
+      const page = await searchFiles(paths, { ...query, alsoAt: readingsOf(query) });
       const gaps = given.path !== "" && page.requests.some(isReadByReference) ? [...page.gaps, FOLLOWED] : page.gaps;
       if (given.client === "" || page.requests.length > 0) return { ...page, gaps, isUnknown: false };
       const { requests } = await searchFiles(paths, { ...EVERY_REQUEST, client: given.client });
@@ -197,14 +195,15 @@ function isReadByReference({ operation, client, via }: FoundRequest): boolean {
   return operation === "read" && (client === "reference" || via.includes("/references/"));
 }
 
-/** Returns the path, and those that it has if it is the name of a secret. Without a server, any slash may end its mount. */
-function readingsOf(path: string): readonly string[] {
-  if (/^(?:sys|auth|identity)\//.test(path)) return [path];
-  const [start = ""] = path.split("*");
+/** Returns the paths of the secret that the query may mean. Without a server, any slash may end its mount. */
+function readingsOf({ path, operations }: SearchQuery): readonly string[] {
+  if (/^(?:sys|auth|identity)\//.test(path)) return [];
+  const routes = CATALOGUE.flatMap((backend) => (backend.watchedPrefix ? backend.routes : []));
+  const all = routes.flatMap(({ pattern }) => /^[\w-]+\/(?=\*)/.exec(pattern) ?? []);
+  const sections = operations.join() === "read" ? ["data/"] : all;
   // In secret/data/app the mount has ended, but secret/shop/data/app may be a name.
-  const [mount = ""] = start.split("/data/");
-  const ends = [...mount.matchAll(/\//g)].map(({ index }) => index + 1);
-  const isCovered = (end: number): boolean =>
-    end === path.length || (start !== path && "data/".startsWith(start.slice(end)));
-  return [path, ...ends.flatMap((end) => (isCovered(end) ? [] : `${path.slice(0, end)}data/${path.slice(end)}`))];
+  const [mount = ""] = path.split(/\*|(?<=\/)data\//);
+  return [...mount.matchAll(/\//g)].flatMap(({ index }) =>
+    sections.map((section) => path.slice(0, index + 1) + section + path.slice(index + 1).replace(/^data\//, "")),
+  );
 }

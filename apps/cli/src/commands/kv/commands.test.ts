@@ -31,8 +31,6 @@ const ROUTES: Routes = {
         cas_required: false,
         versions: {
           1: { created_time: "t", deletion_time: "", destroyed: true },
-          2: VERSION,
-          3: { ...VERSION, deletion_time: VERSION.created_time },
         },
       },
     },
@@ -226,6 +224,8 @@ describe("versions", () => {
     const { code, out } = await harness.run(args);
     expect([code, `${last()?.method} ${last()?.url}`, last()?.body]).toEqual([0, request, body]);
     expect(out).toContain("Success!");
+    // Like Vault, this server does not say whether each request takes a use of the token.
+    expect(harness.seen).toHaveLength(2);
   });
 
   it.each([

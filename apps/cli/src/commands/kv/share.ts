@@ -121,8 +121,8 @@ Sharing never removes access. If a policy denies this person the folder, or requ
 
 function accessText(access: Access): string {
   const rows = [
-    ...access.shares.map(({ name, kind, role, folder, method, end }) => [
-      name,
+    ...access.shares.map(({ name, label, kind, role, folder, method, end }) => [
+      label ?? name,
       method === undefined ? kind : `${kind} (${method})`,
       role,
       `share of ${folder}`,

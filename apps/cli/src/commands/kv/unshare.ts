@@ -70,8 +70,8 @@ function waysText({ verdict }: Unshared): string {
   return linesOf([head, ...verdict.reasons.map((reason) => `  ${reason}`)]);
 }
 
-function readsText({ versions, verdict }: Reads, whom: string): string {
-  const read = [...versions.keys()].sort().map((path) => `  ${path}`);
+function readsText({ names, verdict }: Reads, whom: string): string {
+  const read = names.map((name) => `  ${name}`);
   const doubts =
     verdict.answer === "yes" ? [] : [`The reads of ${whom} are not all known: ${verdict.reasons.join("; ")}.`];
   const none = doubts.length === 0 ? [`The audit trail has no read by ${whom} here.`] : [];

@@ -58,10 +58,11 @@ function text(data: Readonly<Record<string, unknown>>): string {
       : data["depends_on_parameters"] === true
         ? "Depends on the parameters"
         : "Denied";
+  const { path, name = path } = data;
   const lines = [
-    `${verdict}: ${display(data["operation"])} ${display(data["path"])}`,
+    `${verdict}: ${display(data["operation"])} ${display(name)}`,
     "",
-    display(data["explanation"]),
+    display(data["explanation"]).replace(JSON.stringify(path), () => JSON.stringify(name)),
   ];
   const rules = [...places(data["rules"], "decides"), ...places(data["overruled"], "overruled")];
   if (rules.length > 0) lines.push("", table(["Rule", "Policy", "Line", ""], rules).trimEnd());

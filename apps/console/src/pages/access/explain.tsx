@@ -6,7 +6,7 @@ import { Command } from "../../components/copy.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { PolicyLink } from "../../components/references.tsx";
-import { Empty, type Explanation, Failure, Loading } from "../../components/states.tsx";
+import { Empty, type Explanation, Failure, Loading, sentenceOf } from "../../components/states.tsx";
 import { type Question, QuestionForm } from "./question.tsx";
 
 export function Explain(): ReactNode {
@@ -32,7 +32,7 @@ export function Explain(): ReactNode {
             title="Decision"
             actions={<Badge tone={data.allowed ? "good" : "bad"}>{data.allowed ? "allowed" : "denied"}</Badge>}
           >
-            <pre>{data.explanation}</pre>
+            <pre>{sentenceOf(data)}</pre>
             <Facts
               facts={{
                 Capabilities: data.capabilities.join(", "),

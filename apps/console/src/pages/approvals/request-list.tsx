@@ -19,8 +19,9 @@ export function isOutdated({ outdated, change }: HeldRequest): boolean {
 }
 
 export function StateBadge({ request }: { readonly request: HeldRequest }): ReactNode {
+  if (request.obstacle || request.ended?.entity_id === "") return <Badge tone="neutral">cannot run</Badge>;
   const state = isOutdated(request) ? "pending" : request.state;
-  return <Badge tone={TONES[state]}>{request.ended?.entity_id === "" ? "ended" : state}</Badge>;
+  return <Badge tone={TONES[state]}>{state}</Badge>;
 }
 
 export function RequestList(props: { readonly label: string; readonly requests: readonly HeldRequest[] }): ReactNode {

@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import { Badge, type Tone } from "../../components/layout.tsx";
 import { PersonLink } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
+import { SecretName } from "../../components/secret-name.tsx";
 import { Moment } from "../../components/time.tsx";
 import type { AuditedRequest } from "./trail.ts";
 
@@ -28,21 +29,10 @@ interface RequestsProps {
   readonly onSearch?: (filter: string) => void;
 }
 
-function textOf({
-  client,
-  person,
-  role,
-  token,
-  operation,
-  path,
-  via,
-  result,
-  address,
-  node,
-  error,
-  request_id,
-}: AuditedRequest): string {
-  return [client, person, role, token, operation, path, via, result, address, node, error, request_id].join(" ");
+function textOf(request: AuditedRequest): string {
+  const { client, person, role, token, operation, path, via, result, address, node, error, request_id: id } = request;
+  const { name = path.replace("/data/", "/") } = request;
+  return [client, person, role, token, operation, path, name, via, result, address, node, error, id].join(" ");
 }
 
 export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
@@ -58,9 +48,9 @@ export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
         Time: ({ time }) => <Moment time={time} />,
         Client: (request) => <Client {...request} />,
         Operation: ({ operation }) => operation,
-        Path: ({ path, via, version }) => (
+        Path: ({ path, name, via, version }) => (
           <>
-            <code>{path}</code>
+            <code>{name ?? <SecretName path={path} />}</code>
             {Boolean(version) && <span className="muted small nowrap"> version {version}</span>}
             {via && <div className="muted small">via {via}</div>}
           </>

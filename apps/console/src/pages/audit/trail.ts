@@ -19,6 +19,7 @@ export interface AuditedRequest {
   readonly role?: string;
   readonly person?: string;
   readonly person_id?: string;
+  readonly name?: string;
   readonly via?: string;
   readonly version?: number;
 }

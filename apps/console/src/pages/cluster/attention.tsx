@@ -7,6 +7,7 @@ import { useRules } from "../../api/rules.ts";
 import { CopyButton } from "../../components/copy.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
+import { SecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
@@ -113,7 +114,12 @@ export function Expiring(): ReactNode {
 /** The server names a token by its accessor, and has its display name and policies in the detail. */
 function ItemName({ item: { kind, name, detail } }: { readonly item: ExpiringItem }): ReactNode {
   const split = kind.endsWith("token") ? detail.lastIndexOf(", policies: ") : -1;
-  if (split < 0) return <code title={detail}>{name}</code>;
+  if (split < 0)
+    return (
+      <code title={detail}>
+        <SecretName path={name} />
+      </code>
+    );
   return (
     <>
       <div className="row nowrap">

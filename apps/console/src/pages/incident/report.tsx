@@ -27,6 +27,7 @@ export interface Report {
   readonly grants?: Items<{ kind: string; name: string; detail: string }>;
   readonly secrets: Items<{
     path: string;
+    name?: string;
     keys: string[];
     certain: boolean;
     can_rotate: boolean;
@@ -96,11 +97,11 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
             label="Secrets"
             rows={report.secrets}
             keyOf={({ path }) => path}
-            textOf={({ path, keys, state: text }) => [path, ...keys, text].join(" ")}
+            textOf={({ path, name, keys, state: text }) => [path, name, ...keys, text].join(" ")}
             columns={{
               Secret: (secret) => (
                 <>
-                  <Link href={incidentHref(secret.path)}>{secret.path}</Link>
+                  <Link href={incidentHref(secret.path)}>{secret.name ?? secret.path}</Link>
                   <div className="muted small">{knowledgeOf(secret)}</div>
                 </>
               ),

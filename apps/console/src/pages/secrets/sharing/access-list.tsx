@@ -38,7 +38,11 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
     setEnded(undefined);
     const result = await unshare(api, { folder, name: `${kind}:${id}` });
     const reads = await readsBy(api, folder, result.from).catch(
-      (error: Error): Reads => ({ versions: new Map(), verdict: { answer: "unknown", reasons: [error.message] } }),
+      (error: Error): Reads => ({
+        names: [],
+        versions: new Map(),
+        verdict: { answer: "unknown", reasons: [error.message] },
+      }),
     );
     setEnded({ ...result, reads });
   };
@@ -52,7 +56,7 @@ export function AccessList({ folder, access }: { readonly folder: Folder; readon
         columns={{
           Name: (row) => (
             <>
-              {row.name} <span className="muted small">{row.kind}</span>
+              {("label" in row && row.label) || row.name} <span className="muted small">{row.kind}</span>
             </>
           ),
           Access: accessOf,
@@ -117,7 +121,7 @@ function EndResult({ ended }: { readonly ended: Ended }): ReactNode {
       {reads.versions.size > 0 && (
         <>
           <p>
-            Read by {named(from)}: {[...reads.versions.keys()].join(", ")}
+            Read by {named(from)}: {reads.names.join(", ")}
           </p>
           <div>
             <Button busy={marking.isPending} onClick={() => marking.mutate()}>
