@@ -6,4 +6,4 @@ export { type LdifRecord, parseLdif } from "./ldif.ts";
 export { checkAttributeName, escapeDnValue, escapeFilterValue, parseDn } from "./names.ts";
 export { type Entry, textValues } from "./responses.ts";
 export { CONNECTION_FIELDS, type ConnectionSettings, checkConnection } from "./settings.ts";
-export { type DirectoryWait, isFilter, withDirectory } from "./with-directory.ts";
+export { acceptsOnlyOld, type DirectoryWait, isFilter, withDirectory } from "./with-directory.ts";

@@ -2,7 +2,9 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext, type SecureVersion } from "node:tls";
 import {
+  addressWarnings,
   checkChoice,
+  commaSeparated,
   invalidField,
   type PublicPart,
   publicAddress,
@@ -30,7 +32,7 @@ export const CONNECTION_FIELDS = {
   url: {
     type: "string",
     secret: publicAddress as PublicPart,
-    meaning: "comma-separated",
+    meaning: (text: string): readonly string[] => commaSeparated(text.toLowerCase()),
     default: "ldap://127.0.0.1",
     description: "Servers to try in order, separated by commas.",
   },
@@ -94,10 +96,9 @@ export interface Server {
   readonly secure: boolean;
 }
 
-/** Validates the settings of a connection. Throws `LogicalError` for settings that cannot work. Contacts no server. */
-export function checkConnection(settings: ConnectionSettings): void {
+/** Returns the warnings about a connection. Throws `LogicalError` for settings that are refused. Contacts no server. */
+export function checkConnection(settings: ConnectionSettings): readonly string[] {
   const { certificate, client_tls_cert: cert, client_tls_key: key } = settings;
-  serversOf(settings);
   for (const name of ["dereference_aliases", "tls_min_version", "tls_max_version"] as const)
     checkChoice(settings, name, CONNECTION_FIELDS[name].choices);
   if (settings.tls_max_version < settings.tls_min_version) {
@@ -111,6 +112,7 @@ export function checkConnection(settings: ConnectionSettings): void {
   if (cert !== "" && fails(() => createSecureContext(clientIdentity(cert, key)))) {
     throw invalidField("client_tls_cert and client_tls_key must be a certificate and its key in PEM");
   }
+  return addressWarnings(settings.url, () => serversOf(settings));
 }
 
 /** Returns the configured servers, at least one. Throws `LogicalError` for an invalid address. */

@@ -31,6 +31,19 @@ export async function withDirectory<T>(
   return onFirstServer(settings, signal, work).finally(release);
 }
 
+/** True if the server refuses `password` and accepts `old`. That second bind also resets the count of a lockout. */
+export function acceptsOnlyOld(
+  settings: ConnectionSettings,
+  { dn, password, old }: Readonly<Record<"dn" | "old" | "password", string>>,
+  wait: Wait,
+): Promise<boolean> {
+  return withDirectory(
+    settings,
+    wait,
+    async (directory) => !(await directory.accepts({ dn, password })) && directory.accepts({ dn, password: old }),
+  );
+}
+
 /** True if `text` is a search filter (RFC 4515). Contacts no server. */
 export async function isFilter(text: string): Promise<boolean> {
   const { parseFilter } = await import("./directory.ts");

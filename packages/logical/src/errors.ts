@@ -44,3 +44,9 @@ export function warningsOf(subject: string, check: () => unknown): readonly stri
     return [`${subject} will fail: ${error.message}`];
   }
 }
+
+/** Works like `warningsOf`, but throws for an address with a user or a query, whose password a read would show. */
+export function addressWarnings(address: string, check: (address: string) => unknown): readonly string[] {
+  if (/[@?#]/.test(address)) check(address);
+  return warningsOf("Connections", () => check(address));
+}

@@ -75,7 +75,8 @@ export type { Call } from "./dispatch.ts";
 export { callOf, countsAsAbsent, dispatch, fieldsOf, resolveOperation, runCall } from "./dispatch.ts";
 export type { EffectContext, EngineTransactions, RevokeContext } from "./effect.ts";
 export { NoEffectError } from "./effect.ts";
-export { invalid, invalidField, type RefusalSubcode, refused, refusedField, warningsOf } from "./errors.ts";
+export type { RefusalSubcode } from "./errors.ts";
+export { addressWarnings, invalid, invalidField, refused, refusedField, warningsOf } from "./errors.ts";
 export type { AgeSurvey, Authority, JobSubject } from "./expiring.ts";
 export type { Exposure, ExposureHooks, PastRead } from "./exposure.ts";
 export type {

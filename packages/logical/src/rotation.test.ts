@@ -1,3 +1,4 @@
+import { nodeTimers } from "@strongroom/runtime/node";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { OutsideChange } from "./outside-change.ts";
@@ -120,5 +121,33 @@ describe.each([undefined, 10_000])("rotatePassword with the takeover time %s", (
     await rotate("other", "set").catch(() => undefined);
     await expect(rotate("third", "set")).rejects.toThrow("is being rotated");
     expect(state.system).toBe(takeoverMs === undefined ? "first" : "next");
+  });
+});
+
+describe("a password that the other system has confirmed", () => {
+  it.each([
+    ["never works", () => Promise.resolve(true), ["warned", "confirmed"]],
+    ["cannot be tried", () => Promise.reject(new Error("away")), ["confirmed"]],
+  ])("is stored although it %s", async (_title, isLate, expected) => {
+    const events: string[] = [];
+    const row: RotationState = { pending: undefined, busyUntilMs: 0 };
+    const context: RotationContext = {
+      write: async (body) => body(undefined as never),
+      nowMs: () => 0,
+      timers: { after: (_delayMs, callback) => nodeTimers.after(0, callback) },
+      signal: undefined,
+      warn: () => events.push("warned"),
+    };
+    const target: Rotatable<RotationState> = {
+      read: () => ({ ...row }),
+      stateOf: (state) => state,
+      hold: (_storage, _row, state) => Object.assign(row, state),
+      confirm: () => events.push("confirmed"),
+      set: () => new OutsideChange(() => Promise.resolve()),
+      isLate,
+      meanwhile: "current",
+    };
+    await rotatePassword(context, target, { password: "new", isWanted: () => true });
+    expect(events).toEqual(expected);
   });
 });

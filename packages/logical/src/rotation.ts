@@ -5,7 +5,7 @@
  */
 
 import { boundedWait, WAIT_LIMIT_MS, type Wait } from "@strongroom/network";
-import { LogicalError } from "@strongroom/runtime";
+import { LogicalError, sleep } from "@strongroom/runtime";
 import type { EngineTransactions } from "./effect.ts";
 import type { OutsideChange } from "./outside-change.ts";
 import type { LogicalStorage } from "./storage.ts";
@@ -33,6 +33,8 @@ export interface Rotatable<Row> {
    * password. Without this hook, the rotation is repeated until `set` succeeds.
    */
   accepts?(row: Row, password: string, wait: Wait): Promise<boolean>;
+  /** Finds out by logins whether only the password of `row` works although `set` has succeeded, as on a replica that lags. */
+  isLate?(row: Row, password: string, wait: Wait): Promise<boolean>;
   /** Says which password clients get while it is unknown which one the other system keeps. */
   readonly meanwhile: Serving<Row> | "current";
 }
@@ -53,6 +55,7 @@ export interface RotationClaim<Row> {
 
 export type RotationContext = Pick<EngineTransactions, "write" | "nowMs" | "timers"> & {
   readonly signal: AbortSignal | undefined;
+  warn?(text: string): void;
 };
 
 /** By then the claiming node has closed its connection, and the other system has finished. */
@@ -60,6 +63,8 @@ const CLAIM_MS = WAIT_LIMIT_MS + 15_000;
 /** A rotation waits this long for another one of the same password. */
 const PATIENCE_MS = 12_000;
 const POLL_MS = 50;
+/** A trial is short, because clients still get the old password, which has usually ended. */
+const LATE = { trials: 20, limitMs: 2000, pauseMs: 1000 };
 /** Resolves when a rotation of this thread ends, so that those that wait for it need not wait for their next poll. */
 let nextEnd = Promise.withResolvers<0>();
 
@@ -142,10 +147,24 @@ export async function completeRotation<Row>(
       throw outcome.error;
     }
   }
+  await outwait(context, wait, (trial) => target.isLate?.(row, password, trial));
   await settle((storage, current, taken) => {
     if (taken !== undefined && target.takeoverMs === undefined) return;
     target.confirm(storage, current, { password, busyUntilMs: taken ?? before.busyUntilMs, nowMs: context.nowMs() });
   });
+}
+
+/** Never throws: the other system has confirmed the password, and a repetition might drop it for a replica's refusal. */
+async function outwait(
+  context: RotationContext,
+  { signal }: Wait,
+  isLate: (wait: Wait) => Promise<boolean> | undefined,
+) {
+  for (let trials = 0; trials < LATE.trials && !signal.aborted; trials++) {
+    if (!(await isLate(boundedWait(signal, LATE.limitMs))?.catch(() => false))) return;
+    await sleep(context.timers, LATE.pauseMs, signal);
+  }
+  context.warn?.("the server has confirmed a new password, but does not accept it yet");
 }
 
 function wakeWaiting(): void {

@@ -15,8 +15,31 @@ async function emptyMountOf(path: string): Promise<RouteTable> {
 const OTP = { key_type: "otp", default_user: "u", cidr_list: "127.0.0.0/8" };
 const USER = { bound_iam_principal_arn: "arn:aws:iam::123456789012:user/a" };
 const LONE_ID = { access_key: "a", iam_endpoint: "http://127.0.0.1:1", sts_endpoint: "http://127.0.0.1:1" };
+const KEY = { ...LONE_ID, secret_key: "s" };
+const RADIUS = { host: "127.0.0.1", port: 1, secret: "s" };
+const RADIUS_LOGIN = ["auth/radius/login/a", { password: "p" }] as const;
+const LDIF = { creation_ldif: "dn: cn=a\ncn: a", deletion_ldif: "dn: cn=a\nchangetype: delete" };
+const RABBIT = { username: "u", password: "p", verify_connection: false };
+const POD_ROLE = { allowed_kubernetes_namespaces: "a", kubernetes_role_name: "a" };
 
 it.each([
+  ["auth/aws/config/client", { ...KEY, iam_endpoint: "a b" }, "iam_endpoint", ["auth/aws/config/rotate-root", {}]],
+  ["auth/aws/config/sts/shop", { sts_role: "r" }, "account_id", undefined],
+  ["auth/aws/role/a", { bound_iam_principal_arn: "a", resolve_aws_unique_ids: false }, "principal_arn", undefined],
+  [
+    "auth/github/config",
+    { organization: "a b", organization_id: -1, base_url: "http://127.0.0.1:1" },
+    "organization_id",
+    ["auth/github/login", { token: "t" }],
+  ],
+  ["auth/kubernetes/config", { kubernetes_host: "a b" }, "kubernetes_host", undefined],
+  ["auth/ldap/config", { url: "a" }, "url", ["auth/ldap/login/a", { password: "p" }]],
+  ["auth/radius/config", { ...RADIUS, host: "127.0.0.1:1" }, "host", RADIUS_LOGIN],
+  ["auth/radius/config", { ...RADIUS, port: 0 }, "port", RADIUS_LOGIN],
+  ["auth/radius/config", { ...RADIUS, nas_port: -1 }, "nas_port", RADIUS_LOGIN],
+  ["auth/radius/config", { ...RADIUS, nas_identifier: "a".repeat(254) }, "nas_identifier", RADIUS_LOGIN],
+  ["ldap/config", { url: "a", binddn: "a", bindpass: "p" }, "url", ["ldap/rotate-root", {}]],
+  ["ldap/role/a", { ...LDIF, default_ttl: 2, max_ttl: 1 }, "max_ttl", undefined],
   ["aws/config/root", LONE_ID, "secret_key", ["aws/static-roles/a", { username: "a", rotation_period: "1h" }]],
   ["auth/aws/config/client", LONE_ID, "secret_key", ["auth/aws/role/a", USER]],
   ["auth/aws/config/sts/1234567890123", { sts_role: "r" }, "account_id", undefined],
@@ -42,6 +65,63 @@ it.each([
   const table = await emptyMountOf(path);
   for (const body of [useless, whole]) await table.call("update", path, body);
   expect(await table.send("update", path, useless)).toMatchObject({ status: 400 });
+});
+
+it.each([
+  [
+    "sts_endpoint",
+    "aws/",
+    { "config/root": { ...KEY, sts_endpoint: "a b" }, "roles/a": { credential_type: "session_token" } },
+  ],
+  [
+    "username_template",
+    "aws/",
+    { "config/root": { ...KEY, username_template: "{{random 65}}" }, "roles/a": { credential_type: "iam_user" } },
+  ],
+  [
+    "kubernetes_host",
+    "kubernetes/",
+    { config: { kubernetes_host: "a b", service_account_jwt: "t" }, "roles/a": POD_ROLE },
+  ],
+  [
+    "name_template",
+    "kubernetes/",
+    {
+      config: { kubernetes_host: "http://127.0.0.1:1", service_account_jwt: "t" },
+      "roles/a": { ...POD_ROLE, name_template: "A" },
+    },
+  ],
+  [
+    "connection_uri",
+    "rabbitmq/",
+    { "config/connection": { ...RABBIT, connection_uri: "a" }, "roles/a": { tags: "a" } },
+  ],
+  [
+    "not_after",
+    "pki/",
+    {
+      "root/generate/internal": { common_name: "a", key_type: "ec" },
+      "roles/a": { not_after: "a", key_type: "ec", require_cn: false },
+    },
+  ],
+])("a useless %s is named by its write and by a request for a credential of %s", async (setting, mount, writes) => {
+  const table = await emptyMountOf(mount);
+  const responses: unknown[] = [];
+  for (const [path, body] of Object.entries(writes)) responses.push(await table.call("update", mount + path, body));
+  expect(responses).toContainEqual(expect.objectContaining({ warnings: [expect.stringContaining(setting)] }));
+  const path = mount === "pki/" ? "pki/issue/a" : `${mount}creds/a`;
+  expect((await table.send(mount === "rabbitmq/" ? "read" : "update", path)).error).toContain(setting);
+});
+
+it.each([
+  ["auth/aws/config/client", "sts_endpoint", {}],
+  ["auth/kubernetes/config", "kubernetes_host", {}],
+  ["ldap/config", "url", { binddn: "a", bindpass: "p" }],
+  ["rabbitmq/config/connection", "connection_uri", RABBIT],
+])("%s refuses a password in %s", async (path, field, others) => {
+  const table = await emptyMountOf(path);
+  expect((await table.send("update", path, { ...others, [field]: "http://a:b@127.0.0.1:1" })).error).toContain(field);
+  expect((await table.send("read", path)).status).not.toBe(200);
 });
 
 it("credentials that are no JSON are refused, as hvac's tests expect", async () => {

@@ -137,7 +137,6 @@ describe("a connection to a directory", () => {
   });
 
   it.each<[Changes, string]>([
-    [{ url: "http://localhost" }, "url must be"],
     [{ url: "ldap://user:secret@localhost" }, "url must be"],
     [{ tls_max_version: "tls11" }, "older than tls_min_version"],
     [{ certificate: "text" }, "certificate in PEM"],

@@ -8,7 +8,7 @@ import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts"
 /** Longer than a claim lasts. */
 const LATER_MS = 60_000;
 
-const slapd = new Slapd([person("app"), person("lent"), person("searcher"), person("batch"), person("pooled")]);
+const slapd = new Slapd(["app", "lent", "searcher", "finder", "batch", "pooled"].map((uid) => person(uid)));
 // Every LDAP message begins with the byte of "0".
 const node = new MortalNode(slapd, /^0/);
 const mount = new EffectMount(ldapFactory);
@@ -53,8 +53,40 @@ async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unk
   }
 }
 
-describe("the engine behind a proxy", () => {
+/** Returns a proxy that can also lag as a replica does: it confirms a password that the directory gets only later. */
+function laggingProxy(): StreamProxy {
   const proxy = new StreamProxy(slapd);
+  proxy.intercept = (data) => {
+    // RFC 4511 §4.1.1, for a message below 256 bytes whose ID has one byte.
+    const [id = 0, operation = 0] = data.subarray(data[1] === 0x81 ? 5 : 4);
+    const answer = (code: number) => Buffer.from([0x30, 12, 2, 1, id, operation + 1, 7, 10, 1, code, 4, 0, 4, 0]);
+    if (operation === 0x60) return proxy.postpones("unknown credential", () => undefined) ? answer(49) : undefined;
+    const [, dn, password] = /((?:uid|cn)=[\w,=]+)\x82@(\w{64})$/.exec(data.toString("latin1")) ?? [];
+    const change = () => slapd.apply(`dn: ${dn}\nchangetype: modify\nreplace: userPassword\nuserPassword: ${password}`);
+    return operation === 0x77 && proxy.postpones("late credential", change) ? answer(0) : undefined;
+  };
+  return proxy;
+}
+
+describe("the login behind a proxy", () => {
+  const proxy = laggingProxy();
+  const login = Object.assign(new EffectMount(ldapAuthFactory), { clusterVersion: 10 });
+  const trials = new EngineTrials({ mount: login, objects: () => [] });
+  const account = { binddn: dnOf("finder"), bindpass: PASSWORD };
+  const run = async () =>
+    expect(await login.respond("POST login/ada", { password: PASSWORD })).toMatchObject({ kind: "auth" });
+  beforeAll(() =>
+    trials.must("POST config", { ...slapd.loginConfig, ...account, url: `ldap://127.0.0.1:${proxy.port}` }),
+  );
+  faultContract({
+    covers: "auth/ldap",
+    proxy,
+    operations: { "logs a user in": async () => ({ run, check: run }), ...trials.root("POST config/rotate-root", run) },
+  });
+});
+
+describe("the engine behind a proxy", () => {
+  const proxy = laggingProxy();
   const own = Object.assign(new EffectMount(ldapFactory), { caller: mount.caller, clusterVersion: 10 });
   const objects = () => [...slapd.values("(uid=v_*)", "uid"), ...slapd.values("(cn=Admins)", "member")];
   const trials = new EngineTrials({ mount: own, objects });
@@ -99,7 +131,7 @@ describe("a node that dies between any two steps at a directory", () => {
 
   it("knows the password of a static role, despite a password history", async () => {
     const check = async () => expect(slapd.accepts(dnOf("app"), await passwordOf("GET static-cred/app"))).toBe(true);
-    expect(await dieAtEachStep(() => mount.ask("POST rotate-role/app"), check)).toBe(11);
+    expect(await dieAtEachStep(() => mount.ask("POST rotate-role/app"), check)).toBe(13);
   });
 
   it("announces each new password of a static role once", async () => {
@@ -118,7 +150,7 @@ describe("a node that dies between any two steps at a directory", () => {
 
   it("knows the password of the bind account", async () => {
     const check = async () => expect(await mount.ask("POST rotate-role/app")).toMatchObject({ status: 204 });
-    expect(await dieAtEachStep(() => mount.ask("POST rotate-root"), check)).toBe(9);
+    expect(await dieAtEachStep(() => mount.ask("POST rotate-root"), check)).toBe(11);
     expect(slapd.accepts(`cn=strongroom,${SUFFIX}`, PASSWORD)).toBe(false);
   });
 
@@ -141,7 +173,7 @@ describe("a node that dies between any two steps at a directory", () => {
       expect([atMs >= dueMs, await rotatedMs()]).toEqual([true, atMs]);
       expect(await mount.ask("POST rotate-role/app")).toMatchObject({ status: 204 });
     };
-    expect(await dieAtEachStep(rotateWhenDue, check)).toBe(10);
+    expect(await dieAtEachStep(rotateWhenDue, check)).toBe(12);
     await mount.ask("POST config", { rotation_period: 0 });
   });
 
@@ -174,6 +206,6 @@ describe("a node that dies between any two steps at a directory", () => {
       password = await passwordOf("POST library/pool/check-out");
       expect(slapd.accepts(dnOf("lent"), password)).toBe(true);
     };
-    expect(await dieAtEachStep(() => mount.revoke(mount.lease), check)).toBe(10);
+    expect(await dieAtEachStep(() => mount.revoke(mount.lease), check)).toBe(12);
   });
 });

@@ -4,6 +4,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY } from "@strongroom/api/testing";
+import { kubernetesAuthFactory } from "@strongroom/auth";
 import { CONFIG_FIELDS, Provider } from "@strongroom/auth/testing";
 import { callApi } from "@strongroom/cloud/engines";
 import { defaultSettings } from "@strongroom/logical";
@@ -322,7 +323,11 @@ describe("tokens of the secrets engine", () => {
   });
 
   describe("behind a proxy", () => {
-    const proxy = new HttpProxy({ url: () => connection().kubernetes_host, ca: LOCALHOST_CERTIFICATE });
+    const proxy = new HttpProxy({
+      url: () => connection().kubernetes_host,
+      ca: LOCALHOST_CERTIFICATE,
+      hasLateCredentials: true,
+    });
     const objects = async () => Array.from({ length: await countManaged() }, (_, at) => `object ${at}`);
     const trials = new EngineTrials({ mount: new EffectMount(kubernetesFactory), objects });
     // The API server caches logins for seconds, so the account of a token is looked up too.
@@ -334,6 +339,24 @@ describe("tokens of the secrets engine", () => {
       await trials.must("POST roles/app", GENERATED);
     });
     faultContract({ covers: "kubernetes", proxy, operations: trials.leased("a token", "POST creds/app", works) });
+
+    const logsIn = async () => {
+      const [mount, jwt] = [new EffectMount(kubernetesAuthFactory), await tokenOf("shop/web")];
+      mount.nowMs = Date.now();
+      await mount.respond("POST config", {
+        ...connection(),
+        kubernetes_host: proxy.url,
+        token_reviewer_jwt: SERVICE_PASSWORD,
+      });
+      await mount.respond("POST role/app", {
+        bound_service_account_names: "web",
+        bound_service_account_namespaces: "shop",
+      });
+      const run = async () =>
+        expect(await mount.respond("POST login", { role: "app", jwt })).toMatchObject({ kind: "auth" });
+      return { run, check: run };
+    };
+    faultContract({ covers: "auth/kubernetes", proxy, operations: { "logs a pod in": logsIn } });
   });
 
   it("leave no objects and delete no others if their node dies", async () => {

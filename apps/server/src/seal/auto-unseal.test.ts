@@ -67,13 +67,24 @@ describe("a node whose source of credentials refuses it", () => {
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: "DIR/token",
   };
   const WEB = { AWS_WEB_IDENTITY_TOKEN_FILE: "DIR/token", AWS_ROLE_ARN: "r", AWS_ENDPOINT_URL_STS: "http://HOST" };
+  const PROFILES = [
+    "[profile program]\ncredential_process = false pod-secret",
+    "[profile chatty]\ncredential_process = echo pod-secret",
+    "[profile sso]\nsso_start_url = none\nsso_region = eu-west-1\nsso_account_id = 1\nsso_role_name = r",
+  ].join("\n");
 
+  // The cases of AWS pin each sentence of the real SDK's trace that `credentials.ts` reads.
   it.each([
     ["awskms", AGENT, `${WORDS} with pod-secret`, "answered 400", WORDS],
     ["awskms", WEB, XML, "AccessDenied", WORDS],
     ["awskms", { ...WEB, AWS_WEB_IDENTITY_TOKEN_FILE: "DIR/none" }, "", "no credentials", "no such file"],
     ["awskms", { AWS_PROFILE: "program" }, "", "credential_process has failed", "credential_process has failed"],
     ["awskms", { AWS_PROFILE: "other" }, "", "the profile has none", "the profile has none"],
+    ["awskms", { AWS_PROFILE: "chatty" }, "", "credential_process has failed", "credential_process has failed"],
+    ["awskms", { AWS_PROFILE: "sso" }, "", "needs aws sso login", "needs aws sso login"],
+    ["awskms", { AWS_CONTAINER_CREDENTIALS_FULL_URI: "http://0.0.0.0:PORT" }, "", "needs HTTPS", "needs HTTPS"],
+    ["awskms", {}, "", "(the metadata service is switched off)", "switched off"],
+    ["awskms", { AWS_EC2_METADATA_DISABLED: "" }, "", "the instance has no role", "the instance has no role"],
     [
       "azurekeyvault",
       { AZURE_POD_IDENTITY_AUTHORITY_HOST: "http://HOST" },
@@ -92,12 +103,19 @@ describe("a node whose source of credentials refuses it", () => {
     const { url } = await serve((_request, response) => response.writeHead(400).end(answer));
     const [folder, time, random] = [temporaryDirectory(), new VirtualTime(), new SeededRandom(1)];
     writeFileSync(`${folder}/token`, "pod-secret");
-    writeFileSync(`${folder}/config`, "[profile program]\ncredential_process = false pod-secret\n");
-    const own = { AWS_CONFIG_FILE: "DIR/config", AWS_SHARED_CREDENTIALS_FILE: "DIR/none", AWS_ACCESS_KEY_ID: "" };
+    writeFileSync(`${folder}/config`, PROFILES);
+    const own = {
+      AWS_CONFIG_FILE: "DIR/config",
+      AWS_SHARED_CREDENTIALS_FILE: "DIR/none",
+      AWS_ACCESS_KEY_ID: "",
+      AWS_EC2_METADATA_DISABLED: "true",
+      AWS_EC2_METADATA_SERVICE_ENDPOINT: "http://HOST",
+      HOME: "DIR",
+    };
     const environment = Object.fromEntries(
       Object.entries({ ...own, ...variables }).map(([name, value]) => [
         name,
-        value.replace("HOST", new URL(url).host).replace("DIR", folder),
+        value.replace("HOST", new URL(url).host).replace("PORT", new URL(url).port).replace("DIR", folder),
       ]),
     );
     for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
@@ -123,7 +141,7 @@ describe("a node whose source of credentials refuses it", () => {
       unseal.close();
       await running;
       expect([line, unseal.problem]).toEqual([expect.stringContaining(logged), expect.stringContaining(shown)]);
-      expect(line).not.toContain("pod-secret");
+      expect(line).not.toMatch(/pod-secret|answered 400.*answered 400/);
       expect(unseal.problem).not.toContain(WORDS);
     });
   });

@@ -4,7 +4,8 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
+  invalidField,
   type LogicalResponse,
   listResponse,
   type PathDefinition,
@@ -87,9 +88,7 @@ export const pathCustomSecretId: PathDefinition = definePath({
       summary: "Store a secret ID chosen by the client.",
       handler: (context, _request, fields) => {
         const secretId = fields.get("secret_id") ?? "";
-        if (secretId === "" || secretId.length > MAX_SECRET_ID) {
-          throw new LogicalError("invalid_request", "missing secret_id");
-        }
+        if (secretId === "" || secretId.length > MAX_SECRET_ID) throw invalid("missing secret_id");
         return create(context, fields, secretId, "chosen");
       },
     },
@@ -152,10 +151,8 @@ function create(
 /** The requested value within the role's limit, where 0 means unlimited. Throws `LogicalError`. */
 function within(asked: number | undefined, limit: RoleRow["secretIdNumUses"], name: string): number {
   if (asked === undefined) return limit;
-  if (asked < 0) throw new LogicalError("invalid_field", `${name} cannot be negative`);
-  if (limit !== 0 && (asked === 0 || asked > limit)) {
-    throw new LogicalError("invalid_field", `${name} cannot be greater than the role's`);
-  }
+  if (asked < 0) throw invalidField(`${name} cannot be negative`);
+  if (limit !== 0 && (asked === 0 || asked > limit)) throw invalidField(`${name} cannot be greater than the role's`);
   return asked;
 }
 
@@ -164,8 +161,7 @@ function blocksWithin(asked: readonly string[] | undefined, limit: readonly stri
   const given = networks(name, asked) ?? [];
   const bound = Networks.parse(limit);
   const beyond = given.find((block) => limit.length > 0 && bound?.covers(block) !== true);
-  if (beyond !== undefined)
-    throw new LogicalError("invalid_field", `${name} contains addresses outside of the role's networks`);
+  if (beyond !== undefined) throw invalidField(`${name} contains addresses outside of the role's networks`);
   return given;
 }
 
@@ -174,8 +170,7 @@ function metadataOf(given: string | undefined): { readonly [key: string]: string
   const text = fromBase64(given?.trim() ?? "");
   if (text === "") return {};
   const metadata = /^[[{"]/.test(text) ? jsonPairs(text) : text.split(",").map(keyAndValue);
-  if (metadata.length > MAX_METADATA)
-    throw new LogicalError("invalid_field", `metadata has at most ${MAX_METADATA} members`);
+  if (metadata.length > MAX_METADATA) throw invalidField(`metadata has at most ${MAX_METADATA} members`);
   return Object.fromEntries(metadata);
 }
 
@@ -199,11 +194,11 @@ function jsonPairs(text: string): readonly (readonly [string, string])[] {
   const members = parseJson(utf8(text), STORED_JSON_LIMITS).object()?.members();
   const pairs = members?.map(({ key, value }) => [key, value.asString()] as const);
   if (pairs?.every((pair): pair is readonly [string, string] => pair[1] !== undefined) === true) return pairs;
-  throw new LogicalError("invalid_field", "metadata must be a JSON object of strings");
+  throw invalidField("metadata must be a JSON object of strings");
 }
 
 function keyAndValue(pair: string): readonly [string, string] {
   const [, key, value] = /^([^=]*[^=\s])\s*=(.*)$/s.exec(pair.trim()) ?? [];
   if (key !== undefined && value !== undefined) return [key, value.trim()];
-  throw new LogicalError("invalid_field", 'metadata must be a JSON object of strings, or pairs such as "a=b,c=d"');
+  throw invalidField('metadata must be a JSON object of strings, or pairs such as "a=b,c=d"');
 }

@@ -59,21 +59,16 @@ export const pathConfigClient: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: {
-      summary: "Show the configuration, without the secret key.",
-      handler: ({ storage }) => {
-        const client = CLIENT.read(storage);
-        if (client === undefined) return { kind: "not-found" };
-        const data = {
-          ...connectionBody(client.connection),
-          allowed_sts_header_values: client.allowedHeaders,
-          endpoint: client.ec2Endpoint ?? "",
-          iam_server_id_header_value: client.serverId,
-          use_sts_region_from_client: client.regionFromClient,
-        };
-        return { kind: "data", data };
-      },
-    },
+    read: CLIENT.readOperation("Show the configuration, without the secret key.", (client) => {
+      const data = {
+        ...connectionBody(client.connection),
+        allowed_sts_header_values: client.allowedHeaders,
+        endpoint: client.ec2Endpoint ?? "",
+        iam_server_id_header_value: client.serverId,
+        use_sts_region_from_client: client.regionFromClient,
+      };
+      return data;
+    }),
     delete: {
       summary: "Return to the defaults.",
       handler: ({ storage }) => {

@@ -22,8 +22,8 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (!roleArn) throw new LogicalError("invalid_field", "missing sts_role");
     const externalId = fields.get("external_id") ?? ACCOUNTS.read(storage, accountOf(fields))?.externalId ?? "";
     ACCOUNTS.write(storage, accountOf(fields), { roleArn, externalId });
-    const isTooLong = accountOf(fields).length > 12;
-    return { kind: "empty", warnings: isTooLong ? ["No login will use this role: an account_id has 12 digits"] : [] };
+    const isUnused = !/^\d{1,12}$/.test(accountOf(fields));
+    return { kind: "empty", warnings: isUnused ? ["No login will use this role: an account_id has 12 digits"] : [] };
   },
 };
 
@@ -41,7 +41,7 @@ export const pathConfigSts: PathDefinition = definePath({
     })),
     delete: ACCOUNTS.deleteOperation("Delete the role for an account.", accountOf),
   },
-  existence: ({ storage }, _request, fields) => ACCOUNTS.read(storage, fields.get("account_id") ?? "") !== undefined,
+  existence: ACCOUNTS.existence(accountOf),
   synopsis: "Roles in other accounts.",
   description: "The method assumes the role to look up the principals of its account.",
 });
@@ -49,7 +49,5 @@ export const pathConfigSts: PathDefinition = definePath({
 export const pathConfigStsList: PathDefinition = ACCOUNTS.listPath("config/sts", { paged: true });
 
 function accountOf(fields: Fields<typeof FIELDS>): string {
-  const id = fields.get("account_id") ?? "";
-  if (/^\d+$/.test(id)) return id;
-  throw new LogicalError("invalid_field", "an account ID consists of digits");
+  return fields.get("account_id") ?? "";
 }

@@ -14,6 +14,7 @@ import {
   readBack,
   refusedField,
   unsupported,
+  warningsOf,
 } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
@@ -68,7 +69,7 @@ const write: OperationDefinition<typeof FIELDS> = {
     const { before, after } = prepared as Change;
     if (!isDeepStrictEqual(before, ROLES.read(storage, roleName(fields)))) return NEEDS_PREPARE;
     ROLES.write(storage, roleName(fields), after);
-    return { kind: "empty" };
+    return { kind: "empty", warnings: warningsOf("Some logins", () => after.arns.map(boundPrincipal)) };
   },
 };
 
@@ -111,21 +112,23 @@ async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Ch
   const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
   const arns = fields.get("bound_iam_principal_arn") ?? before?.arns ?? [];
   if (arns.length === 0) throw refusedField("the role admits no principal: give their ARNs in bound_iam_principal_arn");
-  const principals = arns.filter((arn) => !arn.endsWith("*")).map(boundPrincipal);
   const resolvesIds = fields.get("resolve_aws_unique_ids") ?? before?.resolvesIds ?? true;
   if (before?.resolvesIds === true && !resolvesIds)
     throw refusedField("resolve_aws_unique_ids cannot be turned off: delete the role and create it again");
   // A change of other settings must not admit a principal that has taken over a bound name.
   const keepsIds = before?.resolvesIds === true && !fields.has("bound_iam_principal_arn");
-  const uniqueIds = keepsIds ? before.uniqueIds : await uniqueIdsOf(context, resolvesIds ? principals : []);
+  const uniqueIds = keepsIds
+    ? before.uniqueIds
+    : await uniqueIdsOf(context, resolvesIds ? arns.flatMap(boundPrincipal) : []);
   return {
     before,
     after: { roleId: before?.roleId ?? toUuid(context.entropy.bytes(16)), arns, resolvesIds, uniqueIds, token },
   };
 }
 
-/** The ARN of a session is refused: it would admit all sessions of its role. */
-function boundPrincipal(arn: string): Principal {
+/** The ARN of a session is not resolved: that would admit all sessions of its role. */
+function boundPrincipal(arn: string): Principal | [] {
+  if (arn.endsWith("*")) return [];
   const principal = arn.split(":")[2] === "iam" ? parsePrincipal(arn) : undefined;
   if (principal === undefined)
     throw refusedField("bound_iam_principal_arn must be ARNs of IAM users or roles, or patterns that end in *");

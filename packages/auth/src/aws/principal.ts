@@ -1,7 +1,7 @@
 /** IAM users and roles: their ARNs, and what only IAM knows about them. */
 import { type AwsConnection, ignoreMissing, keysOf, withIam, withSts } from "@strongroom/cloud/aws";
 import { connectionFor } from "@strongroom/cloud/engines";
-import { LogicalError, type PrepareContext } from "@strongroom/logical";
+import { invalid, type PrepareContext } from "@strongroom/logical";
 import { ACCOUNTS, type AccountRow, CLIENT, DEFAULT_CLIENT } from "./client-row.ts";
 
 export type Principal = {
@@ -35,8 +35,7 @@ export async function lookUpPrincipal(
   signal: AbortSignal,
 ): Promise<KnownPrincipal> {
   const found = await findPrincipal(context, principal, signal);
-  if (found === undefined)
-    throw new LogicalError("invalid_request", `IAM has no such ${principal.type} (NoSuchEntity)`);
+  if (found === undefined) throw invalid(`IAM has no such ${principal.type} (NoSuchEntity)`);
   return found;
 }
 
@@ -60,10 +59,7 @@ export async function findPrincipal(
   const [uniqueId, fullArn = ""] = found;
   // IAM looks the name up in the account of the credentials, where it may belong to another principal.
   if (uniqueId && parsePrincipal(fullArn)?.accountId === accountId) return { uniqueId, fullArn };
-  throw new LogicalError(
-    "invalid_request",
-    `the method has no access to the account ${accountId}: write config/sts/${accountId}`,
-  );
+  throw invalid(`the method has no access to the account ${accountId}: write config/sts/${accountId}`);
 }
 
 async function assumeRole(

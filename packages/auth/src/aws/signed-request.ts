@@ -129,7 +129,9 @@ function endpointFor(
 ): URL {
   const { stsEndpoint, stsRegion, region } = connection;
   const url =
-    stsEndpoint === "" ? stsUrl(regionFromClient ? signed.region : stsRegion || region) : endpointUrl(stsEndpoint);
+    stsEndpoint === ""
+      ? stsUrl(regionFromClient ? signed.region : stsRegion || region)
+      : endpointUrl(stsEndpoint, "sts_endpoint");
   if ([url, stsUrl(""), stsUrl(signed.region)].some(({ host }) => host === signed.host)) return url;
   throw refused("iam_request_url must be a public address of STS, or sts_endpoint");
 }

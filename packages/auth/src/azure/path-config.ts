@@ -38,18 +38,13 @@ export const pathConfig: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: {
-      summary: "Show the settings, without the client secret.",
-      handler: ({ storage }) => {
-        const config = CONFIG.read(storage);
-        if (config === undefined) return { kind: "not-found" };
-        const { client_secret: _secret, rotation: _rotation, expiry: _expiry, ...data } = config;
-        // Vault shows these two in nanoseconds, and Terraform depends on it.
-        const delays = { retry_delay: data.retry_delay * 1e9, max_retry_delay: data.max_retry_delay * 1e9 };
-        const root_password_ttl = data.root_password_ttl || ROOT_PASSWORD_SECONDS;
-        return { kind: "data", data: { ...data, ...delays, root_password_ttl } };
-      },
-    },
+    read: CONFIG.readOperation("Show the settings, without the client secret.", (config) => {
+      const { client_secret: _secret, rotation: _rotation, expiry: _expiry, ...data } = config;
+      // Vault shows these two in nanoseconds, and Terraform depends on it.
+      const delays = { retry_delay: data.retry_delay * 1e9, max_retry_delay: data.max_retry_delay * 1e9 };
+      const root_password_ttl = data.root_password_ttl || ROOT_PASSWORD_SECONDS;
+      return { ...data, ...delays, root_password_ttl };
+    }),
     delete: {
       summary: "Delete the settings, which stops all logins and renewals.",
       handler: ({ storage }) => {

@@ -3,8 +3,8 @@ import {
   canonicalPolicyName,
   definePath,
   flatMapPaced,
+  invalidField,
   JsonRow,
-  LogicalError,
   type LogicalStorage,
   type LoginRole,
   listPath,
@@ -137,9 +137,7 @@ function pathMapping(kind: MappingKind): PathDefinition {
     summary: `Create or replace the mapping of a ${noun}.`,
     handler: ({ storage }, _request, fields) => {
       const policies = distinct((fields.get("policies") ?? []).map(canonicalPolicyName));
-      if (policies.includes("root")) {
-        throw new LogicalError("invalid_field", "root policy cannot be granted by an auth method");
-      }
+      if (policies.includes("root")) throw invalidField("root policy cannot be granted by an auth method");
       const groups = distinct(fields.get("groups") ?? []).map((name) => checkExternalName(name, "group"));
       ROW.write(storage, pathOf(storage, fields.get("name")), { policies, groups });
       return { kind: "empty" };

@@ -1,5 +1,5 @@
 /** A password in a request: bytes from the moment it is read, wiped after hashing. */
-import { type JsonNode, LogicalError, type PasswordHasher } from "@strongroom/logical";
+import { invalid, invalidField, type JsonNode, type PasswordHasher } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 
 const MAX_BYTES = 1024;
@@ -18,13 +18,12 @@ export const PASSWORD_HASH_FIELD = {
 export function passwordOf(node: JsonNode | undefined): Uint8Array {
   // YAML and JSON tools send a password of digits as a number; its text as sent is the password.
   const text = node?.asString() ?? node?.asNumberText();
-  if (node !== undefined && text === undefined)
-    throw new LogicalError("invalid_field", "password must be a JSON string");
-  if (text === undefined || text === "") throw new LogicalError("invalid_request", "missing password");
+  if (node !== undefined && text === undefined) throw invalidField("password must be a JSON string");
+  if (text === undefined || text === "") throw invalid("missing password");
   const bytes = utf8(text);
   if (bytes.length > MAX_BYTES) {
     bytes.fill(0);
-    throw new LogicalError("invalid_field", `password cannot have more than ${MAX_BYTES} bytes`);
+    throw invalidField(`password cannot have more than ${MAX_BYTES} bytes`);
   }
   return bytes;
 }
@@ -35,12 +34,9 @@ export async function givenHash(
   password: JsonNode | undefined,
   hash: string | undefined,
 ): Promise<string | undefined> {
-  if (hash !== undefined && password !== undefined) {
-    throw new LogicalError("invalid_request", "password and password_hash exclude each other");
-  }
+  if (hash !== undefined && password !== undefined) throw invalid("password and password_hash exclude each other");
   if (hash !== undefined) {
-    if (!BCRYPT.test(hash))
-      throw new LogicalError("invalid_field", "password_hash must be a bcrypt hash of cost 4 to 16");
+    if (!BCRYPT.test(hash)) throw invalidField("password_hash must be a bcrypt hash of cost 4 to 16");
     return hash;
   }
   if (password === undefined) return undefined;

@@ -23,13 +23,7 @@ export const pathConfig: PathDefinition = definePath({
     google_certs_endpoint: noEffect("string", "Vault ignores it too."),
   },
   operations: {
-    read: {
-      summary: "Show the settings, without the private key.",
-      handler: ({ storage }) => {
-        const config = CONFIG.read(storage);
-        return config === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(config) };
-      },
-    },
+    read: CONFIG.readOperation("Show the settings, without the private key.", bodyOf),
     update: {
       summary: "Configure the method; omitted settings are kept.",
       handler: (context, _request, fields) => {

@@ -22,6 +22,10 @@ export interface Member {
 
 const MAX_PAGE_BYTES = 4 * 1024 * 1024;
 
+export function checkOrganizationId({ organizationId }: GithubConfig): void {
+  if (organizationId < 0) throw refusedField("organization_id cannot be negative");
+}
+
 export class Github {
   readonly #api = new ProviderApi({ ...GITHUB, name: "GitHub" });
 
@@ -37,6 +41,7 @@ export class Github {
 
   /** Returns the owner of a token. Throws `LogicalError` unless it is a member of the organization. */
   async member(config: GithubConfig, token: string, signal: AbortSignal): Promise<Member> {
+    checkOrganizationId(config);
     const get = (path: string): Promise<ProviderAnswer> => this.#get(baseOf(config) + path, token, signal);
     const list = <T>(path: string, keep: (item: Json) => T): Promise<readonly T[]> =>
       allPages("?per_page=100", async (query) => linkedPage(await get(path + query), keep));

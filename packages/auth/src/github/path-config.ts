@@ -4,14 +4,14 @@ import { checkedAddress } from "@strongroom/cloud/providers";
 import {
   boundedWait,
   definePath,
-  invalidField,
   NEEDS_PREPARE,
   type PathDefinition,
   publicAddress,
   refusedField,
+  warningsOf,
 } from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
-import type { Github } from "./github.ts";
+import { checkOrganizationId, type Github } from "./github.ts";
 import { CONFIG, type GithubConfig } from "./rows.ts";
 
 type Change = { readonly before: GithubConfig | undefined; readonly after: GithubConfig };
@@ -33,15 +33,10 @@ export function pathConfig(github: Github): PathDefinition {
       ...TOKEN_FIELDS,
     },
     operations: {
-      read: {
-        summary: "Show the settings.",
-        handler: ({ storage }) => {
-          const config = CONFIG.read(storage);
-          if (config === undefined) return { kind: "not-found" };
-          const { organization, organizationId: organization_id, baseUrl: base_url, token } = config;
-          return { kind: "data", data: { organization, organization_id, base_url, ...settingsBody(token) } };
-        },
-      },
+      read: CONFIG.readOperation("Show the settings.", (config) => {
+        const { organization, organizationId: organization_id, baseUrl: base_url, token } = config;
+        return { organization, organization_id, base_url, ...settingsBody(token) };
+      }),
       update: {
         summary: "Configure the method; omitted settings are kept.",
         async prepare({ storage, signal }, _request, fields): Promise<Change> {
@@ -49,7 +44,7 @@ export function pathConfig(github: Github): PathDefinition {
           const organization = fields.get("organization") ?? before?.organization ?? "";
           const baseUrl = fields.get("base_url") ?? before?.baseUrl ?? "";
           const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
-          if (!/^\w[\w-]*$/.test(organization)) throw refusedField("organization is required, as its name on GitHub");
+          if (!/^\w/.test(organization)) throw refusedField("organization is required, as its name on GitHub");
           if (baseUrl !== "") checkedAddress(baseUrl, "base_url");
           const isSame = organization === before?.organization && baseUrl === before.baseUrl;
           const organizationId =
@@ -57,14 +52,13 @@ export function pathConfig(github: Github): PathDefinition {
             (isSame
               ? before.organizationId
               : await github.organizationId({ organization, baseUrl }, boundedWait(signal).signal));
-          if (organizationId < 0) throw invalidField("organization_id cannot be negative");
           return { before, after: { organization, organizationId, baseUrl, token } };
         },
         handler: ({ storage, prepared }) => {
           const { before, after } = prepared as Change;
           if (!isDeepStrictEqual(before, CONFIG.read(storage))) return NEEDS_PREPARE;
           CONFIG.write(storage, after);
-          return { kind: "empty" };
+          return { kind: "empty", warnings: warningsOf("Logins", () => checkOrganizationId(after)) };
         },
       },
     },

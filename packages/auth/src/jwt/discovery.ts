@@ -1,5 +1,5 @@
 /** The provider's description of itself (OpenID Connect Discovery §4). */
-import { LogicalError } from "@strongroom/logical";
+import { invalid, LogicalError } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import type { Claims } from "../common/signed-jwt.ts";
 import type { JwtConfig } from "./config-row.ts";
@@ -26,9 +26,7 @@ const DOCUMENT_PATH = "/.well-known/openid-configuration";
  */
 export async function discover({ oidc_discovery_url: given }: JwtConfig, fetch: Fetch): Promise<Discovery> {
   const base = given === "" ? ownApiServer() : given.replace(/\/$/, "");
-  if (base.endsWith(DOCUMENT_PATH)) {
-    throw new LogicalError("invalid_request", `oidc_discovery_url is the issuer's URL: leave out ${DOCUMENT_PATH}`);
-  }
+  if (base.endsWith(DOCUMENT_PATH)) throw invalid(`oidc_discovery_url is the issuer's URL: leave out ${DOCUMENT_PATH}`);
   const document = await fetch("discovery document", { url: base + DOCUMENT_PATH });
   const { issuer } = document;
   if (typeof issuer !== "string" || issuer === "" || (given !== "" && issuer.replace(/\/$/, "") !== base)) {

@@ -8,15 +8,10 @@ export const pathConfig: PathDefinition = definePath({
   object: { noun: "settings", grantsLogins: true },
   fields: KERBEROS_FIELDS,
   operations: {
-    read: {
-      summary: "Show the settings, without the keytab.",
-      handler: ({ storage }) => {
-        const settings = CONFIG.read(storage);
-        if (settings === undefined) return { kind: "not-found" };
-        const { keytab: _keytab, ...data } = settings;
-        return { kind: "data", data };
-      },
-    },
+    read: CONFIG.readOperation("Show the settings, without the keytab.", (settings) => {
+      const { keytab: _keytab, ...data } = settings;
+      return data;
+    }),
     update: {
       summary: "Change the settings; omitted ones are kept.",
       handler: ({ storage }, _request, fields) => {

@@ -1,7 +1,6 @@
 /** `config`: the API server that reviews tokens. */
 
-import { checkCaCert } from "@strongroom/cloud/engines";
-import { hostUrl } from "@strongroom/cloud/kubernetes";
+import { checkApiServer } from "@strongroom/cloud/engines";
 import {
   definePath,
   type FieldSchemas,
@@ -68,8 +67,9 @@ export const pathConfig: PathDefinition = definePath({
     update: {
       summary: "Configure the connection to the API server.",
       handler: ({ storage }, _request, fields) => {
-        const warnings = checkCaCert(fields.get("kubernetes_ca_cert"));
-        CONFIG.write(storage, configOf(updatedSettings(FIELDS, undefined, fields)));
+        const config = configOf(updatedSettings(FIELDS, undefined, fields));
+        const warnings = checkApiServer(config.connection);
+        CONFIG.write(storage, config);
         return withWarnings({ kind: "empty" }, warnings);
       },
     },
@@ -84,22 +84,15 @@ export const pathConfig: PathDefinition = definePath({
         if (isMoved && kept.token_reviewer_jwt !== "" && !fields.has("token_reviewer_jwt")) {
           throw invalidField("another kubernetes_host needs token_reviewer_jwt again");
         }
-        const warnings = checkCaCert(config.connection.caCert);
+        const warnings = checkApiServer(config.connection);
         CONFIG.write(storage, config);
         return withWarnings({ kind: "empty" }, warnings);
       },
     },
-    read: {
-      summary: "Show the configuration, without the token.",
-      handler: ({ storage }) => {
-        const config = CONFIG.read(storage);
-        if (config === undefined) return { kind: "not-found" };
-        return {
-          kind: "data",
-          data: { ...settingsOf(config), token_reviewer_jwt_set: config.connection.token !== "" },
-        };
-      },
-    },
+    read: CONFIG.readOperation("Show the configuration, without the token.", (config) => ({
+      ...settingsOf(config),
+      token_reviewer_jwt_set: config.connection.token !== "",
+    })),
   },
   synopsis: "Configures the connection to Kubernetes.",
   description: "A write replaces all fields.",
@@ -126,7 +119,7 @@ function configOf(settings: SettingsOf<typeof FIELDS>): ConfigRow {
     ignoresPod: settings.disable_local_ca_jwt,
   };
   if (connection.host === "") throw invalidField("no host provided: give kubernetes_host");
-  if (hostUrl(connection.host).protocol === "https:" && connection.ignoresPod && connection.caCert === "") {
+  if (URL.parse(connection.host)?.protocol !== "http:" && connection.ignoresPod && connection.caCert === "") {
     throw invalidField("kubernetes_ca_cert must be given, since disable_local_ca_jwt rules out the pod's");
   }
   const pemKeys = settings.pem_keys;

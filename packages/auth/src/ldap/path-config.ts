@@ -1,4 +1,5 @@
 /** `config` of the ldap method, and `config/ldap` of the kerberos method. */
+import { checkConnection } from "@strongroom/ldap";
 import {
   defaultSettings,
   definePath,
@@ -66,10 +67,11 @@ export function pathLdapConfig(row: SingleRow<LdapConfig>, extension?: ConfigExt
           const given = withoutBlanks(updatedSettings(LDAP_FIELDS, before.settings, fields));
           // Directories ignore the case of an attribute's name, and Terraform expects it back in lower case.
           const settings = { ...given, userattr: given.userattr.toLowerCase() };
+          const warnings = checkConnection(settings);
           await checkLdapSettings(settings, before.settings);
           const after = { settings, token: changedSettings(before.token, fields) };
           row.write(storage, extension?.changed({ before, after, nowMs }, fields) ?? after);
-          return { kind: "empty" };
+          return { kind: "empty", warnings };
         },
       },
     },

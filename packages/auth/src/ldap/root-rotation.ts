@@ -1,7 +1,16 @@
 /** `config/rotate-root`: gives the search account a password that only this cluster knows. */
-import { type Directory, findBindDn, PASSWORD_LENGTH, SCHEMAS, setPassword, withDirectory } from "@strongroom/ldap";
+import {
+  acceptsOnlyOld,
+  type Directory,
+  findBindDn,
+  PASSWORD_LENGTH,
+  SCHEMAS,
+  setPassword,
+  withDirectory,
+} from "@strongroom/ldap";
 import {
   boundedWait,
+  commaSeparated,
   defaultSettings,
   definePath,
   type EngineTransactions,
@@ -36,7 +45,7 @@ const FIELDS = {
   rotation_url: {
     type: "string",
     secret: publicAddress as PublicPart,
-    meaning: "comma-separated",
+    meaning: (text: string): readonly string[] => commaSeparated(text.toLowerCase()),
     restricts: false,
     description: "The servers at which rotate-root sets the password, if they are not those of url.",
   },
@@ -113,6 +122,8 @@ const PASSWORD: Rotatable<LdapConfig> = {
     ),
   accepts: (config, password, wait) =>
     asSearchAccount(config, wait, (directory) => directory.accepts({ dn: config.settings.binddn, password })),
+  isLate: ({ settings }, password, wait) =>
+    acceptsOnlyOld(settings, { dn: settings.binddn, password, old: settings.bindpass }, wait),
   // The method binds with either password.
   meanwhile: "current",
 };

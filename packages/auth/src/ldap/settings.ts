@@ -1,7 +1,7 @@
 /** The settings of a directory with users and groups, for the methods ldap and kerberos. */
 
-import { CONNECTION_FIELDS, checkAttributeName, checkConnection, escapeFilterValue, isFilter } from "@strongroom/ldap";
-import { LogicalError, type SettingsOf } from "@strongroom/logical";
+import { CONNECTION_FIELDS, checkAttributeName, escapeFilterValue, isFilter } from "@strongroom/ldap";
+import { invalid, invalidField, type SettingsOf } from "@strongroom/logical";
 import { Budget } from "@strongroom/runtime";
 import type { TokenSettings } from "../common/token-settings.ts";
 
@@ -75,7 +75,6 @@ interface FilterValues {
 
 /** Throws `LogicalError` for settings that cannot work. Parses a filter only if it differs from that of `before`. */
 export async function checkLdapSettings(settings: LdapSettings, before: LdapSettings): Promise<void> {
-  checkConnection(settings);
   checkAttributeName(settings, "userattr");
   checkAttributeName(settings, "groupattr");
   const filters = [
@@ -84,7 +83,7 @@ export async function checkLdapSettings(settings: LdapSettings, before: LdapSett
   ] as const;
   for (const [name, filter] of filters) {
     if (filter === "" || settings[name] === before[name] || (await isFilter(filter))) continue;
-    throw new LogicalError("invalid_field", `invalid ${name}: it is not an LDAP search filter (RFC 4515)`);
+    throw invalidField(`invalid ${name}: it is not an LDAP search filter (RFC 4515)`);
   }
 }
 
@@ -97,15 +96,12 @@ export function renderFilter<K extends keyof FilterValues>(
   values: FilterValues[K],
 ): string {
   const known = new Map<string, string>(Object.entries(values));
-  const budget = new Budget(
-    FILTER_LIMITS,
-    (reason) => new LogicalError("invalid_request", `cannot render ${name}: ${reason}`),
-  );
+  const budget = new Budget(FILTER_LIMITS, (reason) => invalid(`cannot render ${name}: ${reason}`));
   return settings[name].replace(/\{\{(?:\s*\.(\w+)\s*\}\})?/g, (_placeholder, field: string = "") => {
     const value = known.get(field);
     budget.spend(1, value?.length);
     if (value !== undefined) return escapeFilterValue(value);
     const placeholders = [...known.keys()].map((key) => `{{.${key}}}`).join(" and ");
-    throw new LogicalError("invalid_field", `invalid ${name}: its placeholders are ${placeholders}`);
+    throw invalidField(`invalid ${name}: its placeholders are ${placeholders}`);
   });
 }

@@ -83,23 +83,18 @@ export const pathConfig: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: {
-      summary: "Show the settings, without the API token.",
-      handler: ({ storage }) => {
-        const config = CONFIG.read(storage);
-        if (config === undefined) return { kind: "not-found" };
-        const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, production, token } = config;
-        const data = {
-          org_name,
-          organization: org_name,
-          base_url,
-          bypass_okta_mfa,
-          ...(production !== undefined && { production }),
-          ...settingsBody(token),
-        };
-        return { kind: "data", data };
-      },
-    },
+    read: CONFIG.readOperation("Show the settings, without the API token.", (config) => {
+      const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, production, token } = config;
+      const data = {
+        org_name,
+        organization: org_name,
+        base_url,
+        bypass_okta_mfa,
+        ...(production !== undefined && { production }),
+        ...settingsBody(token),
+      };
+      return data;
+    }),
   },
   existence: ({ storage }) => CONFIG.read(storage) !== undefined,
   synopsis: "Configures the organization at Okta.",

@@ -1,18 +1,18 @@
 /** `config`: the RADIUS server, and the tokens of its users. */
-import { isIPv6 } from "node:net";
 import {
   definePath,
   type Fields,
-  LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
+  refusedField,
   updatedSettings,
+  warningsOf,
 } from "@strongroom/logical";
 import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
-import { MAX_ATTRIBUTE_BYTES } from "./packet.ts";
-import { CONFIG, RADIUS_FIELDS, type RadiusSettings } from "./rows.ts";
+import { checkServer } from "./request-access.ts";
+import { CONFIG, RADIUS_FIELDS } from "./rows.ts";
 
 const FIELDS = {
   ...RADIUS_FIELDS,
@@ -50,23 +50,12 @@ function read({ storage }: RequestContext): LogicalResponse {
 function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const before = CONFIG.read(storage);
   const settings = updatedSettings(RADIUS_FIELDS, before?.settings, fields);
-  const problem = problemOf(settings);
-  if (problem !== undefined)
-    throw new LogicalError("invalid_field", `config parameter ${problem}`, { fromState: true });
+  for (const name of ["host", "secret"] as const)
+    if (settings[name] === "") throw refusedField(`config parameter \`${name}\` cannot be empty`);
   CONFIG.write(storage, {
     settings,
     unregisteredPolicies: fields.get("unregistered_user_policies") ?? before?.unregisteredPolicies ?? [],
     token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
   });
-  return { kind: "empty" };
-}
-
-function problemOf({ host, secret, port, nas_port, nas_identifier }: RadiusSettings): string | undefined {
-  if (host === "") return "`host` cannot be empty";
-  if (!/^[\w.-]{1,253}$/.test(host) && !isIPv6(host)) return "`host` must be a name or an address, without a port";
-  if (secret === "") return "`secret` cannot be empty";
-  if (port < 1 || port > 65_535) return "`port` must be from 1 to 65535";
-  if (nas_port < 0 || nas_port >= 2 ** 32) return "`nas_port` must be from 0 to 4294967295";
-  if (Buffer.byteLength(nas_identifier) <= MAX_ATTRIBUTE_BYTES) return undefined;
-  return `\`nas_identifier\` cannot have more than ${MAX_ATTRIBUTE_BYTES} bytes`;
+  return { kind: "empty", warnings: warningsOf("Logins", () => checkServer(settings)) };
 }

@@ -3,9 +3,9 @@ import { createSocket, type Socket } from "node:dgram";
 import { on, once } from "node:events";
 import { isIPv6 } from "node:net";
 import { setInterval as every } from "node:timers/promises";
-import { describeNetworkFailure, LogicalError, type PrepareContext } from "@strongroom/logical";
+import { describeNetworkFailure, LogicalError, type PrepareContext, refusedField } from "@strongroom/logical";
 import type { Credentials } from "../common/external-password.ts";
-import { decodeReply, encodeRequest, type Reply } from "./packet.ts";
+import { decodeReply, encodeRequest, MAX_ATTRIBUTE_BYTES, type Reply } from "./packet.ts";
 import type { RadiusSettings } from "./rows.ts";
 
 const RETRANSMIT_MS = 2000;
@@ -18,6 +18,7 @@ export async function requestAccess(
   settings: RadiusSettings,
   credentials: Credentials,
 ): Promise<Reply> {
+  checkServer(settings);
   const { host, port } = settings;
   const request = encodeRequest(settings, credentials, context.entropy);
   const done = new AbortController();
@@ -47,6 +48,15 @@ export async function requestAccess(
     done.abort();
   }
   throw new LogicalError("external_error", `RADIUS server ${host}:${port}: ${failure}`);
+}
+
+export function checkServer({ host, port, nas_port, nas_identifier }: RadiusSettings): void {
+  if (!/^[\w.-]{1,253}$/.test(host) && !isIPv6(host))
+    throw refusedField("the mount's host must be a name or an address, without a port");
+  if (port < 1 || port > 65_535) throw refusedField("the mount's port must be from 1 to 65535");
+  if (nas_port < 0 || nas_port >= 2 ** 32) throw refusedField("the mount's nas_port must be from 0 to 4294967295");
+  if (Buffer.byteLength(nas_identifier) > MAX_ATTRIBUTE_BYTES)
+    throw refusedField(`the mount's nas_identifier cannot have more than ${MAX_ATTRIBUTE_BYTES} bytes`);
 }
 
 /** Repeats the same bytes until `signal` is aborted. The server recognizes them, and uses a one-time password only once. */

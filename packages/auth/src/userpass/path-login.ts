@@ -5,7 +5,7 @@
 import {
   definePath,
   type FieldSchemas,
-  LogicalError,
+  invalid,
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
@@ -94,8 +94,7 @@ export function verifiedUser(
 
 function login(context: RequestContext, { remoteAddress }: LogicalRequest, name: string): LogicalResponse {
   const user = verifiedUser(context, name, context.prepared as Compared);
-  if (user === undefined)
-    return { kind: "refusal", error: new LogicalError("invalid_request", "invalid username or password") };
+  if (user === undefined) return { kind: "refusal", error: invalid("invalid username or password") };
   if ("kind" in user) return user;
   const metadata = new Map([["username", name]]);
   const grant = grantOf(user.token, { displayName: name, aliasName: name, metadata, internal: { name } });

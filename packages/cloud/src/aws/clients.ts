@@ -52,7 +52,7 @@ export async function withIam<T>(
   use: (iam: Iam) => Promise<T>,
 ): Promise<T> {
   const sdk = await import("./sdk.ts");
-  const settings = await clientSettings(connection, connection.iamEndpoint);
+  const settings = await clientSettings(connection, connection.iamEndpoint, "iam_endpoint");
   return explained("IAM", settings, signal, (config) => use(new sdk.IAM(config)));
 }
 
@@ -103,7 +103,11 @@ export function checkKeyPair({ accessKey, secretKey }: AwsConnection): void {
 }
 
 /** The region, credentials and endpoint of a client. Throws `AwsError` if the connection may use no credentials. */
-async function clientSettings(connection: AwsConnection, endpoint: string): Promise<ClientSettings> {
+async function clientSettings(
+  connection: AwsConnection,
+  endpoint: string,
+  field = "sts_endpoint",
+): Promise<ClientSettings> {
   const { awsCredentials } = await import("./sdk.ts");
   const { accessKey, secretKey, sessionToken, maxRetries } = connection;
   const region = connection.region || process.env["AWS_REGION"] || process.env["AWS_DEFAULT_REGION"] || "us-east-1";
@@ -127,7 +131,7 @@ async function clientSettings(connection: AwsConnection, endpoint: string): Prom
     region,
     isRotating: connection.rotation !== undefined,
     credentials: accessKey === "" ? ofNode : awsCredentials(() => ({ keys }), transport),
-    ...(endpoint !== "" && { endpoint: endpointUrl(endpoint).href }),
+    ...(endpoint !== "" && { endpoint: endpointUrl(endpoint, field).href }),
     ...(maxRetries >= 0 && { maxAttempts: maxRetries + 1 }),
   };
 }

@@ -82,6 +82,6 @@ export function serviceUrl(service: "s3" | "secretsmanager" | "sts", region: str
 }
 
 /** An endpoint without a scheme uses HTTPS. Throws `LogicalError`. */
-export function endpointUrl(endpoint: string): URL {
-  return serverUrl(endpoint, { field: "an endpoint" });
+export function endpointUrl(endpoint: string, field: string = "an endpoint"): URL {
+  return serverUrl(endpoint, { field });
 }

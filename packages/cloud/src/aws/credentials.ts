@@ -24,7 +24,7 @@ export interface AwsSource {
 export type AwsCredentials = { readonly provider: Provider; readonly forget: () => void };
 
 const KEPT_MS = 5 * 60_000;
-/** What the SDK's trace says of its sources. Its own words may quote files and commands with credentials. */
+/** The SDK's errors have one type, and its words may quote credentials. `auto-unseal.test.ts` pins these signs. */
 const SOURCES = [
   [/using profile: \[(?!default\])/, "the profile has none"],
   [/Command failed|credential_process returned/, "the profile's credential_process has failed"],
@@ -76,9 +76,10 @@ function searchingChain(settings: Parameters<typeof defaultProvider>[0]): Provid
     const reasons: string[] = SOURCES.flatMap(([sign, reason]) => (sign.test(text) ? reason : []));
     if (error.name !== "CredentialsProviderError") reasons.push(error.summary ?? error.name);
     const summary = `no access key is configured, and the AWS SDK finds no credentials (${reasons.join("; ")})`;
+    const detail = error.message.replace(`${error.summary}: `, "");
     const isSafe = agent || error instanceof NetworkError || "syscall" in error || SAFE_MESSAGES.test(error.name);
     const problem = error instanceof NetworkError || error.$fault === "server" ? "unreachable" : "denied";
-    throw new KeyServiceError(problem, isSafe ? `${summary}: ${error.message}` : summary, { summary });
+    throw new KeyServiceError(problem, isSafe ? `${summary}: ${detail}` : summary, { summary });
   };
   return () => chain().catch(explain);
 }

@@ -1,6 +1,7 @@
 /** The connection to AWS as a mount declares, stores and shows it. */
 
 import {
+  addressWarnings,
   type Fields,
   invalidField,
   type JsonValue,
@@ -73,7 +74,6 @@ export function changedConnection(before: AwsConnection, fields: Fields<typeof C
   ) {
     throw invalidField("a region is a name such as eu-west-1, unless its services have endpoints");
   }
-  for (const endpoint of [iamEndpoint, stsEndpoint]) if (endpoint !== "") endpointUrl(endpoint);
   return connection;
 }
 
@@ -101,8 +101,11 @@ export function changedFallback(
   return endpoints.length === 0 ? undefined : { endpoints, regions };
 }
 
+/** Throws as `addressWarnings`. */
 export function connectionWarnings(connection: AwsConnection): readonly string[] {
-  return warningsOf("Calls to AWS", () => checkKeyPair(connection));
+  return Object.entries({ iam_endpoint: connection.iamEndpoint, sts_endpoint: connection.stsEndpoint })
+    .flatMap(([field, address]) => addressWarnings(address, () => address && endpointUrl(address, field)))
+    .concat(warningsOf("Calls to AWS", () => checkKeyPair(connection)));
 }
 
 /** The settings without the secret key. */

@@ -1,5 +1,5 @@
 /** The calls that a mount makes to an API server, through the HTTP client of engines. */
-import { type JsonNode, OutsideChange, readPemField } from "@strongroom/logical";
+import { addressWarnings, type JsonNode, OutsideChange, readPemField } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
 import { usablePem } from "@strongroom/x509/pem";
 import {
@@ -7,6 +7,7 @@ import {
   type ApiServer,
   apiFailure,
   apiRequest,
+  hostUrl,
   KubernetesError,
   objectOf,
 } from "../kubernetes/api-server.ts";
@@ -20,9 +21,10 @@ const NO_CERTIFICATE = "kubernetes_ca_cert holds no certificate in PEM: give a f
  * Returns the warnings. A text without a certificate still replaces the system's authorities, so no server is trusted. Throws
  * `LogicalError` for other PEM blocks, which may be a private key that a read would show.
  */
-export function checkCaCert(pem: string): readonly string[] {
+export function checkApiServer({ host, caCert: pem }: Pick<ApiServer, "caCert" | "host">): readonly string[] {
   if (!PLACEHOLDER.test(pem)) readPemField("kubernetes_ca_cert", pem, ["certificate"]);
-  return lacksCertificate(pem) ? [`Connections over HTTPS will fail: ${NO_CERTIFICATE}`] : [];
+  const warnings = host === "" ? [] : addressWarnings(host, hostUrl);
+  return lacksCertificate(pem) ? [...warnings, `Connections over HTTPS will fail: ${NO_CERTIFICATE}`] : warnings;
 }
 
 function lacksCertificate(pem: string): boolean {

@@ -27,7 +27,7 @@ type NameOf<F> = (fields: F) => string;
 
 type Hook<F, Result> = (context: RequestContext, request: LogicalRequest, fields: F) => Result;
 
-interface RowOperation<F> {
+export interface RowOperation<F> {
   readonly summary: string;
   readonly handler: Hook<F, LogicalResponse>;
 }

@@ -2,8 +2,10 @@
 import { isDeepStrictEqual } from "node:util";
 import { refused } from "../errors.ts";
 import type { RowReader } from "../job.ts";
+import type { DataResponse } from "../response.ts";
 import type { LogicalStorage } from "../storage.ts";
 import { JsonRow, type RowFormat } from "./json-row.ts";
+import type { RowOperation } from "./named-rows.ts";
 
 export type SingleRowKind<T> = RowFormat<T> & {
   readonly path: string;
@@ -33,6 +35,16 @@ export class SingleRow<T extends object> {
     const row = this.read(storage);
     if (row !== undefined) return row;
     throw refused(this.#kind.missing ?? `the mount is not configured: write its ${this.path} first`);
+  }
+
+  readOperation(summary: string, bodyOf: (row: T) => DataResponse["data"]): RowOperation<unknown> {
+    return {
+      summary,
+      handler: ({ storage }) => {
+        const row = this.read(storage);
+        return row === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(row) };
+      },
+    };
   }
 
   /** True if the row is no longer the one that `prepare` has read. */

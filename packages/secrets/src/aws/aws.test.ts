@@ -280,7 +280,9 @@ describe("a static role", () => {
 
   it("hands out a key that stays valid for two periods, and deletes its keys with it", async () => {
     const shown = { id: expect.stringMatching(/\w/), name: "batch", username: "batch", rotation_period: 3600 };
+    mount.beforeEffect = async () => expect(await mount.ask("GET static-creds/batch")).toMatchObject({ status: 429 });
     expect(await mount.data("POST static-roles/batch", ROLE)).toEqual(shown);
+    mount.beforeEffect = () => Promise.resolve();
     const first = await creds("GET static-creds/batch");
     await moto.strictly(async () => void (await moto.iam((iam) => iam.listUsers(), first)));
     await after(HOUR_MS - 1);
@@ -396,8 +398,8 @@ describe("settings", () => {
     ["roles/bad", { ...ASSUMED, default_sts_ttl: "2h", max_sts_ttl: "1h" }],
     ["config/root", { access_key: "other" }],
     ["config/root", { region: "a/b" }],
-    ["config/root", { iam_endpoint: "file:///iam" }],
-    ["config/root", { username_template: "{{ random 65 }}" }],
+    ["config/root", { iam_endpoint: "http://a:b@127.0.0.1:1" }],
+    ["config/root", { username_template: "{{" }],
   ])("of %s are refused with %j", async (path, fields) => {
     expect(await mount.ask(`POST ${path}`, fields)).toMatchObject({ status: 400 });
   });

@@ -11,12 +11,15 @@ const MAX_LENGTH = { IAM: 64, STS: 32 } as const;
 
 /** `STS` is for federated users, `IAM` for users and for sessions of roles. Throws `LogicalError`. */
 export function makeName(type: "IAM" | "STS", template: string, input: UsernameInput): string {
-  const fields = { Type: type, PolicyName: input.roleName };
-  const name = makeUsername(template || DEFAULT_TEMPLATE, {
-    ...input,
-    displayName: awsName(input.displayName),
-    fields,
-  }).trim();
+  return checkedLength(type, renderName(type, template, input));
+}
+
+export function renderName(type: "IAM" | "STS", template: string, input: UsernameInput): string {
+  const own = { displayName: awsName(input.displayName), fields: { Type: type, PolicyName: input.roleName } };
+  return makeUsername(template || DEFAULT_TEMPLATE, { ...input, ...own }).trim();
+}
+
+export function checkedLength(type: "IAM" | "STS", name: string): string {
   if (name.length <= MAX_LENGTH[type]) return name;
   throw invalidField(`the username_template makes an ${type} name of more than ${MAX_LENGTH[type]} characters`);
 }

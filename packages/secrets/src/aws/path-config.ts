@@ -8,9 +8,16 @@ import {
   connectionWarnings,
   FALLBACK_FIELDS,
 } from "@strongroom/cloud/engines";
-import { definePath, formatDuration, LogicalError, type PathDefinition, withWarnings } from "@strongroom/logical";
+import {
+  definePath,
+  formatDuration,
+  invalidField,
+  type PathDefinition,
+  warningsOf,
+  withWarnings,
+} from "@strongroom/logical";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
-import { DEFAULT_TEMPLATE, makeName } from "./names.ts";
+import { checkedLength, DEFAULT_TEMPLATE, renderName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
   pattern: "config/root",
@@ -29,30 +36,23 @@ export const pathRoot: PathDefinition = definePath({
         const { storage, nowMs, entropy } = context;
         const before = ROOT.read(storage) ?? DEFAULT_ROOT;
         const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
-        if (fields.has("username_template"))
-          makeName("IAM", usernameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
+        const sample = { displayName: "token", roleName: "role", nowMs, entropy };
+        const name = fields.has("username_template") ? renderName("IAM", usernameTemplate, sample) : "";
         const stsFallback = changedFallback(before.connection, fields);
         const row = { connection: { ...changedConnection(before.connection, fields), stsFallback }, usernameTemplate };
+        const warnings = connectionWarnings(row.connection).concat(
+          warningsOf("creds/", () => checkedLength("IAM", name)),
+        );
         const response = RETIRED.replace(context, () => ROOT.write(storage, row));
-        return withWarnings(response, connectionWarnings(row.connection));
+        return withWarnings(response, warnings);
       },
     },
-    read: {
-      summary: "Show the configuration, without the secret key.",
-      handler: ({ storage }) => {
-        const row = ROOT.read(storage);
-        if (row === undefined) return { kind: "not-found" };
-        return {
-          kind: "data",
-          data: {
-            ...connectionBody(row.connection),
-            sts_fallback_endpoints: row.connection.stsFallback?.endpoints ?? [],
-            sts_fallback_regions: row.connection.stsFallback?.regions ?? [],
-            username_template: row.usernameTemplate || DEFAULT_TEMPLATE,
-          },
-        };
-      },
-    },
+    read: ROOT.readOperation("Show the configuration, without the secret key.", (row) => ({
+      ...connectionBody(row.connection),
+      sts_fallback_endpoints: row.connection.stsFallback?.endpoints ?? [],
+      sts_fallback_regions: row.connection.stsFallback?.regions ?? [],
+      username_template: row.usernameTemplate || DEFAULT_TEMPLATE,
+    })),
   },
   synopsis: "Configures the connection to AWS.",
   description: "Omitted settings are kept.",
@@ -72,23 +72,16 @@ export const pathLease: PathDefinition = definePath({
       handler: ({ storage }, _request, fields) => {
         const [ttlSeconds, maxTtlSeconds] = [fields.get("lease"), fields.get("lease_max")];
         if (ttlSeconds === undefined || maxTtlSeconds === undefined) {
-          throw new LogicalError("invalid_field", "both lease and lease_max are required");
+          throw invalidField("both lease and lease_max are required");
         }
         LEASE.write(storage, { ttlSeconds, maxTtlSeconds });
         return { kind: "empty" };
       },
     },
-    read: {
-      summary: "Show how long IAM users live.",
-      handler: ({ storage }) => {
-        const row = LEASE.read(storage);
-        if (row === undefined) return { kind: "not-found" };
-        return {
-          kind: "data",
-          data: { lease: formatDuration(row.ttlSeconds), lease_max: formatDuration(row.maxTtlSeconds) },
-        };
-      },
-    },
+    read: LEASE.readOperation("Show how long IAM users live.", (row) => ({
+      lease: formatDuration(row.ttlSeconds),
+      lease_max: formatDuration(row.maxTtlSeconds),
+    })),
   },
   synopsis: "Sets the lifetime of IAM users.",
   description: "Credentials of STS have the lifetimes of their roles.",

@@ -1,7 +1,7 @@
 /** The policies that limit a session of STS. A session cannot join groups, so it gets their policies. */
 import { type AwsConnection, AwsError } from "@strongroom/cloud/aws";
 import { type IamReader, readIam } from "@strongroom/cloud/engines";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { RoleRow } from "./role-row.ts";
 
 /** The policies that limit a session, as the SDK takes them. */
@@ -37,10 +37,7 @@ export async function sessionPolicies(
   // Without a policy, a federated user has no permissions, and the session of a role has all of the role's.
   const needsPolicy = role.credential_type === "federation_token" || role.iam_groups.length > 0;
   if (needsPolicy && documents.length + arns.length === 0) {
-    throw new LogicalError(
-      "invalid_request",
-      "the role needs policy_arns, a policy_document, or iam_groups that have policies",
-    );
+    throw invalid("the role needs policy_arns, a policy_document, or iam_groups that have policies");
   }
   return {
     Policy: documents.length > 1 ? combined(documents) : documents[0],

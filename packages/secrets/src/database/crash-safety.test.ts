@@ -94,7 +94,7 @@ describe("a node that dies between any two steps", () => {
         expect(JSON.parse(row)).not.toHaveProperty("rotation");
       },
     );
-    expect(steps).toBe(7);
+    expect(steps).toBe(9);
   });
 
   it("knows the password of the connection when its schedule rotates it", async () => {
@@ -117,7 +117,7 @@ describe("a node that dies between any two steps", () => {
         expect(await postgres.query("SELECT 1", { user: "admin", password: before })).toEqual([1]);
       },
     );
-    expect(steps).toBe(8);
+    expect(steps).toBe(10);
     expect((await mount.ask("POST config/main", written)).error).toContain("a rotation has replaced this password");
     expect(password()).toBe(before);
     await postgres.query(`ALTER ROLE admin PASSWORD '${written.password}'`);

@@ -1,7 +1,7 @@
 /** The kinds of credentials, and their settings in `credential_config`: checked, completed and shown. */
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { type JsonValue, LogicalError, readPemField } from "@strongroom/logical";
+import { invalidField, type JsonValue, LogicalError, readPemField } from "@strongroom/logical";
 import { plainPem } from "@strongroom/x509/pem";
 import { parseUsernameTemplate } from "../common/username-template.ts";
 import type { CredentialType } from "./driver.ts";
@@ -73,9 +73,7 @@ export const CREDENTIAL_TYPES: readonly string[] = Object.keys(KINDS);
  * it does not have.
  */
 export function credentialConfig(type: string, given: Settings): CredentialConfig {
-  if (!Object.hasOwn(KINDS, type)) {
-    throw new LogicalError("invalid_field", `invalid credential_type ${JSON.stringify(type.slice(0, 64))}`);
-  }
+  if (!Object.hasOwn(KINDS, type)) throw invalidField(`invalid credential_type ${JSON.stringify(type.slice(0, 64))}`);
   return { type, settings: KINDS[type as CredentialType](given) };
 }
 

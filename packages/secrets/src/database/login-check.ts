@@ -35,14 +35,14 @@ export async function requireLogin(
 }
 
 /**
- * Returns true if only the pending password of a role logs in, and false if the current one does. Undefined if neither does,
- * or if the role is not to be tried. Throws `DatabaseError` if the database cannot be asked.
+ * Returns the index of the first password that logs in. Undefined if none does, or if the role is not to be tried. Throws
+ * `DatabaseError` if the database cannot be asked.
  */
-export async function isPendingInForce(
+export async function firstAccepted(
   context: EngineTransactions,
   { connections }: RotationParts,
-  { role, password, wait }: { readonly role: StaticRoleRow; readonly password: string; readonly wait: Wait },
-): Promise<boolean | undefined> {
+  { role, passwords, wait }: { readonly role: StaticRoleRow; readonly passwords: string[]; readonly wait: Wait },
+): Promise<number | undefined> {
   // The rotation of a role with two users changes the one that clients do not get.
   if (role.alternate || role.verifiesLogin === false || role.credential.type !== "password") return undefined;
   return onDatabase(context, connections, role, async (database) => {
@@ -51,9 +51,8 @@ export async function isPendingInForce(
         () => true,
         (error: unknown) => (isLoginRefused(error) ? false : Promise.reject(error)),
       );
-    // The current one is first: a server that trusts the node's address accepts any password.
-    if (role.password !== "" && (await works(role.password))) return false;
-    return (await works(password)) || undefined;
+    for (const [index, password] of passwords.entries()) if (password !== "" && (await works(password))) return index;
+    return undefined;
   });
 }
 

@@ -68,6 +68,10 @@ export async function rotateRoot(context: EngineTransactions, parts: Parts): Pro
       await connections.read(context, { name, row }, async (database) => database.requireMajority?.(wait));
       return (await connections.findPassword(context, { name, row }, wait)) === password;
     },
+    async isLate(row, password, wait) {
+      const newFirst = { ...row, password, rotation: { password: row.password, busyUntilMs: 0 } };
+      return (await connections.findPassword(context, { name, row: newFirst }, wait)) !== password;
+    },
     // A connection logs in with either password.
     meanwhile: "current",
   };

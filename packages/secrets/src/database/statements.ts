@@ -2,7 +2,7 @@
  * The statements of a role: reads them as clients write them, and fills their placeholders. A value is quoted for the place
  * where its placeholder stands, so it can neither end a literal nor change what the database reads.
  */
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Credential, DatabaseUser } from "./driver.ts";
 import { type Region, type SqlDialect, sqlRegions } from "./sql-regions.ts";
 
@@ -72,11 +72,9 @@ function fillRegion(region: Region, statement: string, values: StatementValues, 
     region.text.replace(PLACEHOLDER, (placeholder, name: string, offset: number) => {
       if (!values.has(name)) return placeholder;
       const value = values.get(name);
-      if (value === undefined) {
-        throw new LogicalError("invalid_request", `the role's credential_type has no value for {{${name}}}`);
-      }
+      if (value === undefined) throw invalid(`the role's credential_type has no value for {{${name}}}`);
       if (value.includes("\0") || !value.isWellFormed()) {
-        throw new LogicalError("invalid_request", `the value of {{${name}}} contains a character that SQL cannot hold`);
+        throw invalid(`the value of {{${name}}} contains a character that SQL cannot hold`);
       }
       return quote(value, name, offset, placeholder.length);
     });
@@ -96,7 +94,7 @@ function fillRegion(region: Region, statement: string, values: StatementValues, 
     case "conditional":
       return fill((_value, name) => {
         const place = region.kind === "unicode" ? "a U& literal" : "a /*! comment";
-        throw new LogicalError("invalid_request", `{{${name}}} cannot stand in ${place} of a statement`);
+        throw invalid(`{{${name}}} cannot stand in ${place} of a statement`);
       });
   }
 }
@@ -110,7 +108,7 @@ function fillBare(value: string, name: string, around: readonly [string, string]
   const [before, after] = around;
   const inWord = WORD.test(before + after);
   if (/["'`{}$&\\]/.test(before + after) || (inWord && !(WORD.test(before) ? /^\w+$/ : /^[A-Za-z_]\w*$/).test(value))) {
-    throw new LogicalError("invalid_request", `put {{${name}}} of the statement into quotes, with the text beside it`);
+    throw invalid(`put {{${name}}} of the statement into quotes, with the text beside it`);
   }
   if (inWord) return value;
   const quote = IDENTIFIERS.has(name) ? dialect.identifierQuote : "'";

@@ -13,7 +13,7 @@ import { requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
 import { waitForConsumers } from "./consumer-wait.ts";
 import { credentialFor, newSecretLater } from "./credentials.ts";
-import { isPendingInForce, type RotationParts, requireLogin, warnAboutUsers } from "./login-check.ts";
+import { firstAccepted, type RotationParts, requireLogin, warnAboutUsers } from "./login-check.ts";
 import { nextRotationMs, STATIC_ROLES, STATIC_ROW, type StaticRoleRow, staticRow } from "./static-role-row.ts";
 
 /** A role whose login has failed stays this close to the start of the scheduler's index, where `sys/expiring` finds it. */
@@ -35,8 +35,15 @@ export function staticPassword(context: EngineTransactions, parts: RotationParts
           .orRepeated();
         await requireLogin(context, parts, { role, password, wait });
       }),
+    isLate: async (role, password, wait) =>
+      role.password !== "" &&
+      (await firstAccepted(context, parts, { role, passwords: [password, role.password], wait })) === 1,
     meanwhile: {
-      isInForce: (role, password, wait) => isPendingInForce(context, parts, { role, password, wait }),
+      async isInForce(role, password, wait) {
+        // The current one is first: a server that trusts the node's address accepts any password.
+        const index = await firstAccepted(context, parts, { role, passwords: [role.password, password], wait });
+        return index === undefined ? undefined : index === 1;
+      },
       serve(storage, role, { isPending, nowMs }) {
         const { rotation } = role;
         if (rotation === undefined || (rotation.isServed ?? false) === isPending) return;

@@ -26,16 +26,11 @@ export function pathConfig(): PathDefinition {
           return withWarnings(response, [...googleWarnings(row), ...capped]);
         },
       },
-      read: {
-        summary: "Show the configuration, without the credentials.",
-        handler: ({ storage }) => {
-          const row = CONFIG.read(storage);
-          if (row === undefined) return { kind: "not-found" };
-          const { ttl, max_ttl, custom_endpoint } = row;
-          const endpoints = Object.keys(custom_endpoint).length > 0 && { custom_endpoint };
-          return { kind: "data", data: { ttl, max_ttl, ...endpoints } };
-        },
-      },
+      read: CONFIG.readOperation("Show the configuration, without the credentials.", (row) => {
+        const { ttl, max_ttl, custom_endpoint } = row;
+        const endpoints = Object.keys(custom_endpoint).length > 0 && { custom_endpoint };
+        return { ttl, max_ttl, ...endpoints };
+      }),
     },
     synopsis: "Configures the connection to Google Cloud.",
     description: "Omitted settings are kept.",

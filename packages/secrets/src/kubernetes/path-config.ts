@@ -1,6 +1,5 @@
 /** `config` and `check`. */
-import { checkCaCert } from "@strongroom/cloud/engines";
-import { hostUrl } from "@strongroom/cloud/kubernetes";
+import { checkApiServer } from "@strongroom/cloud/engines";
 import { definePath, LogicalError, type PathDefinition, publicAddress, withWarnings } from "@strongroom/logical";
 import { CONFIG, POD_VARIABLES, RETIRED } from "./config-row.ts";
 
@@ -35,8 +34,7 @@ export const pathConfig: PathDefinition = definePath({
         const { storage } = context;
         const before = CONFIG.read(storage);
         const host = fields.get("kubernetes_host") ?? before?.host ?? "";
-        if (host !== "") hostUrl(host);
-        const warnings = checkCaCert(fields.get("kubernetes_ca_cert") ?? "");
+        const warnings = checkApiServer({ host, caCert: fields.get("kubernetes_ca_cert") ?? "" });
         const row = {
           host,
           caCert: fields.get("kubernetes_ca_cert") ?? before?.caCert ?? "",
@@ -49,17 +47,11 @@ export const pathConfig: PathDefinition = definePath({
         );
       },
     },
-    read: {
-      summary: "Show the configuration, without the token.",
-      handler: ({ storage }) => {
-        const row = CONFIG.read(storage);
-        if (row === undefined) return { kind: "not-found" };
-        return {
-          kind: "data",
-          data: { disable_local_ca_jwt: row.ignoresPod, kubernetes_ca_cert: row.caCert, kubernetes_host: row.host },
-        };
-      },
-    },
+    read: CONFIG.readOperation("Show the configuration, without the token.", (row) => ({
+      disable_local_ca_jwt: row.ignoresPod,
+      kubernetes_ca_cert: row.caCert,
+      kubernetes_host: row.host,
+    })),
     delete: {
       summary: "Delete the configuration. It is kept, hidden, until the last lease is revoked.",
       handler: (context) => RETIRED.replace(context, () => context.storage.delete("config")),

@@ -9,8 +9,10 @@ import {
   type PathDefinition,
   type RequestContext,
   refusedField,
+  warningsOf,
 } from "@strongroom/logical";
 import { nameOf } from "../common/name-field.ts";
+import { makeUsername } from "../common/username-template.ts";
 import { checkObjectName, makeName } from "./names.ts";
 import { NO_RULES, parseRules } from "./policy-rules.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
@@ -61,9 +63,9 @@ const write: OperationDefinition<typeof FIELDS> = {
   handler: (context, _request, fields) => {
     const name = roleName(fields);
     const role = changedRole({ ...ROLES.read(context.storage, name), ...(context.prepared as Manifests) }, fields);
-    checkRole(context, role);
+    const warnings = checkRole(context, role);
     ROLES.write(context.storage, name, role);
-    return { kind: "empty" };
+    return { kind: "empty", warnings };
   },
 };
 
@@ -128,7 +130,7 @@ function changedRole(before: Partial<RoleRow>, fields: RoleFields): RoleRow {
   };
 }
 
-function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): void {
+function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): readonly string[] {
   if (role.namespaces.length === 0 && role.selector.text === "") {
     throw refusedField(
       "the role allows no namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector",
@@ -142,7 +144,9 @@ function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): void {
   if (role.maxTtlSeconds > 0 && role.ttlSeconds > role.maxTtlSeconds)
     throw refusedField("token_default_ttl cannot be greater than token_max_ttl");
   if (role.serviceAccount !== "") checkObjectName(role.serviceAccount, { field: "service_account_name" });
-  makeName(role.nameTemplate, { displayName: "token", roleName: "role", nowMs, entropy });
+  const sample = { displayName: "token", roleName: "role", nowMs, entropy };
+  if (role.nameTemplate !== "") makeUsername(role.nameTemplate, sample);
+  return warningsOf("creds/", () => role.serviceAccount || makeName(role.nameTemplate, sample));
 }
 
 function roleBody(role: RoleRow, name: string): { readonly [key: string]: JsonValue } {

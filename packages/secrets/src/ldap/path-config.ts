@@ -18,6 +18,7 @@ import {
   readBack,
   refused,
   updatedSettings,
+  withWarnings,
 } from "@strongroom/logical";
 import { ACCOUNTS, accountId, ROOT, removeAccount, requireAccount } from "./account-row.ts";
 import { CONFIG, CONFIG_FIELDS, type ConfigRow, userAttribute } from "./config-row.ts";
@@ -138,7 +139,7 @@ async function findBindEntry(
 function write(context: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const { storage } = context;
   const config = updatedSettings(CONFIG_FIELDS, CONFIG.read(storage), fields);
-  check(config);
+  const warnings = check(config);
   const root = ACCOUNTS.read(storage, ROOT);
   const current = root?.username === config.binddn ? root.password : "";
   const password = fields.get("bindpass") || current;
@@ -146,7 +147,7 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
   const entry = (context.prepared as string | undefined) ?? config.binddn;
   const owner = current === "" ? ACCOUNTS.read(storage, accountId(entry))?.owner : undefined;
   if (owner !== undefined) throw refused(`binddn is managed by ${owner}: delete that first, or use another account`);
-  return RETIRED.replace(context, () => {
+  const response = RETIRED.replace(context, () => {
     // Repeating the current password must not drop a pending one.
     if (password !== current) {
       removeAccount(context, ROOT);
@@ -154,15 +155,16 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
     }
     CONFIG.write(storage, config);
   });
+  return withWarnings(response, warnings);
 }
 
-function check(config: ConfigRow): void {
+function check(config: ConfigRow): readonly string[] {
   const { binddn, userattr, length, password_policy: policy } = config;
   if (binddn === "") throw refused("binddn is required");
-  checkConnection(config);
   checkChoice(config, "schema", FIELDS.schema.choices);
   if (userattr !== "") checkAttributeName(config, "userattr");
-  if (length === 0) return;
-  if (policy !== "") throw refused("cannot set both 'password_policy' and 'length'");
-  if (length < LENGTH.min || length > LENGTH.max) throw refused(`length must be from ${LENGTH.min} to ${LENGTH.max}`);
+  if (length !== 0 && policy !== "") throw refused("cannot set both 'password_policy' and 'length'");
+  if (length !== 0 && (length < LENGTH.min || length > LENGTH.max))
+    throw refused(`length must be from ${LENGTH.min} to ${LENGTH.max}`);
+  return checkConnection(config);
 }

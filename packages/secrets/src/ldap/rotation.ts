@@ -1,5 +1,5 @@
 /** Rotates the passwords of accounts: on request, when they are due, and at the end of a loan. */
-import { setPassword } from "@strongroom/ldap";
+import { acceptsOnlyOld, setPassword } from "@strongroom/ldap";
 import {
   boundedWait,
   type EngineTransactions,
@@ -55,6 +55,7 @@ export function rotateTo(
     });
     announceRotation(storage, account, choice.nowMs);
   };
+  let entry: { readonly config: RootSession["config"]; readonly dn: string } | undefined;
   const target: Rotatable<AccountRow> = {
     read: (storage) => ACCOUNTS.read(storage, id),
     stateOf: ({ pending }) => ({ pending: pending?.password, busyUntilMs: pending?.busyUntilMs ?? 0 }),
@@ -70,9 +71,12 @@ export function rotateTo(
       if (id === ROOT) rootRotated(storage, { nowMs: done.nowMs, oldSecret: account.password });
     },
     set: (account, password, wait) =>
-      changeAsRoot(context, wait, async (session) =>
-        setPassword(session.directory, { schema: session.config.schema, dn: await dnOf(session, account), password }),
-      ),
+      changeAsRoot(context, wait, async (session) => {
+        entry = { config: session.config, dn: await dnOf(session, account) };
+        await setPassword(session.directory, { schema: entry.config.schema, dn: entry.dn, password });
+      }),
+    isLate: async ({ password: old }, password, wait) =>
+      entry !== undefined && old !== "" && acceptsOnlyOld(entry.config, { dn: entry.dn, password, old }, wait),
     accepts,
     // The engine binds with either password of its own account.
     meanwhile: id === ROOT ? "current" : { isInForce: accepts, serve },

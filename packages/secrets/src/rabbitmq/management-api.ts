@@ -1,5 +1,5 @@
 /** Requests to the HTTP API of RabbitMQ's management plugin. */
-import { type FailedOutcome, LogicalError, type Wait } from "@strongroom/logical";
+import { type FailedOutcome, invalidField, LogicalError, type Wait } from "@strongroom/logical";
 import { HttpCallError, sendHttp } from "@strongroom/logical/http";
 import type { ConnectionRow } from "./connection-row.ts";
 
@@ -38,6 +38,7 @@ export async function callManagement(
   { method, path, body }: ManagementCall,
   { signal }: Wait,
 ): Promise<string> {
+  checkUri(server.uri);
   const authorization = `Basic ${Buffer.from(`${server.username}:${server.password}`).toString("base64")}`;
   try {
     const { status, body: received } = await sendHttp({
@@ -55,6 +56,12 @@ export async function callManagement(
     if (!(error instanceof HttpCallError)) throw error;
     throw new RabbitmqError(error.reason, { responseStatus: 0, unchanged: method === "GET" || error.unsent });
   }
+}
+
+export function checkUri(uri: string): void {
+  const url = URL.parse(uri);
+  if (url && /^https?:$/.test(url.protocol) && url.username + url.password + url.search + url.hash === "") return;
+  throw invalidField("connection_uri must be the http:// or https:// address of the management plugin, without a user");
 }
 
 /** The reason of the server is repeated if it has only words, and so no value of ours. */

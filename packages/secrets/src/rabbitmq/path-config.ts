@@ -1,6 +1,7 @@
 /** `config/connection` and `config/lease`. */
 
 import {
+  addressWarnings,
   boundedWait,
   definePath,
   type FieldSchemas,
@@ -10,10 +11,12 @@ import {
   type PathDefinition,
   publicAddress,
   type RequestContext,
+  withWarnings,
 } from "@strongroom/logical";
 import { trimEnd } from "@strongroom/runtime";
 import { makeUsername } from "../common/username-template.ts";
 import { CONNECTION, type ConnectionRow, LEASE, RETIRED } from "./connection-row.ts";
+import { checkUri } from "./management-api.ts";
 import { verifyServer } from "./users.ts";
 
 const FIELDS = {
@@ -76,7 +79,9 @@ export const pathConnection: PathDefinition = definePath({
         const row = context.prepared as ConnectionRow | undefined;
         if (row === undefined) return NEEDS_PREPARE;
         checkTemplate(context, row);
-        return RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
+        const warnings = addressWarnings(row.uri, checkUri);
+        const response = RETIRED.replace(context, () => CONNECTION.write(context.storage, row));
+        return withWarnings(response, warnings);
       },
     },
   },
@@ -104,14 +109,10 @@ export const pathLease: PathDefinition = definePath({
         return { kind: "empty" };
       },
     },
-    read: {
-      summary: "Show how long users live.",
-      handler: ({ storage }) => {
-        const row = LEASE.read(storage);
-        if (row === undefined) return { kind: "not-found" };
-        return { kind: "data", data: { max_ttl: row.maxTtlSeconds, ttl: row.ttlSeconds } };
-      },
-    },
+    read: LEASE.readOperation("Show how long users live.", (row) => ({
+      max_ttl: row.maxTtlSeconds,
+      ttl: row.ttlSeconds,
+    })),
   },
   synopsis: "Sets the lifetime of users.",
   description: "It applies to new users, and to others when their leases are renewed.",
@@ -123,24 +124,15 @@ function rowOf(fields: Fields<typeof FIELDS>): ConnectionRow {
     if (value === "") throw new LogicalError("invalid_field", `missing ${name}`);
     return value;
   };
+  const uri = required("connection_uri");
   return {
-    uri: checkedUri(required("connection_uri")),
+    uri: trimEnd(URL.parse(uri)?.href ?? uri, "/"),
     username: required("username"),
     password: required("password"),
     passwordPolicy: fields.get("password_policy"),
     usernameTemplate: fields.get("username_template"),
     tlsCa: fields.get("tls_ca"),
   };
-}
-
-function checkedUri(text: string): string {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
-  const isPlain = url !== undefined && /^https?:$/.test(url.protocol) && url.search + url.hash === "";
-  if (!isPlain || url.username + url.password !== "") {
-    const message = "connection_uri must be the http:// or https:// address of the management plugin, without a user";
-    throw new LogicalError("invalid_field", message);
-  }
-  return trimEnd(url.href, "/");
 }
 
 function checkTemplate({ nowMs, entropy }: RequestContext, { usernameTemplate }: ConnectionRow): void {

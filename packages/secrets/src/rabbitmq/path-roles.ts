@@ -3,8 +3,9 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  invalidField,
   type JsonNode,
-  LogicalError,
+  type LogicalError,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
@@ -66,9 +67,7 @@ function save({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Logic
   const topics = mapOf(parsed(fields, "vhost_topics"), "vhost_topics", (exchanges) =>
     mapOf(exchanges, "vhost_topics", (value) => patternsOf(value, "vhost_topics", ["write", "read"])),
   );
-  if (tags === "" && Object.keys(vhosts).length === 0) {
-    throw new LogicalError("invalid_field", "both tags and vhosts not specified");
-  }
+  if (tags === "" && Object.keys(vhosts).length === 0) throw invalidField("both tags and vhosts not specified");
   ROLES.write(storage, name, { tags, vhosts, topics });
   return { kind: "empty" };
 }
@@ -102,5 +101,5 @@ function patternsOf<K extends string>(value: unknown, name: string, known: reado
 
 function invalid(name: string): LogicalError {
   const example = name === "vhosts" ? FIELDS.vhosts.description : FIELDS.vhost_topics.description;
-  return new LogicalError("invalid_field", `failed to unmarshal ${name}. ${example}`);
+  return invalidField(`failed to unmarshal ${name}. ${example}`);
 }

@@ -163,7 +163,7 @@ describe("roles", () => {
 });
 
 describe("the engine behind a proxy", () => {
-  const proxy = new HttpProxy({ url: () => `http://127.0.0.1:${server.port}` });
+  const proxy = new HttpProxy({ url: () => `http://127.0.0.1:${server.port}`, hasLateCredentials: true });
   const trials = new EngineTrials({ mount: new EffectMount(rabbitmqFactory), objects: users });
   const works = ({ username = "", password = "" }) =>
     api(`whoami`, { username, password }).then(

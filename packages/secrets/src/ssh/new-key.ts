@@ -1,7 +1,7 @@
 /** New key pairs, generated outside of the transaction because RSA keys take long. */
 import { generateKeyPair, type KeyObject } from "node:crypto";
 import { promisify } from "node:util";
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 import type { KeyFamily } from "./public-key.ts";
 
 export interface KeySpec {
@@ -28,16 +28,15 @@ export function keySpecOf(type: string, bits: number): KeySpec {
   const family = Object.hasOwn(FAMILIES, type) ? FAMILIES[type] : undefined;
   switch (family) {
     case undefined:
-      throw new LogicalError("invalid_field", `unknown ssh key pair algorithm: ${type}; use rsa, ec or ed25519`);
+      throw invalidField(`unknown ssh key pair algorithm: ${type}; use rsa, ec or ed25519`);
     case "ed25519":
       return { family, bits: ED25519_BITS };
     case "ecdsa":
-      if (bits !== 0 && CURVES[bits] === undefined)
-        throw new LogicalError("invalid_field", "key_bits of ec must be 256, 384 or 521");
+      if (bits !== 0 && CURVES[bits] === undefined) throw invalidField("key_bits of ec must be 256, 384 or 521");
       return { family, bits: bits || ED25519_BITS };
     case "rsa":
       if (bits !== 0 && (bits < RSA_BITS.min || bits > RSA_BITS.max)) {
-        throw new LogicalError("invalid_field", `key_bits of rsa must be from ${RSA_BITS.min} to ${RSA_BITS.max}`);
+        throw invalidField(`key_bits of rsa must be from ${RSA_BITS.min} to ${RSA_BITS.max}`);
       }
       return { family, bits: bits || RSA_BITS.default };
   }

@@ -1,14 +1,12 @@
 /** Base64 as Vault's clients send it: the standard alphabet with padding, where line breaks do not count. */
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
 /** Decodes base64. Throws `LogicalError` for invalid text, with a message that begins with `what` if that is given. */
 export function fromBase64(text: string, what = ""): Buffer {
   const bytes = decodeBase64(text);
-  if (bytes === undefined) {
-    throw new LogicalError("invalid_request", `${what}illegal base64 data at input byte ${illegalAt(text)}`);
-  }
+  if (bytes === undefined) throw invalid(`${what}illegal base64 data at input byte ${illegalAt(text)}`);
   return bytes;
 }
 

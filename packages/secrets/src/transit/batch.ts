@@ -3,6 +3,8 @@ import {
   type FieldSchemas,
   type Fields,
   IgnoredInput,
+  invalid,
+  invalidField,
   type JsonNode,
   type JsonValue,
   LogicalError,
@@ -67,13 +69,13 @@ export function itemsOf<S extends FieldSchemas>(
   names: readonly (keyof S & string)[],
 ): Items {
   if (batch === undefined) return { items: [singleItem(fields, names)], isBatch: false };
-  if (batch.kind !== "array") throw new LogicalError("invalid_request", "batch_input must be a list of objects");
+  if (batch.kind !== "array") throw invalid("batch_input must be a list of objects");
   const ignored = new IgnoredInput();
   const ignore = (key: string, value: JsonNode) =>
     ignored.member(schemaOf(fields.schemas, key), `batch_input.${key}`, value);
   const texts = new Set(["reference", ...names.filter((name) => TEXT_NAMES.has(name))]);
   const items = batch.elements().map((node, index) => itemOf(node, index, texts, ignore));
-  if (items.length === 0) throw new LogicalError("invalid_request", "missing batch input to process");
+  if (items.length === 0) throw invalid("missing batch input to process");
   const misplaced = names
     .filter((name) => !SUBJECTS.has(name) && Boolean(fields.get(name)))
     .map((name) => `${name} has no effect beside batch_input: set it in each item.`);
@@ -95,20 +97,17 @@ function itemOf(
   texts: ReadonlySet<string>,
   ignore: (key: string, value: JsonNode) => void,
 ): Item {
-  if (!node.isObject()) throw new LogicalError("invalid_request", `batch_input[${index}] must be an object`);
+  if (!node.isObject()) throw invalid(`batch_input[${index}] must be an object`);
   const item: Item = {};
   for (const { key, value } of node.members()) {
     if (value.isNull()) continue;
     if (texts.has(key)) {
       const text = value.asString();
-      if (text === undefined)
-        throw new LogicalError("invalid_request", `batch_input[${index}].${key} must be a string`);
+      if (text === undefined) throw invalid(`batch_input[${index}].${key} must be a string`);
       item[key as TextName] = text;
     } else if (key === "key_version") {
       const version = value.asInteger() ?? parseInteger(value.asString());
-      if (version === undefined) {
-        throw new LogicalError("invalid_request", `batch_input[${index}].key_version must be an integer`);
-      }
+      if (version === undefined) throw invalid(`batch_input[${index}].key_version must be an integer`);
       item.key_version = version;
     } else ignore(key, value);
   }
@@ -167,7 +166,7 @@ class Results {
   constructor(count: number, options: BatchOptions) {
     const { partialStatus } = options;
     if (partialStatus !== undefined && (partialStatus < 200 || partialStatus > 599)) {
-      throw new LogicalError("invalid_field", "partial_failure_response_code must be an HTTP status from 200 to 599");
+      throw invalidField("partial_failure_response_code must be an HTTP status from 200 to 599");
     }
     this.#count = count;
     this.#options = options;

@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   noEffect,
   type PathDefinition,
@@ -72,10 +72,7 @@ export const pathRandomSource: PathDefinition = definePath({
         const source = fields.get("source") ?? "";
         if (!["platform", "seal", "all"].includes(source)) {
           const name = JSON.stringify(source.slice(0, 64));
-          throw new LogicalError(
-            "invalid_request",
-            `unsupported entropy source ${name}; must be "platform" or "seal", or "all"`,
-          );
+          throw invalid(`unsupported entropy source ${name}; must be "platform" or "seal", or "all"`);
         }
         const response = random(context, fields, fields.get("urlbytes"));
         if (source !== "seal") return response;
@@ -92,9 +89,9 @@ function random(
   inPath: string | undefined,
 ): LogicalResponse {
   const length = inPath === undefined ? fields.get("bytes") : parseInteger(inPath);
-  if (length === undefined) throw new LogicalError("invalid_request", "the number of bytes in the path is no number");
-  if (length < 1) throw new LogicalError("invalid_request", "'bytes' cannot be less than 1");
-  if (length > MAX_BYTES) throw new LogicalError("invalid_request", `'bytes' cannot be more than ${MAX_BYTES}`);
+  if (length === undefined) throw invalid("the number of bytes in the path is no number");
+  if (length < 1) throw invalid("'bytes' cannot be less than 1");
+  if (length > MAX_BYTES) throw invalid(`'bytes' cannot be more than ${MAX_BYTES}`);
   const format = encodingOf(fields.get("format"));
   return { kind: "data", data: { random_bytes: Buffer.from(entropy.bytes(length)).toString(format) } };
 }
@@ -103,5 +100,5 @@ function random(
 export function encodingOf(format: string): "hex" | "base64" {
   if (format === "hex" || format === "base64") return format;
   const name = JSON.stringify(format.slice(0, 64));
-  throw new LogicalError("invalid_request", `unsupported encoding format ${name}; must be "hex" or "base64"`);
+  throw invalid(`unsupported encoding format ${name}; must be "hex" or "base64"`);
 }

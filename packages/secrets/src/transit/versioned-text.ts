@@ -1,5 +1,5 @@
 /** Ciphertexts, signatures and HMACs as clients keep them: `vault:v3:` and base64. */
-import { LogicalError, refused } from "@strongroom/logical";
+import { invalid, refused } from "@strongroom/logical";
 import { firstVersion, isLost, isRemote, type KeySettings, LOST } from "./keys/key-settings.ts";
 
 export interface VersionedText {
@@ -19,13 +19,11 @@ export function versionedText(version: number, text: string): string {
  * "invalid ciphertext". Throws `LogicalError`.
  */
 export function parseVersionedText(given: string, settings: KeySettings, what: string): VersionedText {
-  if (!given.startsWith(PREFIX)) throw new LogicalError("invalid_request", `${what}: no prefix`);
+  if (!given.startsWith(PREFIX)) throw invalid(`${what}: no prefix`);
   const colon = given.indexOf(":", PREFIX.length);
-  if (colon === -1) throw new LogicalError("invalid_request", `${what}: wrong number of fields`);
+  if (colon === -1) throw invalid(`${what}: wrong number of fields`);
   const number = given.slice(PREFIX.length, colon);
-  if (!/^[0-9]{1,9}$/.test(number)) {
-    throw new LogicalError("invalid_request", `${what}: version number could not be decoded`);
-  }
+  if (!/^[0-9]{1,9}$/.test(number)) throw invalid(`${what}: version number could not be decoded`);
   // Vault once numbered versions from 0.
   const version = Math.max(1, Number(number));
   if (isLost(settings, version)) throw refused(`${what}: ${LOST}`);

@@ -3,7 +3,7 @@ import { definePath, formatTimestamp, type PathDefinition, type RowReader, refus
 import { CLOCK_SKEW_MS, type ExposedKind, type SecretValue, seenSince } from "../../common/exposures.ts";
 import { addressNameOf } from "../../common/name-field.ts";
 import { pausedError } from "../../common/paused-role.ts";
-import { rotateKey } from "./key-rotation.ts";
+import { busyError, rotateKey } from "./key-rotation.ts";
 import { issuedKeys, STATIC_ROLES, type StaticRoleRow } from "./role-row.ts";
 
 const FIELDS = { name: { type: "string", description: "The name of the static role." } } as const;
@@ -20,7 +20,8 @@ export const pathStaticCreds: PathDefinition = definePath({
       handler: ({ storage }, _request, fields) => {
         const role = STATIC_ROLES.read(storage, addressNameOf(fields));
         if (role === undefined) return { kind: "not-found" };
-        if (role.key === undefined) throw refused("the role has no key yet: it gets one at its first rotation");
+        if (role.key === undefined)
+          throw role.claim ? busyError() : refused("the role has no key yet: it gets one at its first rotation");
         const { accessKey: access_key, secretKey: secret_key } = role.key;
         return { kind: "data", data: { access_key, secret_key, expiration: expirationOf(role) } };
       },

@@ -1,5 +1,5 @@
 /** The kinds of databases. Add a driver here. */
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 import type { DatabaseDriver } from "../driver.ts";
 import { cassandraDriver } from "./cassandra/driver.ts";
 import { mongodbDriver } from "./mongodb/driver.ts";
@@ -26,10 +26,7 @@ export const PLUGINS: readonly string[] = [...BY_PLUGIN.keys()];
 export function driverOf(plugin: string): DatabaseDriver {
   const driver = BY_PLUGIN.get(plugin);
   if (driver !== undefined) return driver;
-  if (plugin === "") throw new LogicalError("invalid_field", "empty plugin name");
+  if (plugin === "") throw invalidField("empty plugin name");
   const names = PLUGINS.join(", ");
-  throw new LogicalError(
-    "invalid_field",
-    `plugin not found in the catalog: ${plugin.slice(0, 128)}; there are ${names}`,
-  );
+  throw invalidField(`plugin not found in the catalog: ${plugin.slice(0, 128)}; there are ${names}`);
 }

@@ -1,7 +1,7 @@
 /** The contract for faults, for the engine with a driver and its real server. */
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
-import { afterAll, beforeAll } from "vitest";
+import { afterAll, beforeAll, vi } from "vitest";
 import { EffectMount } from "../../testing/effect-mount.ts";
 import { EngineTrials } from "../../testing/faults/engine-trials.ts";
 import { faultContract, type Operations, RUNS_ALL_FAULTS } from "../../testing/faults/fault-contract.ts";
@@ -83,6 +83,7 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
     await trials.must("POST roles/app", { db_name: "main", creation_statements: creation });
     const role = { db_name: "main", username: "faults_batch", password: FIRST, skip_import_rotation: true };
     await trials.must("POST static-roles/batch", { ...role, rotation_period: "10000h" });
+    return suite.rotatesSlowly ? undefined : delayPasswords(driver, proxy, direct);
   });
   afterAll(() => {
     mount.close();
@@ -91,7 +92,11 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
 
   const rotations: Operations = {
     ...trials.rotated("a password", { rotate: "POST rotate-role/batch", read: "GET static-creds/batch", works }),
-    ...trials.root("POST rotate-root/main", () => trials.must("POST config/main", {})),
+    ...trials.root(
+      "POST rotate-root/main",
+      () => trials.must("POST config/main", {}),
+      () => trials.cycle("GET creds/app"),
+    ),
   };
   const operations = {
     ...trials.leased("a user", "GET creds/app", works),
@@ -99,4 +104,23 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
   };
   faultContract({ covers, proxy, operations, sample: 2 });
   return { mount, proxy };
+}
+
+/** A login hides its password from the proxy, so the real server gets the password late. Returns the undoing. */
+function delayPasswords(driver: DatabaseDriver, proxy: StreamProxy, direct: Database): () => void {
+  const open = driver.open.bind(driver);
+  const setRoot = (value: string) =>
+    direct.changeCredential({ username: "faults_root", credential: { type: "password", value } }, [], LONG);
+  const spy = vi.spyOn(driver, "open").mockImplementation(async (settings, entropy) => {
+    const database = await open(settings, entropy);
+    if (settings.username !== "faults_root") return database;
+    if (proxy.postpones("unknown credential", () => setRoot(settings.password))) await setRoot(`not-${FIRST}`);
+    const change = database.changeCredential.bind(database);
+    database.changeCredential = async (user, statements, wait) => {
+      if (!proxy.postpones("late credential", () => direct.changeCredential(user, statements, LONG)))
+        await change(user, statements, wait);
+    };
+    return database;
+  });
+  return () => spy.mockRestore();
 }

@@ -6,7 +6,6 @@ import {
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
-  refused,
   updatedSettings,
 } from "@strongroom/logical";
 import { listOperation, NAME_FIELD, nameOf } from "../names.ts";
@@ -40,8 +39,8 @@ function write(context: RequestContext, _request: LogicalRequest, fields: Fields
     // LDIF has colons, which base64 lacks.
     if (/^[A-Za-z0-9+/=\s]+$/.test(role[ldif])) role[ldif] = Buffer.from(role[ldif], "base64").toString();
   }
-  if (role.max_ttl !== 0 && role.default_ttl > role.max_ttl) throw refused("max_ttl may not be less than default_ttl");
+  const isCapped = role.max_ttl !== 0 && role.default_ttl > role.max_ttl;
   planUser(context, role, { roleName: name, displayName: "sample", password: "sample" });
   ROLES.write(context.storage, name, role);
-  return { kind: "empty" };
+  return { kind: "empty", warnings: isCapped ? ["Leases will end at max_ttl, before default_ttl"] : [] };
 }

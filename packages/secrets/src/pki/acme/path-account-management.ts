@@ -2,7 +2,7 @@
 import {
   definePath,
   formatTimestamp,
-  LogicalError,
+  invalidField,
   type LogicalResponse,
   listResponse,
   type PathDefinition,
@@ -44,8 +44,7 @@ export const managementPaths: readonly PathDefinition[] = [
         summary: "Revoke the account, or make it valid again.",
         handler: ({ storage }, _request, fields) => {
           const status = fields.get("status");
-          if (status !== "valid" && status !== "revoked")
-            throw new LogicalError("invalid_field", "status must be valid or revoked");
+          if (status !== "valid" && status !== "revoked") throw invalidField("status must be valid or revoked");
           const account = ACCOUNTS.read(storage, fields.get("keyid"));
           if (account === undefined) return { kind: "not-found" };
           if (account.status === "deactivated") throw refused("the client has deactivated the account, which is final");

@@ -10,6 +10,7 @@ import {
   noEffect,
   type PathDefinition,
   type RequestContext,
+  warningsOf,
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
 import {
@@ -77,6 +78,8 @@ function write(
   const warnings = unknownUsages(role.key_usage, role.ext_key_usage).map(
     (usage) => `The unknown key usage "${usage}" is ignored.`,
   );
+  for (const name of ["not_before", "not_after"] as const)
+    warnings.push(...warningsOf("Issuing", () => role[name] && timestampMs(name, role[name])));
   if (given.generate_lease && role.no_store) warnings.push("generate_lease is ignored, because no_store is set.");
   if (ISSUERS.find(storage, role.issuer_ref) === undefined)
     warnings.push(`The issuer "${role.issuer_ref}" does not exist yet.`);
@@ -98,7 +101,6 @@ function normalized(role: Role): Role {
 
 function checkValidity(role: Role): void {
   if (role.max_ttl > 0 && role.ttl > role.max_ttl) throw invalid('"ttl" value must be less than "max_ttl" value');
-  for (const name of ["not_before", "not_after"] as const) if (role[name] !== "") timestampMs(name, role[name]);
   if (!isChoice(FIELDS.not_before_bound, role.not_before_bound))
     throw invalid("not_before_bound must be permit, duration or forbid");
   if (!["permit", "ttl-limited", "forbid"].includes(role.not_after_bound)) {

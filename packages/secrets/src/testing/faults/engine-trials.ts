@@ -90,7 +90,7 @@ export class EngineTrials {
         this.#engine.mount.restart();
         return {
           run: () => this.must(rotate),
-          meanwhile: async () => expect(await this.must(read)).toEqual(before),
+          meanwhile: async () => expect(secretOf(await this.must(read))).toBe(secretOf(before)),
           check: async ({ hasSucceeded, fault }) => {
             // A system that stays away cannot be asked which password it has.
             if (hasSucceeded || !fault?.isLasting)
@@ -111,7 +111,7 @@ export class EngineTrials {
   }
 
   /** `use` rejects unless the engine can log in. */
-  root(request: string, use: () => Promise<unknown>): Operations {
+  root(request: string, use: () => Promise<unknown>, meanwhile: () => Promise<unknown> = use): Operations {
     const useAnew = (): Promise<unknown> => {
       this.#engine.mount.restart();
       return use();
@@ -122,7 +122,7 @@ export class EngineTrials {
         this.#engine.mount.restart();
         return {
           run: () => this.must(request),
-          meanwhile: use,
+          meanwhile,
           check: async () => {
             await useAnew();
             await this.#recover();

@@ -24,7 +24,7 @@ interface Trial {
 export type Operations = Readonly<Record<string, () => Promise<Trial>>>;
 
 interface Subject {
-  /** The code that makes the calls, as `test/quick/engines/faults.test.ts` names it. */
+  /** The code that makes the calls, as `test/quick/repository/fault-contracts.test.ts` names it. */
   readonly covers: string;
   readonly proxy: FaultProxy;
   readonly operations: Operations;
@@ -43,7 +43,8 @@ const FAILURES_SHOWN = 4;
 /** Each sample has these faults, at the first call that can meet them. */
 const ONCE: readonly FaultKind[] = ["late credential", "unknown credential", "only decrypts"];
 
-const UNKNOWN = /401|InvalidClientTokenId/;
+const UNKNOWN =
+  /401|InvalidClientTokenId|invalidCredentials|rejects binddn|28P01|refused the|does not accept the reviewer/;
 const CLOSED = /closed|reset/i;
 const REASONS: Readonly<Record<FaultKind, RegExp>> = {
   throttling: /429|throttl/i,
@@ -66,7 +67,10 @@ export function faultContract(subject: Subject): void {
       const calls = await attempt(subject, prepare, undefined);
       const all = calls.flatMap(({ faults }, at) => faults.map((fault) => ({ at, fault })));
       const others = all.filter(({ fault }) => !ONCE.includes(fault.kind));
-      const once = ONCE.flatMap((kind) => all.find(({ fault }) => fault.kind === kind) ?? []);
+      const once = ONCE.flatMap((kind) => all.find(({ fault }) => fault.kind === kind) ?? []).map(({ at, fault }) => ({
+        at: fault.isLasting ? 0 : at,
+        fault,
+      }));
       const cases = [...once, ...(RUNS_ALL_FAULTS ? others : sampleOf(others, sample, covers + name))];
       const failures: string[] = [];
       let hits = 0;
@@ -110,7 +114,7 @@ async function attempt(
     const [error, calls] = [await running, [...proxy.calls]];
     if (plan?.fault.kind === "late credential") assert.ifError(error ?? harm[0]);
     assert.ok(nodeClock.monotonicMs() >= proxy.lateUntilMs, "the operation has ended before its credential works");
-    proxy.disarm();
+    await proxy.disarm();
     // A client remembers the pause that a provider has asked for.
     time.advance(5000);
     await time.run(() => trial.check({ hasSucceeded: error === undefined, fault: plan?.fault }));
@@ -121,7 +125,7 @@ async function attempt(
     assert.match(error.message, reason ?? REASONS[plan.fault.kind], `the reason is missing from: ${error.message}`);
     return calls;
   } finally {
-    proxy.disarm();
+    await proxy.disarm();
     time.restore();
   }
 }

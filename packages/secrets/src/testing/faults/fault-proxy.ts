@@ -2,6 +2,7 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { setTimeout } from "node:timers";
+import { nodeClock } from "@strongroom/runtime/node";
 import { afterAll, beforeAll } from "vitest";
 
 /**
@@ -40,6 +41,8 @@ export interface Plan {
   readonly fault: Fault;
 }
 
+export const LATE_MS = 10_000;
+
 export abstract class FaultProxy {
   port = 0;
   /** The calls since `arm`. */
@@ -54,6 +57,7 @@ export abstract class FaultProxy {
   readonly hanging: Set<Socket> = new Set();
   readonly #sockets = new Set<Socket>();
   #plan: Plan | undefined;
+  #postponed: (() => unknown) | undefined;
 
   /** Call it at the top of a test file or of a `describe`. */
   constructor() {
@@ -83,10 +87,31 @@ export abstract class FaultProxy {
     [this.#plan, this.calls, this.isHit] = [plan, [], false];
   }
 
-  disarm(): void {
+  async disarm(): Promise<void> {
     [this.#plan, this.lateUntilMs] = [undefined, 0];
     for (const socket of this.hanging) socket.destroy();
     this.hanging.clear();
+    await this.catchUp();
+  }
+
+  /** Records a call that a test has intercepted. Returns true if it meets the fault, at whose end `change` then runs. */
+  postpones(kind: "late credential" | "unknown credential", change: () => unknown): boolean {
+    if (this.#postponed || !this.meet({ name: kind, faults: [{ kind, isLasting: true }] })) return false;
+    if (kind === "late credential") this.lateUntilMs = nodeClock.monotonicMs() + LATE_MS;
+    this.#postponed = change;
+    return true;
+  }
+
+  /** Lets the other client in while a credential is late, and makes the postponed change afterwards. */
+  protected async catchUp(): Promise<void> {
+    const [whileLate, change] = [this.whileLate, this.#postponed];
+    if (nodeClock.monotonicMs() < this.lateUntilMs) {
+      this.whileLate = undefined;
+      await whileLate?.();
+    } else if (this.#plan?.fault.kind !== "unknown credential") {
+      this.#postponed = undefined;
+      await change?.();
+    }
   }
 
   cut(): void {
@@ -118,6 +143,8 @@ const STREAM_FAULTS: readonly Fault[] = [
 export class StreamProxy extends FaultProxy {
   /** A call is passed on when this has resolved. */
   beforeCall: (data: Buffer) => Promise<unknown> | undefined = () => undefined;
+  /** Returns the answer to a call that the system is not to get. */
+  intercept: (data: Buffer) => Buffer | undefined = () => undefined;
   /** The real time that a hang takes at least, for a server whose own timers matter. */
   minHangMs = 0;
   readonly #system: { readonly port: number };
@@ -141,10 +168,12 @@ export class StreamProxy extends FaultProxy {
     const system = connect({ port: this.#system.port, host: "127.0.0.1", noDelay: true }).on("error", () => undefined);
     let isAsking = false;
     let fault: FaultKind | undefined;
-    let passed: Promise<unknown> = Promise.resolve();
+    let passed: Promise<unknown> = this.catchUp();
     client.on("close", () => void passed.then(() => system.destroy()));
     system.on("close", () => client.destroy());
     client.on("data", (data: Buffer) => {
+      const answer = this.intercept(data);
+      if (answer !== undefined) return void client.write(answer);
       const words = data.toString("latin1").match(/[a-z_]{4,24}/gi) ?? [];
       if (!isAsking) fault ??= this.meet({ name: words.slice(0, 3).join(" "), faults: STREAM_FAULTS });
       isAsking = true;

@@ -6,7 +6,7 @@ import { request as httpsRequest } from "node:https";
 import type { Server } from "node:net";
 import { text } from "node:stream/consumers";
 import { nodeClock } from "@strongroom/runtime/node";
-import { type Fault, type FaultKind, FaultProxy } from "./fault-proxy.ts";
+import { type Fault, type FaultKind, FaultProxy, LATE_MS } from "./fault-proxy.ts";
 import { ISSUES, usesOf } from "./late-credential.ts";
 
 interface Upstream {
@@ -80,7 +80,7 @@ export class HttpProxy extends FaultProxy {
     if (fault === "late credential")
       [this.#usesLate, this.lateUntilMs] = [
         usesOf({ request: body, answer: answer.body }),
-        nodeClock.monotonicMs() + 10_000,
+        nodeClock.monotonicMs() + LATE_MS,
       ];
     const past = this.#past.get(url + action + body) ?? [];
     if (isRead) this.#past.set(url + action + body, [...past, answer]);
@@ -103,9 +103,7 @@ export class HttpProxy extends FaultProxy {
 
   async #isLate(call: string): Promise<boolean> {
     if (nodeClock.monotonicMs() >= this.lateUntilMs || !this.#usesLate(call)) return false;
-    const { whileLate } = this;
-    this.whileLate = undefined;
-    await whileLate?.();
+    await this.catchUp();
     return true;
   }
 

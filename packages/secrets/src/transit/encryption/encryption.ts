@@ -1,6 +1,6 @@
 /** Encrypts and decrypts the items of one request with one key. */
 import { createHmac } from "node:crypto";
-import { LogicalError, type LogicalStorage, refused } from "@strongroom/logical";
+import { invalid, type LogicalError, type LogicalStorage, refused } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import type { Item } from "../batch.ts";
@@ -48,9 +48,7 @@ export class Encryption {
       ? comparableVersion(this.#key, requested, "encryption")
       : versionToUse(settings, requested, "encryption");
     // A nonce that comes twice would reveal the key stream. Convergent keys compute theirs, and ignore the client's.
-    if ((circumstances.nonce ?? "") !== "" && !convergent) {
-      throw new LogicalError("invalid_request", "provided nonce not allowed for this key");
-    }
+    if ((circumstances.nonce ?? "") !== "" && !convergent) throw invalid("provided nonce not allowed for this key");
     this.#check(circumstances);
     const key = this.#version(version);
     const sealed =
@@ -66,15 +64,15 @@ export class Encryption {
     const { type } = settings;
     const { version, text } = parseVersionedText(ciphertext, settings, "invalid ciphertext");
     const sealed = decodeBase64(text);
-    if (sealed === undefined) throw new LogicalError("invalid_request", "invalid ciphertext: could not decode base64");
+    if (sealed === undefined) throw invalid("invalid ciphertext: could not decode base64");
     this.#check(circumstances);
     const key = this.#version(version);
     if (type.family !== "aead")
       return decryptRsa(key, sealed, circumstances.padding_scheme, associatedDataOf(circumstances));
-    if (sealed.length < sealedOverhead(type)) throw new LogicalError("invalid_request", "invalid ciphertext length");
+    if (sealed.length < sealedOverhead(type)) throw invalid("invalid ciphertext length");
     const [secret] = this.#keysFor(type, key, circumstances);
     const plaintext = openAead(type, { key: secret, associatedData: associatedDataOf(circumstances), sealed });
-    if (plaintext === undefined) throw new LogicalError("invalid_request", "cipher: message authentication failed");
+    if (plaintext === undefined) throw invalid("cipher: message authentication failed");
     return plaintext;
   }
 
@@ -105,7 +103,7 @@ export class Encryption {
   #check({ context = "", padding_scheme: padding }: Circumstances): void {
     if (padding && padding !== "oaep" && this.#key.settings.type.family === "aead")
       throw refused("only an RSA key takes a padding_scheme");
-    if (this.#key.settings.derived && context === "") throw new LogicalError("invalid_request", MISSING_CONTEXT);
+    if (this.#key.settings.derived && context === "") throw invalid(MISSING_CONTEXT);
   }
 
   #version(version: number): VersionKey {
@@ -125,7 +123,7 @@ export function versionToUse(settings: KeySettings, requested: number, purpose: 
   const { latestVersion, minEncryptionVersion } = settings;
   if (requested === 0) return latestVersion;
   const what = `requested version for ${purpose}`;
-  if (requested < 0) throw new LogicalError("invalid_request", `${what} is negative`);
+  if (requested < 0) throw invalid(`${what} is negative`);
   const refuse = (why: string): LogicalError => refused(`${what} is ${why}`);
   if (requested > latestVersion) throw refuse("higher than the latest key version");
   if (isLost(settings, requested)) throw refuse("one that a restore has lost");

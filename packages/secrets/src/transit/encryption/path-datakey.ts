@@ -2,8 +2,8 @@
 import {
   definePath,
   type FieldSchemas,
+  invalid,
   isChoice,
-  LogicalError,
   NEEDS_PREPARE,
   type PathDefinition,
 } from "@strongroom/logical";
@@ -45,11 +45,9 @@ export const pathDatakey: PathDefinition = definePath({
         const { storage, entropy } = context;
         const name = nameOf(fields);
         const form = fields.get("plaintext");
-        if (form !== "plaintext" && form !== "wrapped") {
-          throw new LogicalError("invalid_request", "Invalid path, must be 'plaintext' or 'wrapped'");
-        }
+        if (form !== "plaintext" && form !== "wrapped") throw invalid("Invalid path, must be 'plaintext' or 'wrapped'");
         const bits = fields.get("bits");
-        if (!isChoice(FIELDS.bits, bits)) throw new LogicalError("invalid_request", "invalid bit length");
+        if (!isChoice(FIELDS.bits, bits)) throw invalid("invalid bit length");
         const settings = settingsForUse(context, name, "encryption key not found");
         if (settings === undefined) return NEEDS_PREPARE;
         const key = entropy.bytes(bits / 8);

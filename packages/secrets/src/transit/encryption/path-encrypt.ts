@@ -4,7 +4,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   NEEDS_PREPARE,
   noEffect,
@@ -119,11 +119,11 @@ function checkItems({ items, isBatch }: Items): void {
   const incomplete = items.findIndex(({ plaintext }) => plaintext === undefined);
   if (incomplete !== -1) {
     const where = isBatch ? `batch_input[${incomplete}]: ` : "";
-    throw new LogicalError("invalid_request", `${where}missing plaintext to encrypt`);
+    throw invalid(`${where}missing plaintext to encrypt`);
   }
   const withContext = items.filter(({ context = "" }) => context !== "").length;
   if (withContext !== 0 && withContext !== items.length) {
-    throw new LogicalError("invalid_request", "some items of batch_input have a context and others lack one");
+    throw invalid("some items of batch_input have a context and others lack one");
   }
 }
 
@@ -138,13 +138,10 @@ function newKey(
     throw refused(NO_KEY);
   }
   const type = keyTypeOf(fields.get("type"));
-  if (type.family !== "aead") throw new LogicalError("invalid_request", `unknown key type ${type.name}`);
+  if (type.family !== "aead") throw invalid(`unknown key type ${type.name}`);
   const derived = (items[0]?.context ?? "") !== "";
   const convergent = fields.get("convergent_encryption");
-  if (convergent && !derived) {
-    const message = "a new convergent key is derived, so the request needs a context";
-    throw new LogicalError("invalid_request", message);
-  }
+  if (convergent && !derived) throw invalid("a new convergent key is derived, so the request needs a context");
   const material = present(
     newMaterial(type, { entropy, keyBytes: 0, prepared: undefined, purpose: "" }),
     "the key is symmetric",

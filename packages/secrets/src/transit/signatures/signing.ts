@@ -1,6 +1,6 @@
 /** Signs and verifies the items of one request with one key. */
 import { constants, type KeyObject, sign, verify } from "node:crypto";
-import { type Fields, LogicalError, refused } from "@strongroom/logical";
+import { type Fields, invalid, type LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import { comparableVersion, MISSING_CONTEXT, type NamedKey } from "../encryption/encryption.ts";
@@ -113,14 +113,14 @@ export class Signing {
     const { settings, name, storage } = this.#key;
     const { version, text } = parseVersionedText(given, settings, "invalid signature");
     const signature = this.#options.jws ? fromBase64Url(text) : decodeBase64(text);
-    if (signature === undefined) throw new LogicalError("invalid_request", "invalid base64 signature value");
+    if (signature === undefined) throw invalid("invalid base64 signature value");
     const key = this.#keyFor(readVersion(storage, name, version), context);
     return this.#verify(key, input, signature);
   }
 
   #keyFor(key: VersionKey, context = ""): VersionKey {
     if (!this.#key.settings.derived) return key;
-    if (context === "") throw new LogicalError("invalid_request", MISSING_CONTEXT);
+    if (context === "") throw invalid(MISSING_CONTEXT);
     assert(isSeeded(key.type), "signing keys are derived as seeds only");
     const material = seededMaterial(key.type, key.derive(fromBase64(context), SEED_BYTES));
     return new VersionKey(key.type, { ...material, hmacKey: key.hmacKey });
@@ -140,9 +140,7 @@ export class Signing {
     }
     const longest = maxSaltBytes(key, hash);
     const saltLength = saltBytes ?? longest;
-    if (saltLength > longest) {
-      throw new LogicalError("invalid_request", `requested salt length ${saltLength} is invalid: at most ${longest}`);
-    }
+    if (saltLength > longest) throw invalid(`requested salt length ${saltLength} is invalid: at most ${longest}`);
     if (prehashed) return signDigestPss(key, hash, input, entropy.bytes(saltLength));
     return sign(hash.name, input, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength });
   }
@@ -152,7 +150,7 @@ export class Signing {
     if (isSeeded(type)) return verify(null, input, key, signature);
     if (prehashed) checkDigest(hash, input, type.family === "rsa");
     if (type.family === "ecdsa") {
-      if (!jws && signature[0] !== 0x30) throw new LogicalError("invalid_request", "supplied signature is invalid");
+      if (!jws && signature[0] !== 0x30) throw invalid("supplied signature is invalid");
       if (this.#digests !== undefined) return this.#digests.verify(key, input, signature, jws ? "compact" : "der");
       return verify(hash?.name, input, { key, dsaEncoding: jws ? "ieee-p1363" : "der" }, signature);
     }
@@ -177,7 +175,7 @@ function verifyPss(
 
 /** `inPath` is the hash's name in the path, which wins. Throws `LogicalError`. */
 export function signatureOptions(fields: Fields<typeof SIGNATURE_FIELDS>, inPath: string | undefined): Options {
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
+  const refuse = (message: string): LogicalError => invalid(message);
   const name = inPath ?? fields.get("hash_algorithm") ?? fields.get("algorithm") ?? "sha2-256";
   const hash = hashFunction(name);
   if (hash === undefined && name !== "none")
@@ -205,19 +203,16 @@ function saltBytes(text: string, hash: HashFunction | undefined): number | undef
   if (text === "auto" || text === "0") return undefined;
   if (text === "hash" || text === "-1") return hash?.bytes;
   if (!/^-?[0-9]{1,6}$/.test(text)) {
-    throw new LogicalError("invalid_request", `salt length neither 'auto', 'hash', nor an int: ${text.slice(0, 64)}`);
+    throw invalid(`salt length neither 'auto', 'hash', nor an int: ${text.slice(0, 64)}`);
   }
-  if (Number(text) < 0) throw new LogicalError("invalid_request", `salt length is invalid: ${text}`);
+  if (Number(text) < 0) throw invalid(`salt length is invalid: ${text}`);
   return Number(text);
 }
 
 function checkDigest(hash: HashFunction | undefined, input: Uint8Array, isRsa: boolean): void {
-  if (input.length === 0) throw new LogicalError("invalid_request", "the input is empty, and prehashed needs a hash");
+  if (input.length === 0) throw invalid("the input is empty, and prehashed needs a hash");
   if (isRsa && hash !== undefined && input.length !== hash.bytes) {
-    throw new LogicalError(
-      "invalid_request",
-      `the input has ${input.length} bytes, and a hash of ${hash.name} has ${hash.bytes}`,
-    );
+    throw invalid(`the input has ${input.length} bytes, and a hash of ${hash.name} has ${hash.bytes}`);
   }
 }
 

@@ -1,7 +1,7 @@
 /** Key material that a client brings, checked against the type that it claims. */
 
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
-import { LogicalError, readPemField } from "@strongroom/logical";
+import { invalid, LogicalError, readPemField } from "@strongroom/logical";
 import { copyBytes, type Entropy } from "@strongroom/runtime";
 import { plainPem } from "@strongroom/x509/pem";
 import { isSeeded, type KeyType } from "../keys/key-types.ts";
@@ -22,10 +22,7 @@ export function importedSecret(type: KeyType, target: Uint8Array, entropy: Entro
       type.family === "aead"
         ? target.length === type.keyBytes
         : target.length >= HMAC_KEY_BYTES && target.length <= MAX_HMAC_BYTES;
-    if (!fits) {
-      const message = `invalid key size ${target.length} bytes for key type ${type.name}`;
-      throw new LogicalError("invalid_request", message);
-    }
+    if (!fits) throw invalid(`invalid key size ${target.length} bytes for key type ${type.name}`);
     const secret = copyBytes(target);
     const hmacKey = type.family === "hmac" ? secret : entropy.bytes(HMAC_KEY_BYTES);
     return { hmacKey, secret, publicKey: NO_BYTES };
@@ -51,7 +48,7 @@ export function importedSecret(type: KeyType, target: Uint8Array, entropy: Entro
 /** A key that encrypts or verifies only. Throws `LogicalError`. */
 export function importedPublic(type: KeyType, pem: string, entropy: Entropy): KeyMaterial {
   if (type.family === "aead" || type.family === "hmac") {
-    throw new LogicalError("invalid_request", "provided type does not support public_key import");
+    throw invalid("provided type does not support public_key import");
   }
   const plain = plainPem(readPemField("public_key", pem, ["public key", "certificate", "private key"]));
   const key = parsed(() => createPublicKey({ key: plain, format: "pem" }));
@@ -77,5 +74,5 @@ function checkType(type: KeyType, { asymmetricKeyType: kind, asymmetricKeyDetail
       : type.family === "ecdsa"
         ? kind === "ec" && details?.namedCurve === CURVES[type.curve]
         : isSeeded(type) && kind === type.kind;
-  if (!fits) throw new LogicalError("invalid_request", `invalid key type: expected ${type.name}`);
+  if (!fits) throw invalid(`invalid key type: expected ${type.name}`);
 }

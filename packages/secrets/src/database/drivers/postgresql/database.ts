@@ -3,7 +3,7 @@
  * reasons: PostgreSQL fails concurrent grants on the same table, and a revocation must wait for the end of a creation that was
  * abandoned, so that it cannot miss its user. The lockout of a user does without the lock, so it waits for no other change.
  */
-import { LogicalError, type Wait } from "@strongroom/logical";
+import { invalid, type Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Client } from "pg";
 import { DatabaseError } from "../../database-error.ts";
@@ -89,13 +89,10 @@ export class PostgresqlDatabase implements Database {
     change: Change,
   ): Promise<void> {
     if (Buffer.byteLength(user.username) > MAX_NAME_BYTES) {
-      throw new LogicalError(
-        "invalid_request",
-        `the username is longer than ${MAX_NAME_BYTES} bytes: shorten it in username_template`,
-      );
+      throw invalid(`the username is longer than ${MAX_NAME_BYTES} bytes: shorten it in username_template`);
     }
     const statements = readStatements(creation, POSTGRESQL);
-    if (statements.length === 0) throw new LogicalError("invalid_request", "empty creation statements");
+    if (statements.length === 0) throw invalid("empty creation statements");
     await this.#change(await this.#encoded(user), statements, change);
   }
 

@@ -2,7 +2,7 @@
  * The users of a Redis or Valkey server. A creation statement is a list of ACL rules; the server takes all of them or none.
  * Other statements have no meaning here.
  */
-import { describeNetworkFailure, LogicalError, type Wait } from "@strongroom/logical";
+import { describeNetworkFailure, invalid, type Wait } from "@strongroom/logical";
 import type { Redis } from "ioredis";
 import { DatabaseError } from "../../database-error.ts";
 import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
@@ -67,9 +67,7 @@ export class RedisDatabase implements Database {
     { creation }: { readonly creation: readonly string[] },
     change: Change,
   ): Promise<void> {
-    if (/\s|\0/.test(username)) {
-      throw new LogicalError("invalid_request", "the username has a blank, which Redis does not allow");
-    }
+    if (/\s|\0/.test(username)) throw invalid("the username has a blank, which Redis does not allow");
     const given = unpackTexts(creation).flatMap((text) => text.split(/\s+/).filter((rule) => rule !== ""));
     const rules = given.length > 0 ? given : DEFAULT_RULES;
     await this.#use(change, { harmless: false }, async (session) => {
