@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it } from "vitest";
-import { type ThreadHeap, threadHeap, trimIdleHeap } from "./idle-heap.ts";
+import { type ThreadHeap, threadHeap, trimIdleHeap, workerHeap } from "./idle-heap.ts";
 
 const MIB = 1024 * 1024;
 
@@ -41,6 +41,19 @@ describe("trimIdleHeap", () => {
     expect(heap.collections).toBe(1);
     heap.bytes = 90 * MIB;
     minutes(10);
+    expect(heap.collections).toBe(2);
+  });
+
+  it("leaves a worker its compiled code after an ordinary burst, and collects after large writes", () => {
+    const { heap, minutes } = trimmed();
+    Object.assign(heap, { bytes: 25 * MIB, growthBytes: workerHeap().growthBytes });
+    minutes(1);
+    expect(heap.collections).toBe(1);
+    heap.bytes += 25 * MIB;
+    minutes(10);
+    expect(heap.collections).toBe(1);
+    heap.bytes += 25 * MIB;
+    minutes(1);
     expect(heap.collections).toBe(2);
   });
 

@@ -3,11 +3,13 @@
  * the next full collection, which a thread without requests may not reach for hours.
  */
 import { performance } from "node:perf_hooks";
-import { getHeapStatistics } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8";
 import type { Cancel, Timers } from "@strongroom/runtime";
 import { collector } from "./collector.ts";
 
 export interface ThreadHeap {
+  /** The growth that is worth a collection, after the first one. */
+  readonly growthBytes?: number;
   /** Share of the time since the last call in which the thread had work, from 0 to 1. */
   utilization(): number;
   /** Memory that the heap and its buffers occupy, garbage and free space included. */
@@ -23,12 +25,14 @@ const IDLE_UTILIZATION = 0.02;
 const INTERVALS_WITH_WORK = 20;
 /** Less is not worth a collection. */
 const GROWTH_BYTES = 6 * 1024 * 1024;
+const WORKER_GROWTH_BYTES = 32 * 1024 * 1024;
 const USUAL_BUFFER_BYTES = 8 * 1024 * 1024;
 
 /** Looks every 15 seconds until the returned function is called. */
 export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): Cancel {
   /** Size when the heap was last trimmed. V8 releases most pages in the seconds after a collection. */
   let trimmedBytes: number | undefined = 0;
+  let growthBytes = GROWTH_BYTES;
   let intervals = INTERVALS_WITH_WORK;
   return timers.every(INTERVAL_MS, () => {
     intervals++;
@@ -37,9 +41,10 @@ export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): C
     const mayCollect = utilization <= IDLE_UTILIZATION || intervals >= INTERVALS_WITH_WORK;
     const bytes = heap.committedBytes();
     if (trimmedBytes === undefined) trimmedBytes = bytes;
-    else if (mayCollect && bytes > trimmedBytes + GROWTH_BYTES) {
+    else if (mayCollect && bytes > trimmedBytes + growthBytes) {
       heap.collect();
       trimmedBytes = undefined;
+      growthBytes = heap.growthBytes ?? GROWTH_BYTES;
       intervals = 0;
     }
   });
@@ -51,6 +56,13 @@ export function trimIdleHeap(timers: Timers, heap: ThreadHeap = threadHeap()): C
  */
 export function heapOfBuffers(): ThreadHeap {
   return { ...threadHeap(), committedBytes: () => getHeapStatistics().external_memory - USUAL_BUFFER_BYTES };
+}
+
+/** The heap of a worker, which has much compiled code to lose. Any burst fills the young generation, so that is left out. */
+export function workerHeap(): ThreadHeap {
+  const heap = threadHeap();
+  const young = () => getHeapSpaceStatistics().find((space) => space.space_name === "new_space")?.physical_space_size;
+  return { ...heap, growthBytes: WORKER_GROWTH_BYTES, committedBytes: () => heap.committedBytes() - (young() ?? 0) };
 }
 
 /** The heap of the calling thread. */

@@ -22,6 +22,8 @@ export function startThread(name: ThreadName, workerData: unknown, transferList:
   if (name === "wal-thread") {
     setFlagsFromString(`--heap-growing-percent=${HEAP_GROWING_PERCENT}`);
     setFlagsFromString(`--invocation-count-for-maglev=${CALLS_BEFORE_OPTIMIZING}`);
+    // By default, a collection discards the code of every function that has not run lately.
+    setFlagsFromString("--no-flush-bytecode");
   }
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   return new Worker(new URL(`../threads/${name}.${extension}`, import.meta.url), {

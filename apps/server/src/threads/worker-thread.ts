@@ -8,7 +8,7 @@ import { asError, MetricsRegistry, type MetricsSnapshot, present } from "@strong
 import { nodeClock, nodeEntropy, nodeTimers } from "@strongroom/runtime/node";
 import { createLogger } from "../logger.ts";
 import { freeDeadBuffers } from "../node/dead-buffers.ts";
-import { trimIdleHeap } from "../node/idle-heap.ts";
+import { trimIdleHeap, workerHeap } from "../node/idle-heap.ts";
 import type { FromWorkerThread, ToWorkerThread, WorkerThreadData } from "../node/thread-messages.ts";
 import { WorkerHost } from "../node/worker-host.ts";
 import { WorkerTurnover } from "../seal/worker-turnover.ts";
@@ -114,7 +114,7 @@ try {
         return;
     }
   });
-  trimIdleHeap(nodeTimers);
+  trimIdleHeap(nodeTimers, workerHeap());
   freeDeadBuffers({ clock: nodeClock, timers: nodeTimers, port: replicaPort });
   tell({ type: "ready", addresses: host.addresses });
 } catch (error) {

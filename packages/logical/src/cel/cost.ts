@@ -1,5 +1,5 @@
 /** What a call of a CEL function costs, in the units of a `Budget`. The cost is paid before the function runs. */
-import { isCelList, isCelMap } from "@bufbuild/cel";
+import { isCelList, isCelMap, isCelType } from "@bufbuild/cel";
 import { isReflectMessage } from "@bufbuild/protobuf/reflect";
 import type { Budget } from "@strongroom/runtime";
 
@@ -15,7 +15,7 @@ const MAX_REPETITIONS = 1000;
 const LAST_CASED = 0x1e943;
 
 /** `operands` are the target of a method, if any, and the arguments. Throws the budget's error, or `RangeError`. */
-export function payForCall(budget: Budget, name: string, operands: readonly unknown[]): void {
+export function payForCall(budget: Pick<Budget, "spend">, name: string, operands: readonly unknown[]): void {
   const [first, second, third] = operands;
   if (name === "_+_" && isCelList(first) && isCelList(second)) {
     budget.spend(0, (first.size + second.size) / 8);
@@ -47,13 +47,13 @@ export function payForCall(budget: Budget, name: string, operands: readonly unkn
 }
 
 /** Pays for all that `value` contains. A list that holds one list many times costs as much as its copies would. */
-export function payForValue(budget: Budget, value: unknown): void {
+export function payForValue(budget: Pick<Budget, "spend">, value: unknown): void {
   if (typeof value === "string" || value instanceof Uint8Array) {
     budget.spend(0, value.length);
     checkLength(value.length);
     return;
   }
-  if (typeof value !== "object" || value === null) return;
+  if (typeof value !== "object" || value === null || isCelType(value)) return;
   for (const part of partsOf(value)) {
     budget.spend(1);
     payForValue(budget, part);

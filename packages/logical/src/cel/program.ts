@@ -1,6 +1,6 @@
 /** Compiles and runs the `cel_program` of a role: named variables, and an expression that decides. */
 
-import { type CelEnv, type CelInput, celEnv, isCelError, parse, plan } from "@bufbuild/cel";
+import { type CelEnv, celEnv, isCelError, parse } from "@bufbuild/cel";
 import { strings } from "@bufbuild/cel/ext";
 import { create, createFileRegistry, fromJson, type JsonValue } from "@bufbuild/protobuf";
 import { isReflectMessage } from "@bufbuild/protobuf/reflect";
@@ -12,10 +12,12 @@ import {
   timestampFromMs,
   ValueSchema,
 } from "@bufbuild/protobuf/wkt";
-import { asError, LogicalError } from "@strongroom/runtime";
+import { asError, LogicalError, Slots } from "@strongroom/runtime";
+import type { Pacer } from "@strongroom/storage";
 import type { Internal } from "../grant.ts";
+import { type Bindings, type Evaluation, evaluationOf, unpacked } from "./evaluation.ts";
 import { FUNCTIONS } from "./functions.ts";
-import { instrument, Meter } from "./meter.ts";
+import { Meter } from "./meter.ts";
 
 interface DialectOptions {
   /** The messages and enumerations by protobuf package, each after those that it uses. */
@@ -24,10 +26,14 @@ interface DialectOptions {
   readonly result: string;
 }
 
-type Bindings = Record<string, CelInput>;
-type Expression = (bindings: Bindings) => CelInput;
+type Context = {
+  readonly storage: { readonly pacer: Pacer };
+  readonly mount: { readonly uuid: string };
+  readonly nowMs: number;
+};
 
 const MAX_LENGTH = 16 * 1024;
+const RUN_FAILED = "error executing cel program";
 
 /** The language of one kind of role. `Result` is the shape of the message that grants a request. */
 export class CelDialect<Result> {
@@ -35,7 +41,9 @@ export class CelDialect<Result> {
   readonly #environment: CelEnv;
   readonly #result: string;
   /** By the cached row that contains the source. */
-  readonly #compiled = new WeakMap<Internal, Expression>();
+  readonly #compiled = new WeakMap<Internal, Evaluation>();
+  /** A mount runs one program at a time, so its waiting requests hold no values. */
+  readonly #mounts = new Slots(1);
 
   constructor({ packages, result }: DialectOptions) {
     const files = Object.entries(packages).map(([name, types]) => ({
@@ -54,38 +62,52 @@ export class CelDialect<Result> {
   }
 
   /** Checks a program before it is stored. Throws `LogicalError` for an invalid program. */
-  check(source: Internal): void {
-    this.#programOf(source);
+  async check(source: Internal, pacer: Pacer): Promise<void> {
+    await this.#programOf(source, pacer);
   }
 
   /**
    * Runs a program with `now` and the JSON values of `input`. Returns the converted result, or the program's reason for
    * refusing, which may be empty. Throws `LogicalError`, also for the errors of `convert`.
    */
-  run<T>(
+  async run<T>(
     source: Internal,
     input: Readonly<Record<string, unknown>>,
-    nowMs: number,
+    { storage: { pacer }, mount, nowMs }: Context,
     convert: (result: Result) => T,
-  ): T | string {
-    const program = this.#programOf(source);
-    return explained("error executing cel program", () => {
-      const bindings: Bindings = { now: timestampFromMs(Math.floor(nowMs)) };
-      for (const [name, value] of Object.entries(input)) bindings[name] = fromJson(ValueSchema, value as JsonValue);
-      const result = this.#meter.run(() => program(bindings));
-      if (typeof result === "string" || result === false) return result || "";
-      if (isReflectMessage(result) && result.desc.typeName === this.#result) return convert(result.message as Result);
-      throw new TypeError(`the result must be a ${this.#result}, a string or false`);
-    });
+  ): Promise<T | string> {
+    const execute = async (): Promise<T | string> => {
+      const program = await this.#programOf(source, pacer);
+      const bindings: Bindings = { __proto__: null, now: timestampFromMs(Math.floor(nowMs)) };
+      explained(RUN_FAILED, () => {
+        for (const [name, value] of Object.entries(input))
+          bindings[name] = unpacked(fromJson(ValueSchema, value as JsonValue));
+      });
+      const result = await this.#meter.run(program(bindings), pacer);
+      return explained(RUN_FAILED, () => {
+        if (result instanceof Error) throw result;
+        if (typeof result === "string" || result === false) return result || "";
+        if (isReflectMessage(result) && result.desc.typeName === this.#result) return convert(result.message as Result);
+        throw new TypeError(`the result must be a ${this.#result}, a string or false`);
+      });
+    };
+    return await this.#mounts.use(new AbortController().signal, execute, mount.uuid);
   }
 
-  #programOf(source: Internal): Expression {
-    const program = this.#compiled.get(source) ?? explained("invalid cel_program", () => this.#compile(source));
-    this.#compiled.set(source, program);
-    return program;
+  /** The parser cannot pause, so it waits for its turn, and is charged before another request asks. */
+  async #programOf(source: Internal, pacer: Pacer): Promise<Evaluation> {
+    const turn = pacer.step();
+    if (turn !== undefined) await turn;
+    try {
+      const program = this.#compiled.get(source) ?? explained("invalid cel_program", () => this.#compile(source));
+      this.#compiled.set(source, program);
+      return program;
+    } finally {
+      await pacer.step();
+    }
   }
 
-  #compile(source: Internal): Expression {
+  #compile(source: Internal): Evaluation {
     if (JSON.stringify(source).length > MAX_LENGTH) throw new RangeError(`it is longer than ${MAX_LENGTH} characters`);
     const declared: unknown = source["variables"] ?? [];
     if (!Array.isArray(declared)) throw new TypeError("variables must be a list");
@@ -95,22 +117,19 @@ export class CelDialect<Result> {
       return { name, evaluate: this.#compileExpression(expression) };
     });
     const decide = this.#compileExpression(source["expression"]);
-    return (bindings) => {
-      for (const { name, evaluate } of variables) bindings[name] = evaluate(bindings);
-      return decide(bindings);
+    return function* (bindings) {
+      for (const { name, evaluate } of variables) {
+        const value = yield* evaluate(bindings);
+        if (isCelError(value)) return value;
+        bindings[name] = value;
+      }
+      return yield* decide(bindings);
     };
   }
 
-  #compileExpression(source: unknown): Expression {
+  #compileExpression(source: unknown): Evaluation {
     if (typeof source !== "string" || source === "") throw new TypeError("an expression is missing");
-    const parsed = parse(source);
-    instrument(parsed.expr);
-    const evaluate = plan(this.#environment, parsed);
-    return (bindings) => {
-      const result = evaluate(bindings);
-      if (isCelError(result)) throw result;
-      return result;
-    };
+    return evaluationOf(parse(source).expr, this.#environment, this.#meter);
   }
 }
 

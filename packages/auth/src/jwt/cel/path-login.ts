@@ -15,14 +15,18 @@ export function pathCelLogin(providers: ProviderCache): PathDefinition {
       update: {
         summary: "Log in with a CEL role.",
         prepare: (context, _request, fields) => verifyLogin(providers, context, fields),
-        handler: async ({ storage, nowMs, prepared }) => {
+        handler: async (context) => {
+          const { storage, nowMs, prepared } = context;
           const { config, roleName, claims } = prepared as VerifiedLogin;
           if (CONFIG.differsFrom(storage, config)) return NEEDS_PREPARE;
           const role = CEL_ROLES.read(storage, roleName);
           if (role === undefined) throw refused(`role "${roleName}" could not be found`);
           checkValidity(claims, role, nowMs);
-          const { programOf } = await import("./program.ts");
-          const decision = programOf(role.cel_program)(claims, roleName, nowMs);
+          const { AUTH_DIALECT, authGrant } = await import("./auth-message.ts");
+          const input = { claims, operation: "update" };
+          const decision = await AUTH_DIALECT.run(role.cel_program, input, context, (auth) =>
+            authGrant(auth, roleName),
+          );
           if (typeof decision !== "string") return { kind: "auth", grant: decision };
           throw refused(
             `CEL role '${roleName}' blocked authorization: ${decision || role.message || "the program returned false"}`,

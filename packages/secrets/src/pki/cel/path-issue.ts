@@ -80,7 +80,7 @@ export const celIssuePaths: readonly PathDefinition[] = [
 ];
 
 async function decide(
-  { storage, nowMs }: PrepareContext | RequestContext,
+  context: PrepareContext | RequestContext,
   { body }: LogicalRequest,
   role: string,
   csr?: ParsedCsr,
@@ -88,9 +88,9 @@ async function decide(
   if ((body?.bytes().length ?? 0) > MAX_REQUEST_BYTES) throw invalid("a request to a CEL role has at most 128 KiB");
   const { PKI_DIALECT } = await import("./dialect.ts");
   const input = { request: { ...plainObject(body), role }, parsed_csr: csr === undefined ? {} : csrInput(csr) };
-  const decision = PKI_DIALECT.run(requireProgram(storage, role), input, nowMs, (result) => ({
+  const decision = await PKI_DIALECT.run(requireProgram(context.storage, role), input, context, (result) => ({
     result,
-    template: templateOf(result, nowMs),
+    template: templateOf(result, context.nowMs),
   }));
   if (typeof decision === "string") throw refused(decision || "request denied");
   return decision;
