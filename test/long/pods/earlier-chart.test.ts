@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { VERSION } from "@strongroom/runtime";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { Machine, releaseFolder } from "./machine.ts";
-import { IMAGE, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
+import { IMAGE, PASSWORD, PREPARED, SEAL, Shop, soon, UPGRADE } from "./shop.ts";
 
 const RELEASE_0_5_0 = "0497c5c6";
 const RENEW = "strongroom kubernetes renew-certificate -n secrets";
@@ -44,29 +44,57 @@ describe("a release of the chart of 0.5.0", () => {
     expect(await shop.init()).toContain("Revoke the root token");
   });
 
+  it("is recovered from a backup, also after an interruption and an upgrade with that chart", async () => {
+    const old = await releaseFolder(RELEASE_0_5_0);
+    const recover = (flags: string) =>
+      machine.shell(`strongroom kubernetes recover -n secrets -username=admin -snapshot=one.snap -yes ${flags}`, [
+        PASSWORD,
+      ]);
+    await new Shop(machine).logIn();
+    await machine.shell("strongroom kv put secret/a b=c; strongroom operator raft snapshot save one.snap");
+    await expect(recover("-folder=one.snap/no-folder")).rejects.toThrow(/gets an init container.*ENOTDIR/s);
+    await machine.shell(UPGRADE.replace("packaging", `${old}/packaging`));
+    expect(await machine.field("-n secrets sts/strongroom", "..initContainers[*].name")).toBe("gate");
+    expect(await machine.field("-n secrets pod/strongroom-0", ".status.phase")).toBe("Pending");
+    expect(await recover("")).toContain("The new cluster serves");
+    await soon(() => machine.shell("strongroom kv get -field=b secret/a")).toBe("c");
+  });
+
+  it("is not upgraded while a revision has a CA that the command of 0.5.0 has dropped", async () => {
+    const [old, ca] = [await releaseFolder(RELEASE_0_5_0), await servedCa()];
+    await machine.shell(`${RENEW.replace("strongroom", `node ${old}/lib/bin/strongroom.js`)} -new-ca`);
+    await expect(machine.shell(UPGRADE)).rejects.toThrow(/Run first.*renew-certificate/);
+    await machine.shell(`${RENEW}; helm rollback strongroom 1 -n secrets`);
+    expect(await servedCa()).not.toContain(ca.trim());
+    // Revision 4 renders the present CA.
+    await machine.shell(UPGRADE.replace("packaging", `${old}/packaging`));
+    await soon(trusted).toEqual([await servedCa(), await servedCa()]);
+  });
+
   it("keeps its CA, its definitions and its pods' trust through an upgrade and a rollback", async () => {
     const kept = async () => [await secrets(), await machine.field("crds", "..uid"), await trusted()];
     const before = await kept();
     for (const command of [
       `${UPGRADE}; ${PREPARED}`,
-      "helm rollback strongroom 1 -n secrets",
+      "helm rollback strongroom 4 -n secrets",
       `${UPGRADE}; ${PREPARED}`,
     ]) {
       await machine.shell(`${command}; ${SETTLED}`);
       expect(await kept()).toEqual(before);
     }
+    expect(await machine.field("-n secrets sts/strongroom", "..command")).not.toContain("added-by-recover");
   });
 
   it("gets no dropped CA back from any rollback", async () => {
     const old = await servedCa();
-    expect(await machine.shell(`${RENEW} -new-ca`)).toMatch(/Helm's revision 1.*\n.*Helm's revision 3/);
+    expect(await machine.shell(`${RENEW} -new-ca`)).toContain("out of Helm's revisions");
     const [ca, before] = [await servedCa(), await secrets()];
     expect(ca).not.toContain(old.trim());
-    for (const revision of [1, 3])
-      await expect(machine.shell(`helm rollback strongroom ${revision} -n secrets`)).rejects.toThrow("has no");
-    await machine.shell(`helm rollback strongroom 2 -n secrets; ${PREPARED}`);
-    expect(await secrets()).toBe(before);
-    await soon(trusted).toEqual([ca, ca]);
+    for (const revision of [4, 5]) {
+      await machine.shell(`helm rollback strongroom ${revision} -n secrets; ${SETTLED}`);
+      expect(await secrets()).toBe(before);
+      await soon(trusted).toEqual([ca, ca]);
+    }
   });
 
   it("moves from a Secret that cert-manager has marked to the operator's own, with an overlap", async () => {
@@ -88,5 +116,19 @@ describe("a release of the chart of 0.5.0", () => {
     expect(await trusted()).toEqual([old + own, old + own]);
     await machine.shell(RENEW);
     await soon(trusted).toEqual([own, own]);
+  });
+});
+
+describe("a release that was synced from the chart of 0.5.0", () => {
+  it("keeps its CA through a sync with pruning", async () => {
+    const values = `--set server.image.repository=${IMAGE},server.ha.replicas=0`;
+    await machine.shell(`helm uninstall strongroom -n secrets
+      kubectl -n secrets delete secrets strongroom-tls strongroom-tls-ca
+      helm template strongroom ${await releaseFolder(RELEASE_0_5_0)}/packaging/helm/strongroom -n secrets ${values} |
+        kubectl apply -n secrets --server-side --field-manager=sync -f -
+      echo ${values} >commits`);
+    const before = await secrets();
+    await machine.shell(`sync_release; ${PREPARED}`);
+    expect(await secrets()).toBe(before);
   });
 });

@@ -69,7 +69,10 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
     const before = await state();
     const bad = `${UPGRADE} --set controller.nodeSelector.machine=none,server.tls.allowNewCA=true`;
     if (isSynced) await machine.shell(`${bad}; flock commits.lock sed -i '$d' commits; sync_release`);
-    else await expect(machine.shell(`${bad} --rollback-on-failure --timeout=15s`)).rejects.toThrow("rolled back");
+    else
+      await expect(machine.shell(`${bad} --no-hooks --rollback-on-failure --timeout=15s`)).rejects.toThrow(
+        "rolled back",
+      );
     await machine.shell(PREPARED);
     expect(await state()).toBe(before);
   }
@@ -129,13 +132,13 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
 
   it.skipIf(isSynced)("is upgraded with the shares given once", async () => {
     await machine.loadImage(`${IMAGE}:${VERSION}`);
-    const refusal = await machine.shell(UPGRADE).catch(String);
-    await machine.shell(present(/Run first: (kubectl .*keep)/.exec(refusal)?.[1], refusal));
+    const ca = await served("ca");
     await shop.whileWriting(async () => {
       expect(await machine.shell(block("Unseal and upgrade"), shop.shares)).toContain("All pods serve");
       await machine.shell("kubectl -n secrets rollout status deployment");
     });
     expect(await machine.field(SERVERS, ".items[*].spec.containers[0].image")).not.toContain(":old");
+    expect(await served("ca")).toBe(ca);
     await shop.expectSize(3);
   });
 
@@ -154,7 +157,7 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
     });
     expect((await served("ca")).match(/BEGIN/g)).toHaveLength(1);
     expect(await served("ca")).not.toBe(before);
-    await expect(machine.shell("helm rollback strongroom 1 -n secrets")).rejects.toThrow("has no 1 version");
+    expect(await machine.shell("helm get manifest strongroom --revision=1 -n secrets")).not.toContain(btoa(before));
   });
 
   describe("in operation", () => {

@@ -274,6 +274,19 @@ describe("the Helm chart", () => {
     ]);
   });
 
+  it("places its Jobs as the servers, keeps sidecars out of them, and renders claims as the API server returns them", () => {
+    const placement = { tolerations: [{ operator: "Exists" }], affinity: { nodeAffinity: {} } };
+    const manifests = render(JSON.stringify({ server: placement }));
+    const template = { metadata: { labels: { "sidecar.istio.io/inject": "false" } }, spec: placement };
+    expect(manifests.filter(({ kind }) => kind === "Job")).toMatchObject([
+      { spec: { template } },
+      { spec: { template } },
+    ]);
+    expect(manifests.find(({ kind }) => kind === "StatefulSet")?.spec).toMatchObject({
+      volumeClaimTemplates: [{ apiVersion: "v1", kind: "PersistentVolumeClaim" }],
+    });
+  });
+
   it("can give cert-manager the release's CA", () => {
     const values = "server: { tls: { certManager: { enabled: true, keepCA: true } } }";
     expect(specOf("Issuer", values)).toEqual({ ca: { secretName: "vault-strongroom-tls-ca" } });
@@ -300,7 +313,7 @@ describe("the Helm chart", () => {
         .flatMap((flags) => renderAs(["vault", chart, ...flags], values))
         .flatMap(({ spec }) => spec?.["template"] ?? []);
     const before = templates(CHART);
-    expect(before).toHaveLength(10);
+    expect(before).toHaveLength(11);
     expect(templates(chartOf("9.9.9"))).toEqual(before);
   });
 

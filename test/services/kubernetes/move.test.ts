@@ -263,7 +263,7 @@ describe("the chart", () => {
   it("has installed the bytes that it renders without a cluster", async () => {
     const installed = await world.shell("helm get manifest strongroom -n secrets");
     const rendered = await world.shell(
-      "helm get values strongroom -n secrets -o yaml | helm template strongroom $CHART -n secrets -f -",
+      "helm get values strongroom -n secrets -o yaml | helm template strongroom $CHART -n secrets --no-hooks -f -",
     );
     expect(rendered.trim()).toBe(installed.trim());
   });
@@ -271,7 +271,11 @@ describe("the chart", () => {
   it("refuses other volumes, another CA and shared join tokens, and names the way", async () => {
     const tryOut = (values: string, release = "strongroom") =>
       world.shell(`helm upgrade --install ${release} $CHART -n secrets --dry-run=server --set ${values}`);
-    for (const values of ["server.dataStorage.size=1Ti", "server.auditStorage.enabled=true"])
+    for (const values of [
+      "server.dataStorage.size=1Ti",
+      "server.dataStorage.storageClass=fast",
+      "server.auditStorage.enabled=true",
+    ])
       await expect(tryOut(values)).rejects.toThrow(/Enlarge the volumes.*--cascade=orphan/);
     await tryOut("server.dataStorage.size=10240Mi");
     await expect(tryOut("server.tls.certManager.enabled=true")).rejects.toThrow("keepCA=true");

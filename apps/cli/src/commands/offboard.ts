@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../command.ts";
 import { LocalError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { ServerApi } from "../http/server-api.ts";
+import { confirm } from "../input/question.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
@@ -60,8 +61,8 @@ Exit codes: 0 if nothing is left, 3 if something is left ("Not clean") or could 
     if (!flags.plan && !flags.yes && terminal.ask !== undefined) {
       const planned = reportOf((await plan()).json);
       terminal.error(reportText(planned));
-      const question = `Offboard ${withoutControls(planned.client.name)}${rotate ? " and rotate" : ""}? Type "yes": `;
-      if ((await terminal.ask(question)).trim() !== "yes") throw new LocalError("Nothing was changed.");
+      const question = `Offboard ${withoutControls(planned.client.name)}${rotate ? " and rotate" : ""}?`;
+      await confirm(terminal, { question });
     }
     const { json } = await (flags.plan
       ? plan()

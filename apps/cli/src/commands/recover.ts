@@ -4,6 +4,7 @@ import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG } from "../http/kv-path.ts";
 import { ServerApi } from "../http/server-api.ts";
+import { confirm } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
@@ -117,8 +118,8 @@ async function recoverFolder(
   const newer = pathsOf(planned, "replaced").length;
   if (newer > 0) {
     terminal.error(textOf([...hidden, ...planned], { plan: true }));
-    const answer = await terminal.ask(`Replace ${newer} newer ${newer === 1 ? "value" : "values"}? Type "yes": `);
-    if (answer.trim() !== "yes") throw new LocalError("Nothing was changed. -missing-only keeps the newer values.");
+    const question = `Replace ${newer} newer ${newer === 1 ? "value" : "values"}?`;
+    await confirm(terminal, { question, refusal: "Nothing was changed. -missing-only keeps the newer values." });
   }
   // A secret that was written while the question was open is not replaced unless the plan said so.
   const apply = async (each: Outcome): Promise<Outcome> => {

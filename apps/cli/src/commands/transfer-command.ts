@@ -27,6 +27,7 @@ import { CONNECTION_FLAGS, type Connection, connectionFrom, parseAddresses } fro
 import type { Context } from "../input/context.ts";
 import { fromEnvironment } from "../input/environment.ts";
 import type { FlagValues } from "../input/flags.ts";
+import { confirm } from "../input/question.ts";
 import { readPem, readText } from "../input/text-input.ts";
 import { refuseValuesFile } from "../input/values-file.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
@@ -146,12 +147,7 @@ export function transferCommand(kind: Kind): Command {
         const source = { api: remote, connection: other, progress };
         const root = transferApi({ ...connection, namespace: undefined, advice: OWN_ADVICE }, ownRate);
         const opened = wantsComplete ? await openSource(context, flags, { ...source, root }) : undefined;
-        try {
-          if (opened && !flags.plan) await withdrawProof(root, opened.snapshot.index);
-          return await runImport(invocation, { source: remote, target: own, complete: opened });
-        } finally {
-          opened?.snapshot.close();
-        }
+        return importServer(invocation, root, { source: remote, target: own, complete: opened });
       }
       const misplaced = (["replace", "delete", "keep-ids", "complete", "snapshot"] as const).find(
         (name) => flags[name],
@@ -166,6 +162,8 @@ export function transferCommand(kind: Kind): Command {
     },
   });
 }
+
+type Ends = Pick<MoveOptions, "complete" | "exported" | "source" | "target">;
 
 interface Invocation {
   readonly context: Context;
@@ -185,10 +183,16 @@ async function exportFile({ context, flags, progress }: Invocation, api: PacedAp
   return failed ? EXIT.remote : EXIT.ok;
 }
 
-async function runImport(
-  { context, kind, flags, progress }: Invocation,
-  given: Pick<MoveOptions, "complete" | "exported" | "source" | "target">,
-): Promise<number> {
+async function importServer(invocation: Invocation, root: PacedApi, given: Ends): Promise<number> {
+  try {
+    if (given.complete && !invocation.flags.plan) await withdrawProof(root, given.complete.snapshot.index);
+    return await runImport(invocation, given);
+  } finally {
+    given.complete?.snapshot.close();
+  }
+}
+
+async function runImport({ context, kind, flags, progress }: Invocation, given: Ends): Promise<number> {
   const format = formatFrom(context, flags.format);
   const isWhole = given.complete !== undefined;
   const options = { replace: isWhole || flags.replace || flags.delete, keepIds: isWhole || flags["keep-ids"] };
@@ -200,18 +204,13 @@ async function runImport(
     if (flags.plan) return print(context, format, withMounts(planned, foreseen.completeMove, { table, plans: true }));
     context.terminal.out(`${planned.preview()}\n`);
   } else context.terminal.error(deletionsText(plan));
-  if (deletionsText(plan) !== "" && !flags.yes) await confirmDeletions(context);
+  if (deletionsText(plan) !== "" && !flags.yes) await confirm(context.terminal, { question: "Delete these here?" });
   const outcome = await move(plan, progress);
   const { report, complete, gained, failed } = moveReport(plan, outcome);
   await print(context, format, withMounts(report, outcome.completeMove, { table, plans: false }));
   // Scheduled exports rely on the exit code, so what an export never contains does not change it.
   if (kind === "export") return failed ? EXIT.remote : EXIT.ok;
   return gained ? EXIT_ACCESS_GAINED : complete ? EXIT.ok : EXIT.remote;
-}
-
-async function confirmDeletions({ terminal }: Context): Promise<void> {
-  const answer = (await terminal.ask?.('Delete these here? Type "yes": ')) ?? "yes";
-  if (answer.trim() !== "yes") throw new LocalError("Nothing was changed.");
 }
 
 /** The timeout and the retries apply to both servers. The other settings describe this one only. */

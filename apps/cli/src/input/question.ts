@@ -1,3 +1,4 @@
+import { LocalError } from "../errors.ts";
 import type { Terminal } from "./terminal.ts";
 
 export interface Question {
@@ -14,4 +15,12 @@ export async function answerOf(terminal: Terminal, { given, question, fallback, 
   if (given !== undefined) return given;
   if (!asks || terminal.ask === undefined) return fallback;
   return (await terminal.ask(`${question} [${fallback || "none"}]: `)).trim() || fallback;
+}
+
+/** Asks before a plan is carried out. Throws `LocalError` unless the answer is yes, which it is without a terminal. */
+export async function confirm(
+  terminal: Terminal,
+  { question = "Go on?", refusal = "Nothing was changed." }: Partial<Record<"question" | "refusal", string>> = {},
+): Promise<void> {
+  if (((await terminal.ask?.(`${question} Type "yes": `)) ?? "yes").trim() !== "yes") throw new LocalError(refusal);
 }

@@ -1,3 +1,5 @@
+import { KubernetesError, Release } from "@strongroom/kubernetes/release";
+import { NetworkError } from "@strongroom/network";
 import { describe, expect, it } from "vitest";
 import { RemoteError } from "../errors.ts";
 import { processTerminal } from "../input/terminal.ts";
@@ -56,9 +58,22 @@ describe("a plan", () => {
     await expect(planScale(cluster, 2)).rejects.toThrow(text);
   });
 
-  it("says how to go on when the cluster refuses a step", async () => {
-    const steps = [{ title: "Join", run: () => Promise.reject(new RemoteError("invalid password", 400)) }];
-    await expect(run({ steps })).rejects.toThrow(/^invalid password\n\n.*again to resume/);
+  it.each([
+    new RemoteError("refused", 400),
+    new KubernetesError(401, "refused"),
+    new NetworkError("refused", { unsent: true }),
+  ])("says how to go on when a step ends with %s", async (error) => {
+    const steps = [{ title: "Join", run: () => Promise.reject(error) }];
+    await expect(run({ steps })).rejects.toThrow(/refused\n\n.*again to resume/);
+  });
+
+  it.each([
+    [401, "Log in to Kubernetes again"],
+    [403, "Check -namespace"],
+  ])("is not begun after the API server's status %i, which gets a remedy", async (status, remedy) => {
+    const { api, release } = await scriptedRelease([]);
+    api.list = () => Promise.reject(new KubernetesError(status, "refused"));
+    await expect(Release.find({}, release.parts, api)).rejects.toThrow(remedy);
   });
 
   it("stops no server if the API server would refuse a later step, and names the missing permissions", async () => {

@@ -1,5 +1,9 @@
 /** What a command is about to do to a release. */
+import { KubernetesError } from "@strongroom/kubernetes/release";
+import { NetworkError } from "@strongroom/network";
+import { asError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../errors.ts";
+import { confirm } from "../input/question.ts";
 import type { Terminal } from "../input/terminal.ts";
 import { Steps } from "../output/steps.ts";
 
@@ -33,18 +37,14 @@ export async function carryOut(
   if (steps.length > 0) await authorize?.();
   if (needsConsent && !flags.yes && terminal.ask === undefined)
     throw new LocalError("Nothing was changed. To accept this loss without a terminal, add -yes.");
-  if (steps.length > 0 && !flags.yes) await confirm(terminal, "Nothing was changed.");
+  if (steps.length > 0 && !flags.yes) await confirm(terminal);
   const printer = new Steps(terminal);
   try {
     for (const step of steps) await (step.talks ? step.run() : printer.run(step.title, () => step.run()));
   } catch (error) {
-    if (error instanceof RemoteError) error.message += "\n\nRemove the cause, and run the command again to resume.";
+    if ([RemoteError, KubernetesError, NetworkError].some((kind) => error instanceof kind))
+      asError(error).message += "\n\nRemove the cause, and run the command again to resume.";
     throw error;
   }
   return true;
-}
-
-/** Without a terminal the answer is yes. */
-export async function confirm(terminal: Terminal, refusal: string): Promise<void> {
-  if (((await terminal.ask?.('Go on? Type "yes": ')) ?? "yes").trim() !== "yes") throw new LocalError(refusal);
 }

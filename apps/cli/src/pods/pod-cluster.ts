@@ -39,7 +39,7 @@ export class PodCluster {
   readonly release: Release;
   readonly #credentials: Credentials;
   readonly #tunnels = new Map<string, Promise<Tunnel>>();
-  #caCerts: Promise<readonly string[]> | undefined;
+  #caCerts: readonly string[] | undefined;
   #token: string | undefined;
   /** The pod that has answered the last call. */
   #server: ServerApi | undefined;
@@ -55,10 +55,10 @@ export class PodCluster {
     const secret = this.release.secretOf("tls");
     const tunnel = this.#tunnels.get(pod) ?? this.release.tunnel(pod);
     this.#tunnels.set(pod, tunnel);
-    this.#caCerts ??= this.#readCa(secret);
+    this.#caCerts ??= await this.#readCa(secret);
     return {
       address: new URL(`${secret === undefined ? "http" : "https"}://127.0.0.1:${(await tunnel).port}`),
-      caCertificates: await this.#caCerts,
+      caCertificates: this.#caCerts,
       caFingerprint: undefined,
       serverName: this.release.host,
       skipVerify: false,

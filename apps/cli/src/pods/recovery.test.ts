@@ -1,3 +1,6 @@
+import { mkdirSync } from "node:fs";
+import { Release } from "@strongroom/kubernetes/release";
+import { objectOf } from "@strongroom/kubernetes/testing";
 import { describe, expect, it } from "vitest";
 import { EMPTY, SEALED, scriptedRelease, serving } from "../testing/scripted-release.ts";
 import { Recovery, type RecoveryOptions } from "./recovery.ts";
@@ -65,6 +68,20 @@ describe("a repeated recovery", () => {
     );
   });
 
+  it("takes no node without a cluster for a survivor, although its pod did not answer at the start", async () => {
+    const { cluster, release, volume } = await interrupted({});
+    for (const pod of release.podNames(3)) {
+      mkdirSync(`${volume(pod)}/data/wal`, { recursive: true });
+      const status = { initContainerStatuses: [{ name: "gate", state: { running: {} } }] };
+      Object.assign((await release.pod(pod)) ?? {}, { status });
+    }
+    const save: RecoveryOptions["save"] = async () => ({ header: { clusterId: new Uint8Array() } });
+    const options = { lost: [] as readonly string[], folder: volume("saved"), save } as RecoveryOptions;
+    const { steps } = await Recovery.plan(cluster, options);
+    await steps[1]?.run();
+    await expect(steps[2]?.run()).rejects.toThrow("No volume has data");
+  });
+
   it("never gives up the first node, and cannot be aborted once there is one", async () => {
     await expect(stepsAfter(prepared, { lost: ["s-0"] })).rejects.toThrow("s-0 is the first node");
     await expect(Recovery.planAbort((await interrupted(prepared)).cluster)).rejects.toThrow("changed the volumes");
@@ -94,6 +111,43 @@ describe("a recovery beside a sync", () => {
     for (const pod of release.podNames(3)) server(pod).routes = serving(release.podNames(4));
     await expect(steps.at(-1)?.run()).rejects.toThrow("The voters are s-0, s-1, s-2, s-3, but");
     expect(await release.note("only-pod")).toBeUndefined();
+  });
+});
+
+describe("a recovery of a release of the chart of 0.5.0", () => {
+  const options = { lost: [] as readonly string[] } as RecoveryOptions;
+  const earlier = () =>
+    scriptedRelease([SEALED, EMPTY, EMPTY], { containers: [{ name: "strongroom", image: "a" }], initContainers: [] });
+
+  it("holds the pods back before it gives them an init container, and stops if that is removed", async () => {
+    const { api, cluster, release } = await earlier();
+    const { steps, notice } = await Recovery.plan(cluster, options);
+    expect([notice, api.changes]).toEqual([expect.stringContaining("gets an init container"), []]);
+    await steps[0]?.run();
+    expect(api.changes.slice(0, 3).map(({ object }) => object.kind)).toEqual(["Secret", "StatefulSet", "Pod"]);
+    expect((await release.pod("s-2"))?.spec.initContainers).toMatchObject([{ name: "gate", image: "a" }]);
+    expect((await Release.find({ namespace: "n" }, release.parts, api)).hasEarlierChart).toBe(true);
+    Object.assign((await release.statefulSet()).spec.template.spec, { initContainers: [] });
+    await expect(steps[1]?.run()).rejects.toThrow("has removed the pods' init container");
+  });
+
+  it.each([
+    ["resumes", { replicas: 0 }, {}, "none"],
+    ["resumes", { replicas: 1, ordinals: { start: 2 } }, { first: "s-2", isPrepared: true }, "s-2"],
+    ["aborts", { replicas: 0 }, {}, undefined],
+  ])("%s a run that the command of 0.5.0 has left at %j", async (verb, stopped, progress, only) => {
+    const { api, cluster, release, deleted } = await earlier();
+    const before = await release.statefulSet();
+    const note = JSON.stringify({ replicas: 3, empty: [], lost: [], ...progress });
+    Object.assign(before.metadata, { annotations: { "strongroom.io/recovery": note } });
+    Object.assign(before.spec, stopped);
+    api.objects.push(objectOf("Pod", { namespace: "n", name: "s-1-offline" }));
+    const { steps } = await (verb === "aborts" ? Recovery.planAbort(cluster) : Recovery.plan(cluster, options));
+    await steps[0]?.run();
+    const { metadata, spec } = await release.statefulSet();
+    expect([metadata.annotations, spec]).toEqual([{}, { replicas: 3, template: expect.anything() }]);
+    expect(deleted("Pod")).toContain("s-1-offline");
+    expect(await release.note("only-pod")).toBe(only);
   });
 });
 

@@ -8,7 +8,10 @@ import { text } from "node:stream/consumers";
 import {
   DATA_DIRECTORY,
   discardClaim,
+  endEarlierStop,
   endPod,
+  ensureGate,
+  hasGate,
   isReady,
   OfflinePod,
   requirePermissions,
@@ -39,7 +42,10 @@ export interface RecoveryOptions {
   readonly folder: string;
   readonly unsealer: Unsealer;
   /** Stores and verifies a snapshot. */
-  save(stream: AsyncIterable<Uint8Array>, file: string): Promise<unknown>;
+  save(
+    stream: AsyncIterable<Uint8Array>,
+    file: string,
+  ): Promise<{ readonly header: { readonly clusterId: Uint8Array } }>;
   /** Shows what may be lost, and returns the file of the best survivor. */
   choose(files: readonly string[]): Promise<string>;
 }
@@ -62,8 +68,8 @@ interface Progress {
   readonly isJoining?: boolean;
 }
 
-const OLD_CHART =
-  "The pods of this chart cannot wait for a recovery. Upgrade the release first, which needs no ready pod, or use the command of release 0.5.0.";
+const EARLIER_CHART =
+  "The StatefulSet gets an init container, in which the pods wait. It stays until an upgrade of the chart takes it over.";
 const UNCHECKED =
   "No pod can check your login before the first node is unsealed. If it is refused then, run the command again with another.";
 
@@ -121,6 +127,7 @@ export class Recovery {
     const lines = [
       notice,
       !canCheck && UNCHECKED,
+      release.hasEarlierChart && !recovery.#progress.isJoining && EARLIER_CHART,
       views.length === 0 &&
         `This starts the pods. Set server.ha.replicas=${progress.replicas} in the values, and pause their sync until then.`,
       loss.notice,
@@ -137,6 +144,7 @@ export class Recovery {
       throw new LocalError(`The recovery has changed the volumes already. Finish it: ${release.command("recover")}`);
     const run = async (): Promise<void> => {
       await release.setNotes({ "only-pod": null });
+      await endEarlierStop(release, progress.replicas);
       for (const pod of await release.wantedPods()) await new OfflinePod(release, pod).resume();
       await release.setNotes({ recovery: null });
     };
@@ -178,9 +186,15 @@ export class Recovery {
   /** The first step holds the pods back, and starts those of a release that was stopped. Further pods only wait. */
   async #checkPods(isFirstStep: boolean): Promise<void> {
     const { release } = this.#cluster;
+    const { isJoining, lost } = this.#progress;
+    if (isFirstStep) {
+      await this.#note({});
+      if (!isJoining) await ensureGate(release, lost);
+      await endEarlierStop(release, this.#progress.replicas);
+    }
     const { replicas, template } = (await release.statefulSet()).spec;
-    if (template.spec.initContainers === undefined) throw new LocalError(OLD_CHART);
-    if (isFirstStep) await this.#note({});
+    if (!isJoining && !hasGate(template.spec))
+      throw new LocalError("A rollback or a sync has removed the pods' init container. Run the command again at once.");
     if (isFirstStep && replicas === 0) await release.resize(this.#progress.replicas);
     if (replicas < this.#progress.replicas) await requireSize(release, this.#progress.replicas);
   }
@@ -218,7 +232,8 @@ export class Recovery {
       const file = join(this.#options.folder, `${pod.server}-${time}.snap`);
       const stream = pod.strongroom("operator", "raft", "snapshot", "save", `-data-dir=${DATA_DIRECTORY}`, "-");
       await this.#options.save(stream, file).then(
-        () => files.set(file, pod),
+        // A node that has started on an empty volume has a log, but no cluster.
+        ({ header }) => header.clusterId.length > 0 && files.set(file, pod),
         (cause: unknown) => onFailure(pod.server, cause),
       );
     }
@@ -336,9 +351,6 @@ export class Recovery {
 }
 
 async function progressOf({ release }: PodCluster): Promise<Progress | undefined> {
-  if ((await release.statefulSet()).metadata.annotations?.["strongroom.io/recovery"] !== undefined)
-    throw new LocalError("The command of release 0.5.0 has begun a recovery. Finish it with that command.");
-  if (!release.hasGate) throw new LocalError(OLD_CHART);
   const noted = await release.note("recovery");
   return noted === undefined ? undefined : (JSON.parse(noted) as Progress);
 }

@@ -38,7 +38,7 @@ export function serving(voters: readonly string[] = PODS): Routes {
 }
 
 /** `routes` are those of the pods, in their order. A wait takes no real time, and brings back deleted pods and claims. */
-export async function scriptedRelease(routes: readonly Routes[]): Promise<ScriptedRelease> {
+export async function scriptedRelease(routes: readonly Routes[], template: object = {}): Promise<ScriptedRelease> {
   const servers = await Promise.all(routes.map((own) => startHarness(own)));
   onTestFinished(async () => void (await Promise.all(servers.map((server) => server.close()))));
   const server = (pod: string): Harness => present(servers[PODS.indexOf(pod)], "each pod has routes");
@@ -47,15 +47,27 @@ export async function scriptedRelease(routes: readonly Routes[]): Promise<Script
     containers: [],
     initContainers: [{ name: "gate" }],
     volumes: [{ name: "join", secret: { secretName: "s-join" } }],
+    ...template,
   };
   const data = Object.fromEntries(PODS.map((pod) => [`${pod}.hcl`, "join_file"]));
   const api = new MemoryApi([
-    objectOf("StatefulSet", { namespace: "n", name: "s", labels }, { spec: { replicas: 3, template: { spec } } }),
+    objectOf(
+      "StatefulSet",
+      { namespace: "n", name: "s", labels },
+      { spec: { replicas: 3, template: { spec } }, status: { observedGeneration: 99 } },
+    ),
     objectOf("ConfigMap", { namespace: "n", name: "s-config" }, { data }),
   ]);
   const restore = (kind: string, name: string, status: object): void => {
+    const set = api.objects.find((object) => object.kind === "StatefulSet") as { spec?: { template: object } };
     if (!api.objects.some(({ metadata }) => metadata.name === name))
-      api.objects.push(objectOf(kind, { namespace: "n", name, uid: `${name}-${api.changes.length}` }, { status }));
+      api.objects.push(
+        objectOf(
+          kind,
+          { namespace: "n", name, uid: `${name}-${api.changes.length}` },
+          { ...set.spec?.template, status },
+        ),
+      );
   };
   const restoreAll = (): void => {
     const containerStatuses = [{ name: "strongroom", state: { running: {} } }];

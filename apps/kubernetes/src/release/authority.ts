@@ -6,6 +6,7 @@ import { createIdentity, type Identity } from "../cluster/identity.ts";
 import { type KubeSecret, SECRETS, type TextMap } from "../cluster/objects.ts";
 import { encoded, type Release } from "./release.ts";
 import { holds } from "./trust.ts";
+import { whyNotRunning } from "./workloads.ts";
 
 interface Wanted {
   readonly hosts: readonly string[];
@@ -40,6 +41,7 @@ export async function ensureCertificate(
   let issuer = obstacle === undefined ? present : undefined;
   if (issuer === undefined) {
     if (trust !== "" && !wanted.allowsNewCa) throw new SetupError(`The servers' certificate ${fault}. ${obstacle}`);
+    if (!wanted.allowsNewCa) await requireNoServer(release);
     issuer = newAuthority(release, wanted.days);
     trust = issuer.cert;
     await store(release, authority ?? authorityOf(release), { "tls.crt": issuer.cert, "tls.key": issuer.key });
@@ -112,6 +114,17 @@ export function authorityOf(release: Release): string {
 export function identityIn(texts: TextMap | undefined, name: "tls" | "next"): Identity | undefined {
   const [cert, key] = [texts?.[`${name}.crt`], texts?.[`${name}.key`]];
   return cert && key ? { cert, key } : undefined;
+}
+
+/** A server that runs with a deleted Secret still presents its certificate, and its clients trust that CA. */
+async function requireNoServer(release: Release): Promise<void> {
+  const name = `${release.name}-tls`;
+  for (const pod of await Promise.all((await release.wantedPods()).map((one) => release.pod(one)))) {
+    if (whyNotRunning(pod) === undefined && pod?.spec.volumes?.some(({ secret }) => secret?.secretName === name))
+      throw new SetupError(
+        `The secrets ${name} and ${authorityOf(release)} were deleted, and a new CA would cut off the clients. Restore them, or set server.tls.allowNewCA=true.`,
+      );
+  }
 }
 
 function faultOf(certificate: X509Certificate | undefined, wanted: Wanted): string | undefined {

@@ -1,12 +1,12 @@
 import { X509Certificate } from "node:crypto";
-import { gzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { KubernetesError } from "@strongroom/cloud/kubernetes";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { serve } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
 import { describe, expect, it } from "vitest";
 import { createIdentity } from "../cluster/identity.ts";
-import { type KubeSecret, SECRETS } from "../cluster/objects.ts";
+import { type KubeSecret, PODS, SECRETS } from "../cluster/objects.ts";
 import { CA_ANNOTATION } from "../injector/agent-trust.ts";
 import { objectOf } from "../testing/memory-api.ts";
 import { memoryRelease, RELEASE_LABELS } from "../testing/memory-release.ts";
@@ -198,20 +198,32 @@ describe("a change of the CA", () => {
     await expect(second.steps[0]?.run()).rejects.toThrow("Another change of the CA has just begun");
   });
 
-  it("first deletes Helm's revisions that have rendered the CA, or says that it could not look", async () => {
-    const { api, plan, renew } = await start();
-    for (const [at, ca] of [OTHER, CA, undefined].entries()) {
-      const manifest =
-        ca && `# Source: a/tls-secret.yaml\nmetadata:\n  name: vault-tls\ndata:\n  ca.crt: ${btoa(ca.cert)}\n`;
-      const texts = { release: gzipSync(JSON.stringify({ manifest })).toString("base64") };
-      const revision = secret(`helm.v${at + 1}`, texts, { labels: { name: "vault", status: "superseded" } });
+  it("first takes the CA out of Helm's revisions that have rendered it, or says that it could not look", async () => {
+    const { api, release, plan, renew, patch, stored } = await start();
+    await patch("vault-tls", { metadata: { labels: { "helm.sh/chart": "strongroom-0.4.0" } } });
+    const head = (name: string) => `kind: Secret\nmetadata:\n  name: vault-${name}\n  labels: {}`;
+    const manifests = [OTHER, CA].map(({ cert }) =>
+      ["tls", "tls-ca", "csi-ca"]
+        .map((name) => `${head(name)}\ndata:\n  ca.crt: ${btoa(cert)}\n---\n`)
+        .join("")
+        .concat("kind: Service"),
+    );
+    for (const [at, manifest] of [...manifests, undefined].entries()) {
+      const texts = { release: gzipSync(JSON.stringify({ version: at, manifest })).toString("base64") };
+      const revision = secret(`helm.v${at}`, texts, { labels: { name: "vault" } });
       api.objects.push(Object.assign(revision, { type: "helm.sh/release.v1" }));
     }
-    const left = () => api.objects.flatMap(({ metadata }) => /^helm.(.*)/.exec(metadata.name)?.[1] ?? []);
+    const revision = (at: number) =>
+      JSON.parse(gunzipSync(Buffer.from(stored(`helm.v${at}`, "release"), "base64")).toString());
+    const manifest = `${head("csi-ca")}\n---\nkind: Service`;
     await renew();
-    expect(left()).toEqual(["v2", "v3"]);
+    expect([revision(0), revision(1).manifest]).toEqual([{ version: 0, manifest }, manifests[1]]);
+    expect((await release.secret("vault-tls"))?.metadata).toMatchObject({
+      labels: { "strongroom.io/release": "vault" },
+      annotations: { "helm.sh/resource-policy": "keep" },
+    });
     await (await plan(NEW_CA)).steps[0]?.run();
-    expect(left()).toEqual(["v3"]);
+    expect(revision(1)).toEqual({ version: 1, manifest });
     api.list = () => Promise.reject(new KubernetesError(403, "forbidden"));
     expect((await plan(NEW_CA)).warning).toContain("list Secrets");
   });
@@ -277,6 +289,10 @@ describe("the certificate of the Job", () => {
   it.each([[["vault-tls"]], [["vault-tls", "vault-tls-ca"]]])("is made once where %j is missing", async (missing) => {
     const { api, release, stored, plan } = await start();
     for (const name of missing) await api.delete(SECRETS, release.named(name));
+    if (missing.length === 2) {
+      await expect(ensureCertificate(release, wanted)).rejects.toThrow("would cut off the clients. Restore them");
+      await api.delete(PODS, release.named("vault-0"));
+    }
     await Promise.allSettled([1, 2].map(() => ensureCertificate(release, wanted)));
     expect(await ensureCertificate(release, wanted)).toBe(false);
     const ca = stored("vault-tls-ca", "tls.crt");

@@ -20,7 +20,7 @@ import {
   store,
   termsOf,
 } from "./authority.ts";
-import { revisionsBeyond } from "./helm-history.ts";
+import { planCleaning } from "./helm-history.ts";
 import { encoded, INSTANCE_LABEL, type Release } from "./release.ts";
 import { findClients, holds, trustSecretOf, untilTrusted, updateCopies } from "./trust.ts";
 import { whyNotRunning } from "./workloads.ts";
@@ -84,19 +84,15 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
 
 /** `trust` has the CAs that may come back. */
 async function withHistory(release: Release, renewal: Renewal, trust: string): Promise<Renewal> {
-  const { names, warning } = await revisionsBeyond(release, trust);
-  const forget = names.map((name) => ({
-    title: `Delete Helm's revision ${name.split(".v").at(-1)}, which would bring an old CA back`,
-    run: () => release.api.delete(SECRETS, release.named(name)),
-  }));
-  return { ...renewal, steps: [...forget, ...renewal.steps], warning };
+  const cleaning = await planCleaning(release, trust);
+  return { ...renewal, ...cleaning, steps: [...cleaning.steps, ...renewal.steps] };
 }
 
 /** The parts prefer a Secret of trusted CAs to the servers' ca.crt, which cert-manager or a sync may replace at any time. */
 async function overlap(served: Served, wanted: readonly X509Certificate[], isManaged: boolean): Promise<Renewal> {
   const { release, options } = served;
   const title = "Let all pods trust the given CA too";
-  if (!release.hasGate) {
+  if (release.hasEarlierChart) {
     if (isManaged)
       throw new SetupError("Under cert-manager, -trust needs a chart after 0.5.0. Upgrade the release first.");
     return changing(served, [{ title, run: () => trustToo(served, wanted) }]);

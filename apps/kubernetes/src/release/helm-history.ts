@@ -1,46 +1,67 @@
 /** The charts up to 0.5.0 rendered the CA. So Helm's revisions of them hold it, and a rollback would bring it back. */
-import { gunzipSync } from "node:zlib";
+import { gunzipSync, gzipSync } from "node:zlib";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { statusOf } from "../cluster/errors.ts";
 import { type KubeSecret, SECRETS } from "../cluster/objects.ts";
-import type { Release } from "./release.ts";
+import { RELEASE_LABEL } from "./authority.ts";
+import { encoded, type Release } from "./release.ts";
 import { holds } from "./trust.ts";
 
-const REVISION_BYTES_MAX = 64 * 1024 * 1024;
+interface Cleaning {
+  readonly steps: readonly { readonly title: string; run(): Promise<void> }[];
+  readonly warning?: string;
+}
 
-/**
- * Returns the Secrets of the past revisions with a CA that `trust` lacks, and a warning about what they do not cover. Helm
- * refuses a rollback to a revision whose Secret is deleted.
- */
-export async function revisionsBeyond(release: Release, trust: string): Promise<{ names: string[]; warning: string }> {
+const REVISION_BYTES_MAX = 64 * 1024 * 1024;
+const SEPARATOR = "\n---\n";
+const CA_LINE = /^ {2}ca\.crt: (\S+)/m;
+const UNSEEN =
+  "A rollback to the chart of 0.5.0 or earlier can bring back a dropped CA. To rule that out, this command must be allowed to list Secrets.";
+
+/** Plans to take the certificates out of each revision with a CA that `trust` lacks. A rollback then keeps the present ones. */
+export async function planCleaning(release: Release, trust: string): Promise<Cleaning> {
   const selection = { namespace: release.namespace, labelSelector: `name=${release.instance}` };
   const all = await release.api.list<KubeSecret>(SECRETS, selection).catch((error: unknown) => {
     if (statusOf(error) !== 403) throw error;
   });
-  const risk = "A rollback to the chart of 0.5.0 or earlier can bring back a dropped CA.";
-  if (all === undefined)
-    return { names: [], warning: `${risk} To rule that out, this command must be allowed to list Secrets.` };
-  const found = all.filter(
-    (secret) =>
-      secret.type === "helm.sh/release.v1" && certificatesOf(casIn(secret, release)).some((ca) => !holds(trust, ca)),
-  );
-  const past = found.filter(({ metadata }) =>
-    ["superseded", "failed", "uninstalled"].includes(metadata.labels?.["status"] ?? ""),
-  );
-  const warning =
-    past.length < found.length
-      ? `${risk} Upgrade the chart, and then run: ${release.command("renew-certificate")}`
-      : "";
-  return { names: release.hasGate ? past.map(({ metadata }) => metadata.name) : [], warning };
+  if (all === undefined) return { steps: [], warning: UNSEEN };
+  const revisions = all
+    .filter(({ type }) => type === "helm.sh/release.v1")
+    .flatMap((secret) => cleaned(secret, release, trust) ?? []);
+  const own = `${release.name}-tls`;
+  const labels = (await release.secret(own))?.metadata.labels ?? {};
+  const isRendered = labels["helm.sh/chart"] !== undefined && labels[RELEASE_LABEL] === undefined;
+  const mark = async (metadata: object): Promise<void> => {
+    if (isRendered) await release.change(SECRETS, release.named(own), { metadata });
+  };
+  const run = async (): Promise<void> => {
+    await mark({ annotations: { "helm.sh/resource-policy": "keep" } });
+    for (const patch of revisions) await release.api.patch(SECRETS, release.named(patch.metadata.name), patch);
+    // The chart refuses to upgrade a release with a changed CA until its Secret has this label.
+    await mark({ labels: { [RELEASE_LABEL]: release.instance } });
+  };
+  const title = "Take old CAs out of Helm's revisions, so that no rollback has them";
+  return { steps: isRendered || revisions.length > 0 ? [{ title, run }] : [] };
 }
 
-function casIn({ data }: KubeSecret, { name }: Release): string {
+/** Returns the patch of a revision's Secret, if it needs one. The CSI provider's copy stays as an empty Secret, or Helm would delete it. */
+function cleaned({ data, metadata: { name, resourceVersion } }: KubeSecret, release: Release, trust: string) {
   const packed = Buffer.from(atob(data?.["release"] ?? ""), "base64");
-  const { manifest = "" } = JSON.parse(gunzipSync(packed, { maxOutputLength: REVISION_BYTES_MAX }).toString()) as {
-    manifest?: string;
+  const revision = JSON.parse(gunzipSync(packed, { maxOutputLength: REVISION_BYTES_MAX }).toString()) as {
+    readonly manifest?: string;
   };
-  const secret = manifest
-    .split("\n---\n")
-    .find((text) => text.includes("/tls-secret.yaml\n") && text.includes(` name: ${name}-tls\n`));
-  return Buffer.from(/^ {2}ca\.crt: (\S+)/m.exec(secret ?? "")?.[1] ?? "", "base64").toString();
+  const objects = revision.manifest?.split(SEPARATOR) ?? [];
+  const secrets = (...suffixes: readonly string[]): string[] =>
+    objects.filter((text) =>
+      suffixes.some((end) => text.includes(`Secret\nmetadata:\n  name: ${release.name}${end}\n`)),
+    );
+  const [own, copies] = [secrets("-tls", "-tls-ca"), secrets("-csi-ca")];
+  const cas = [...own, ...copies].flatMap((text) => certificatesOf(atob(CA_LINE.exec(text)?.[1] ?? "")));
+  if (cas.every((ca) => holds(trust, ca))) return undefined;
+  const manifest = objects
+    .filter((text) => !own.includes(text))
+    .map((text) => (copies.includes(text) ? text.split("\ndata:")[0] : text))
+    .join(SEPARATOR);
+  const text = gzipSync(JSON.stringify({ ...revision, manifest })).toString("base64");
+  return { metadata: { name, resourceVersion }, data: encoded({ release: text }) };
 }

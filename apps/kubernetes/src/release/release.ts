@@ -38,6 +38,8 @@ type Texts = Readonly<Record<string, string | null>>;
 
 /** The init container in which a server's pod waits during a recovery. */
 export const GATE = "gate";
+/** The last word in the command of a gate that `recover` has added. */
+export const ADDED_GATE = "added-by-recover";
 export const CLAIM_MARKS = { wasReady: "strongroom.io/was-ready", leaves: "strongroom.io/leaves" } as const;
 export const API_PORT = 8200;
 export const INSTANCE_LABEL = "app.kubernetes.io/instance";
@@ -48,6 +50,10 @@ export const BUDGETS: Resource = {
   plural: "poddisruptionbudgets",
 };
 const MANAGER = "strongroom-operator";
+const ADVICE: Readonly<Record<number, string>> = {
+  401: "\nThe kubeconfig's credentials are unknown or have expired. Log in to Kubernetes again, or choose another -context.",
+  403: '\nCheck -namespace, and "Permissions" in docs/guides/kubernetes/operate.md.',
+};
 const POLL_MS = 1000;
 /** A wait is reported once its reason has lasted this long. */
 const QUIET_MS = 20_000;
@@ -83,7 +89,10 @@ export class Release {
   ): Promise<Release> {
     const { namespace = parts.access.namespace, instance } = wanted;
     const labelSelector = "app.kubernetes.io/name=strongroom";
-    const all = await api.list<StatefulSet>(STATEFUL_SETS, { namespace, labelSelector });
+    const all = await api.list<StatefulSet>(STATEFUL_SETS, { namespace, labelSelector }).catch((error: unknown) => {
+      asError(error).message += ADVICE[statusOf(error) ?? 0] ?? "";
+      throw error;
+    });
     const releases = all.map((statefulSet) => new Release(parts, api, statefulSet));
     const [found, other] = releases.filter((release) => instance === undefined || release.instance === instance);
     if (found !== undefined && other === undefined) return found;
@@ -140,9 +149,9 @@ export class Release {
     return found;
   }
 
-  /** False for the charts up to 0.5.0, whose pods neither wait for a recovery nor mount the Secret of trusted CAs. */
-  get hasGate(): boolean {
-    return this.template.initContainers?.some(({ name }) => name === GATE) === true;
+  /** True for the charts up to 0.5.0, whose pods neither wait for a recovery nor mount the Secret of trusted CAs. */
+  get hasEarlierChart(): boolean {
+    return !this.template.initContainers?.some(({ name, command }) => name === GATE && command?.at(-1) !== ADDED_GATE);
   }
 
   /** Returns a note of the commands. Release 0.5.0 kept them in annotations of the StatefulSet. */

@@ -17,6 +17,7 @@ export interface PodSpec {
 }
 
 interface PodContainer extends Container {
+  readonly command?: readonly string[];
   readonly args?: readonly string[];
   readonly [setting: string]: unknown;
 }

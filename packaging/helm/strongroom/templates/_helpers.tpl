@@ -58,20 +58,24 @@ helm.sh/chart: {{ include "strongroom.labelValue" (print .Chart.Name "-" .Chart.
 {{ .pod }}.{{ include "strongroom.fullname" .root }}-internal.{{ .root.Release.Namespace }}.svc
 {{- end -}}
 
-{{- define "strongroom.volumeClaim" -}}
-- metadata:
-    name: {{ .name }}
-    {{- with .storage.annotations }}
+{{/* The API server adds a missing kind, which Argo CD then reports as a difference. */}}
+{{- define "strongroom.volumeClaims" -}}
+{{- range $name := empty .Values.server.auditStorage.enabled | ternary (list "data") (list "data" "audit") }}
+{{- $storage := get $.Values.server (print $name "Storage") }}
+- apiVersion: v1
+  kind: PersistentVolumeClaim
+  metadata:
+    name: {{ $name }}
+    {{- with $storage.annotations }}
     annotations: {{ toYaml . | nindent 6 }}
     {{- end }}
   spec:
-    accessModes: [{{ .storage.accessMode }}]
-    {{- with .storage.storageClass }}
+    accessModes: [{{ $storage.accessMode }}]
+    {{- with $storage.storageClass }}
     storageClassName: {{ quote . }}
     {{- end }}
-    resources:
-      requests:
-        storage: {{ quote .storage.size }}
+    resources: { requests: { storage: {{ quote $storage.size }} } }
+{{- end }}
 {{- end -}}
 
 {{- define "strongroom.listenerTls" -}}

@@ -1,20 +1,4 @@
 {{- /* The Job that makes what a render cannot know. It never undoes the work of a command, so it may run at any time. */ -}}
-{{- define "strongroom.prepare.pods" -}}
-metadata:
-  # The sidecar of a mesh would keep the Job from ending.
-  labels: {{ merge (include "strongroom.part.selector" . | fromYaml) (dict "sidecar.istio.io/inject" "false") (.root.Values.server.extraLabels | default dict) | toJson }}
-  annotations: { linkerd.io/inject: disabled }
-spec:
-  serviceAccountName: {{ include "strongroom.part.name" . }}
-  restartPolicy: OnFailure
-  {{- include "strongroom.server.pod" .root | nindent 2 }}
-  containers:
-    - name: prepare
-      {{- include "strongroom.server.container" .root | nindent 6 }}
-      args: {{ concat (list "kubernetes" "prepare" (print "-name=" (include "strongroom.fullname" .root))) .args | toYaml | nindent 8 }}
-      resources: { requests: { cpu: 25m, memory: 96Mi }, limits: { cpu: "1", memory: 256Mi } }
-{{- end -}}
-
 {{- $part := dict "root" . "part" "prepare" }}
 {{- $name := include "strongroom.fullname" . }}
 {{- $secrets := "\n- { apiGroups: [\"\"], resources: [secrets], resourceNames: %s, verbs: [%s] }" }}
@@ -33,6 +17,7 @@ spec:
 {{- $rules = print (printf $secrets (toJson $own) "get, patch, delete") `
 - { apiGroups: [""], resources: [secrets], verbs: [create] }
 - { apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list] }
+- { apiGroups: [""], resources: [pods], verbs: [get] }
 - { apiGroups: [apps], resources: [statefulsets], verbs: [get, list] }` }}
 {{- end }}
 {{- with include "strongroom.caCopy" . }}
@@ -55,18 +40,9 @@ spec:
 {{ include "strongroom.part.grant" (merge (dict "namespace" $.Release.Namespace "rules" .) $part) }}
 {{- end }}
 {{- if $args }}
-{{- $pods := include "strongroom.prepare.pods" (merge (dict "args" $args) $part) }}
 ---
 {{ include "strongroom.part.account" $part }}
 ---
-apiVersion: batch/v1
-kind: Job
-metadata:
-  # A Job cannot change, so other settings give another one.
-  name: {{ trunc 46 $name }}-prepare-{{ sha256sum $pods | trunc 8 }}
-  namespace: {{ quote .Release.Namespace }}
-  labels: {{ include "strongroom.part.labels" $part | nindent 4 }}
-spec:
-  backoffLimit: 10000
-  template: {{ $pods | nindent 4 }}
+{{- $program := dict "args" (concat (list "kubernetes" "prepare" (print "-name=" $name)) $args) }}
+{{ include "strongroom.job" (merge (dict "program" $program "retries" 10000) $part) }}
 {{- end }}

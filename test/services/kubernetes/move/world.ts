@@ -77,7 +77,9 @@ export class World {
   /** Runs commands in a shell. Unlike `set -e`, this also fails for a chain with `&&` that breaks off. */
   async shell(commands: string, variables: Readonly<Record<string, string>> = {}): Promise<string> {
     const folders = (await Promise.all(["helm", "kubectl"].map(tool))).map(dirname).join(":");
-    const script = `PATH='${folders}':$PATH\n${commands.replaceAll(SERVICE, this.address)}\nexit $?`;
+    // Without a kubelet, the Job of a hook would never end.
+    const typed = commands.replaceAll("helm upgrade strongroom", "$& --no-hooks").replaceAll(SERVICE, this.address);
+    const script = `PATH='${folders}':$PATH\n${typed}\nexit $?`;
     return runScript(script, { environment: { ...this.environment, CHART, ...variables }, folder: this.plane.folder });
   }
 

@@ -4,8 +4,9 @@ import { inspectSnapshot } from "@strongroom/cluster";
 import { asError, toHex } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
+import { confirm } from "../../input/question.ts";
 import type { Terminal } from "../../input/terminal.ts";
-import { carryOut, confirm } from "../../pods/plan.ts";
+import { carryOut } from "../../pods/plan.ts";
 import { Recovery } from "../../pods/recovery.ts";
 import { saveSnapshot, snapshotTarget } from "../operator/raft/snapshot-file.ts";
 import { surveyReport, surveySurvivors, surveyText } from "../operator/raft/survivors.ts";
@@ -92,6 +93,6 @@ async function choose(
     throw new LocalError(`${unusable?.source} is unusable: ${unusable?.problem}`);
   const report = surveyReport(best, survey);
   terminal.out(`\n${surveyText(report)}\n`);
-  if (report.may_lose_writes && asks) await confirm(terminal, "No volume was changed.");
+  if (report.may_lose_writes && asks) await confirm(terminal, { refusal: "No volume was changed." });
   return best.source;
 }

@@ -47,7 +47,7 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
       skipped: flags.skip,
     });
     const restarts = `These pods have a fixed CA from release 0.4.0. Restart them while the first step waits:\n${fixedPods.map((pod) => `  ${pod}\n`).join("")}\n`;
-    const secret = trust !== undefined && release.hasGate ? trustSecretOf(release) : release.secretOf("tls");
+    const secret = trust !== undefined && !release.hasEarlierChart ? trustSecretOf(release) : release.secretOf("tls");
     const outside = `Clients outside Kubernetes need the new ca.crt of the secret ${secret}.`;
     const notice = `${fixedPods.length > 0 ? restarts : ""}${changesTrust ? outside : ""}\n${warning ?? ""}`.trim();
     if (!(await carryOut(context.terminal, { steps, notice }, flags))) return EXIT.ok;

@@ -18,7 +18,7 @@
 {{- end }}
 {{- $running := include "strongroom.running" . | fromJson }}
 {{- if dig "metadata" "annotations" "strongroom.io/recovery" "" $running }}
-{{- fail (printf "A recovery of release 0.5.0 has stopped the pods. Finish it with that release: %s" (include "strongroom.command" (dict "root" . "name" "recover"))) }}
+{{- fail (printf "A recovery of release 0.5.0 has stopped the pods. Finish it: %s" (include "strongroom.command" (dict "root" . "name" "recover"))) }}
 {{- end }}
 {{- $join := include "strongroom.joinSecret" . }}
 {{- range and (ne $join (print $name "-join")) (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items | default list }}
@@ -41,20 +41,20 @@
 {{- end }}
 {{- end -}}
 
-{{- define "strongroom.bytes" -}}
+{{/* Describes templates of claims, with their sizes in bytes. */}}
+{{- define "strongroom.claimFacts" -}}
 {{- $units := dict "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "m" 0.001 }}
-{{- $unit := regexFind "[A-Za-z]*$" (toString .) }}
-{{- mulf (toString . | trimSuffix $unit) (get $units $unit | default 1) | int64 }}
+{{- range . }}
+{{- $unit := regexFind "[A-Za-z]*$" .spec.resources.requests.storage }}
+{{- $bytes := mulf (trimSuffix $unit .spec.resources.requests.storage) (get $units $unit | default 1) | int64 }}
+{{- list .metadata.name .metadata.annotations .spec.accessModes .spec.storageClassName $bytes | toJson }}
+{{- end }}
 {{- end -}}
 
 {{- define "strongroom.guardVolumes" -}}
-{{- $wanted := dict "data" (include "strongroom.bytes" .Values.server.dataStorage.size) }}
-{{- with .Values.server.auditStorage }}{{ if .enabled }}{{ $_ := set $wanted "audit" (include "strongroom.bytes" .size) }}{{ end }}{{ end }}
-{{- $present := dict }}
-{{- range dig "spec" "volumeClaimTemplates" list (include "strongroom.running" . | fromJson) }}
-{{- $_ := set $present .metadata.name (include "strongroom.bytes" .spec.resources.requests.storage) }}
-{{- end }}
-{{- if and $present (not (deepEqual $present $wanted)) }}
+{{- $wanted := include "strongroom.volumeClaims" . | fromYamlArray }}
+{{- $present := dig "spec" "volumeClaimTemplates" $wanted (include "strongroom.running" . | fromJson) }}
+{{- if ne (include "strongroom.claimFacts" $present) (include "strongroom.claimFacts" $wanted) }}
 {{- fail (printf "Kubernetes cannot change the volumes of a StatefulSet. Follow \"Enlarge the volumes\" in docs/guides/kubernetes/operate.md: enlarge the claims, run \"kubectl -n %s delete statefulset %s --cascade=orphan\", which stops no pod, and upgrade again" .Release.Namespace (include "strongroom.fullname" .)) }}
 {{- end }}
 {{- end -}}
@@ -82,7 +82,16 @@
 {{- $name := include "strongroom.tlsSecret" . }}
 {{- $old := lookup "v1" "Secret" .Release.Namespace $served }}
 {{- $notes := dig "metadata" "annotations" dict $old }}
-{{- if and (hasPrefix "strongroom-" (dig "metadata" "labels" "helm.sh/chart" "" $old)) (not (get $notes "helm.sh/resource-policy")) }}
+{{- $renew := include "strongroom.command" (dict "root" . "name" "renew-certificate") }}
+{{- $labels := dig "metadata" "labels" dict $old }}
+{{- $wasRendered := and (hasPrefix "strongroom-" (get $labels "helm.sh/chart")) (not (get $labels "strongroom.io/release")) }}
+{{- range and $wasRendered (not (get $notes "cert-manager.io/issuer-name")) (include "strongroom.trusted" $old | fromJsonArray) | default list }}
+{{- /* Only the command gives a CA this name. */}}
+{{- if splitList "-" . | last | b64dec | contains "Strongroom CA" }}
+{{- fail (printf "This release has changed its CA, and a rollback could bring the old one back. Run first, with the command of this release: %s" $renew) }}
+{{- end }}
+{{- end }}
+{{- if and $wasRendered (not (get $notes "helm.sh/resource-policy")) (not (include "strongroom.issuesCertificate" .)) }}
 {{- fail (printf "Helm would delete the certificate that an earlier chart has made. Run first: kubectl -n %s annotate secret %s helm.sh/resource-policy=keep" .Release.Namespace $served) }}
 {{- end }}
 {{- $trust := lookup "v1" "Secret" .Release.Namespace (print $fullname "-trust") }}
@@ -90,7 +99,6 @@
 {{- $authority := lookup "v1" "Secret" .Release.Namespace (print $fullname "-tls-ca") }}
 {{- $hasKey := and (dig "data" "tls.crt" "" $authority) (contains (get $authority.data "tls.crt" | b64dec | nospace) (dig "data" "ca.crt" "" $old | b64dec | nospace)) }}
 {{- $issuer := get $notes "cert-manager.io/issuer-name" }}
-{{- $renew := include "strongroom.command" (dict "root" . "name" "renew-certificate") }}
 {{- $overlap := printf "Let them trust the new CA first: %s -trust=FILE" $renew }}
 {{- $way := "" }}
 {{- if not $old }}

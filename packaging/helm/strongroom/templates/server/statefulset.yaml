@@ -173,9 +173,5 @@ spec:
         {{- with $server.volumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-  volumeClaimTemplates:
-    {{- include "strongroom.volumeClaim" (dict "name" "data" "storage" $server.dataStorage) | nindent 4 }}
-    {{- if $server.auditStorage.enabled }}
-    {{- include "strongroom.volumeClaim" (dict "name" "audit" "storage" $server.auditStorage) | nindent 4 }}
-    {{- end }}
+  volumeClaimTemplates: {{ include "strongroom.volumeClaims" . | indent 4 }}
 {{- end }}

@@ -1,7 +1,8 @@
 import { type Command, defineCommand } from "../../../command.ts";
-import { EXIT, LocalError } from "../../../errors.ts";
+import { EXIT } from "../../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
+import { confirm } from "../../../input/question.ts";
 import type { Task } from "../../../reconcile/recorded-request.ts";
 import { tasksText } from "./hold-tasks-text.ts";
 
@@ -26,9 +27,8 @@ Run "operator raft hold reconcile" first. While access is unreconciled, the comm
     terminal.error(tasksText(tasks as readonly Task[], Number(count)));
     if (status === 403 || isReconciled === false) {
       terminal.error(status === 403 ? UNKNOWN : UNRECONCILED);
-      const ask = held === false || flags.yes || flags["non-interactive"] ? undefined : terminal.ask;
-      if (ask !== undefined && (await ask('Release the hold? Type "yes": ')).trim() !== "yes")
-        throw new LocalError("The cluster is still on hold.");
+      if (held !== false && !flags.yes && !flags["non-interactive"])
+        await confirm(terminal, { question: "Release the hold?", refusal: "The cluster is still on hold." });
     }
     await api.call({ method: "DELETE", path });
     terminal.out("Success! The cluster holds no work.\n");
