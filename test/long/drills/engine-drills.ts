@@ -17,7 +17,7 @@ const rotation: Drill = {
     await site.write("secret/data/app", { data: { password: "first" } });
     await site.write("secret/rotation/app", { period: "5s", key: "password", webhook_url: await receiver.listen() });
     const remedy = await onCall.paged("rotation_failing");
-    assert.match(await remedy.run("expiring"), /secret\/data\/app/);
+    assert.match(await remedy.run("expiring"), /secret\/app/);
     remedy.says("Remove the cause");
     receiver.respondWith(200);
     await remedy.cleared();

@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { Site } from "./site.ts";
 
 /** Ann reads a secret at 00:01, and is denied another at 00:02. Root writes the first at 00:00 and 00:03. */
@@ -137,6 +137,26 @@ describe("audit search", () => {
 });
 
 describe("audit tail", () => {
+  it.each(["secret/app", "secret/data/app -cluster"])(
+    "shows the destroys of %s, and older writes in a busy mount",
+    async (words) => {
+      const { site } = await open();
+      // A member yields to other requests during a long search, through a timer.
+      const turns = setInterval(() => site.time.advance(0), 5);
+      onTestFinished(() => clearInterval(turns));
+      const tail = async () =>
+        (await site.session(`audit tail -lines=3 -path=${words}`)).match(/(?<=root {2}).*|audit search.*/g);
+      const [write, destroy] = ["update  secret/app", "update  secret/app (destroy)"];
+      for (const name of ["app", "other"]) await site.write(`secret/destroy/${name}`, { versions: [1] });
+      expect(await tail()).toEqual([write, destroy, destroy]);
+      expect((await site.run("audit tail -format=json -path=secret/data/app")).out).not.toContain("destroy/");
+      await site.put("busy", { n: 1 });
+      for (let i = 0; i < 500; i++) await site.get("busy");
+      await site.write("secret/destroy/app", { versions: [2] });
+      expect(await tail()).toEqual([`audit search -path=${words.split(" ")[0]}`, write, destroy, destroy]);
+    },
+  );
+
   it("prints the newest records that match, and continues after one of them", async () => {
     const { site } = await open();
     const lines = [
@@ -146,13 +166,13 @@ describe("audit tail", () => {
     ];
     expect((await site.session(...lines)).replace(/>:\d+/g, ">:N")).toMatchInlineSnapshot(`
       "$ audit tail -path=secret/ -lines=2
-      <stream>:N  2030-01-01T00:03:00.000Z  request | 127.0.0.1  root  update  secret/data/app
-      <stream>:N  2030-01-01T00:03:00.000Z  response  127.0.0.1  root  update  secret/data/app
+      <stream>:N  2030-01-01T00:03:00.000Z  request | 127.0.0.1  root  update  secret/app
+      <stream>:N  2030-01-01T00:03:00.000Z  response  127.0.0.1  root  update  secret/app
       $ audit tail -cluster -path=secret/ -type=response -operation=read
-      node-1  <stream>:N  2030-01-01T00:01:00.000Z  response  127.0.0.1  token-ann  read  secret/data/app
-      node-1  <stream>:N  2030-01-01T00:02:00.000Z  response  127.0.0.1  token-ann  read  secret/data/other  error: permission denied
+      node-1  <stream>:N  2030-01-01T00:01:00.000Z  response  127.0.0.1  token-ann  read  secret/app
+      node-1  <stream>:N  2030-01-01T00:02:00.000Z  response  127.0.0.1  token-ann  read  secret/other  error: permission denied
       $ audit tail -client=token-ann -errors -type=response
-      <stream>:N  2030-01-01T00:02:00.000Z  response  127.0.0.1  token-ann  read  secret/data/other  error: permission denied"
+      <stream>:N  2030-01-01T00:02:00.000Z  response  127.0.0.1  token-ann  read  secret/other  error: permission denied"
     `);
     const written = site.node.auditDisk.lines().filter((line) => line.includes('"path":"secret/data/'));
     const { stream, seq } = JSON.parse(written[5] ?? "");

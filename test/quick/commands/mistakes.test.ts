@@ -140,6 +140,41 @@ describe("a secret's name", () => {
     );
   });
 
+  it("is printed for followers and due secrets, at no use of the token, while JSON keeps the path", async () => {
+    const site = await open();
+    await site.write("secret/references/copy", { keys: { password: "secret/shop/db#password" } });
+    await site.get("copy");
+    await site.run("kv rotation set -period=240h secret/shop/db");
+    const token = (await site.run("token create -use-limit=9 -field=token")).out.trim();
+    const answers = { expiring: "shop/db", "audit search -path=secret/shop/db -operation=read": "copy" };
+    for (const [line, name] of Object.entries(answers)) {
+      expect((await site.run(line)).out).toContain(` secret/${name}`);
+      expect((await site.run(`${line} -format=json`)).out).toContain(`"secret/data/${name}"`);
+    }
+    expect((await site.run({ line: "expiring", token })).out).toContain(" secret/shop/db");
+    expect(await site.write("auth/token/lookup", { token })).toMatchObject({ num_uses: 8 });
+  });
+
+  it("is in the answer of a delete without versions, which reads no value", async () => {
+    const site = await open();
+    await site.write("sys/mounts/old", { type: "kv" });
+    await site.write("old/data/db", { n: "1" });
+    const line = "kv delete old/data/db";
+    expect((await site.run("kv delete old/data")).err).toContain("Nothing was changed: old/data is a folder");
+    expect(site.shown(await site.run(line))).toBe("Success! Deleted old/data/db");
+    expect(await site.run(line)).toMatchObject({
+      code: 0,
+      out: "",
+      err: expect.stringContaining("Nothing was changed"),
+    });
+    const counted = (await site.run("token create -use-limit=2 -field=token")).out.trim();
+    for (const token of [counted, await site.token("blind", { "old/*": "delete" })])
+      expect(site.shown(await site.run({ line, token }))).toBe("Success! Deleted old/data/db (if it existed)");
+    const { out } = await site.run("audit tail -lines=100 -path=old/");
+    expect(out).toContain("delete  old/data/db");
+    expect(out).not.toContain(" read ");
+  });
+
   it("is in the answer of a command that changes nothing", async () => {
     const site = await open();
     expect(

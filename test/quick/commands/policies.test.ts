@@ -111,16 +111,16 @@ describe("the holders of a policy", () => {
       entity | ann | <id> | userpass-ann | app:1 "secret/data/app/*" from group staff
       group | staff | <id> | app:1 "secret/data/app/*"
       token | root | <accessor> | id <id> | root
-      token | root | <accessor> | id <id>, via secret/data/copy | root
-      token | token-job | <accessor> | created by root, id <id>, via secret/data/copy | job:1 "secret/data/copy"
+      token | root | <accessor> | id <id>, via secret/copy | root
+      token | token-job | <accessor> | created by root, id <id>, via secret/copy | job:1 "secret/data/copy"
       token | userpass-ann | <accessor> | auth/userpass/users/ann, id <id> | app:1 "secret/data/app/*"
       role | auth/userpass/users/ann | app:1 "secret/data/app/*"
       reference | copy | secret/references/copy | to secret/copy, owner root
       $ policy who-can -client=ann update secret/data/app/
       Kind | Name | ID or accessor | Details | Reaches | Granted by
-      entity | ann | <id> | userpass-ann | secret/data/app/* except secret/data/app/root | app:1 "secret/data/app/*" from group staff
-      token | userpass-ann | <accessor> | auth/userpass/users/ann, id <id> | secret/data/app/* except secret/data/app/root | app:1 "secret/data/app/*"
-      role | auth/userpass/users/ann | secret/data/app/* except secret/data/app/root | app:1 "secret/data/app/*""
+      entity | ann | <id> | userpass-ann | secret/app/* except secret/app/root | app:1 "secret/data/app/*" from group staff
+      token | userpass-ann | <accessor> | auth/userpass/users/ann, id <id> | secret/app/* except secret/app/root | app:1 "secret/data/app/*"
+      role | auth/userpass/users/ann | secret/app/* except secret/app/root | app:1 "secret/data/app/*""
     `);
   });
 

@@ -150,7 +150,7 @@ describe("the page of a person", () => {
     await site.open(`people/${mia}?view=access`);
     await shows(
       () => rows("Paths")()[0],
-      "secret/data/shop/* except secret/data/shop/hidden | readers, line 1 from the person's own policies | every login",
+      "secret/shop/* except secret/shop/hidden | readers, line 1 from the person's own policies | every login",
     );
     expect(commands()).toEqual([`policy who-can -client=${mia} read '*'`]);
     await fill({ Operation: "patch" });

@@ -47,7 +47,7 @@ describe("the cluster's page", () => {
     const page = await newPage();
     await logIn(page, url("cluster"), nodes.cluster.rootToken);
     await sees(page, "verified");
-    await page.getByRole("row", { name: /secret\/data\/vendor.*in 3 days/ }).waitFor();
+    await page.getByRole("row", { name: /secret\/vendor.*in 3 days/ }).waitFor();
 
     const victim = (await nodes.cluster.leader()) === 1 ? 0 : 1;
     const card = page.getByRole("listitem", { name: `node-${victim}` });

@@ -126,7 +126,7 @@ describe("people and groups", () => {
     expect((await stored(`identity/entity/id/${mia.entity_id}`))["metadata"]).toEqual({ desk: "4", floor: "2" });
     await inspect(page, "person");
     await link(page.getByRole("main"), "Access").click();
-    await row(page, /secret\/data\/shop\/\* shop, line 1.*from group <i>on call/).waitFor();
+    await row(page, /secret\/shop\/\* shop, line 1.*from group <i>on call/).waitFor();
     await inspect(page, "person-access");
     await link(page, "Activity").click();
     await row(page, /userpass-mia.* read secret\/shop\/vendor/).waitFor();

@@ -1,5 +1,6 @@
 import { type Command, defineCommand } from "../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
+import { SecretNames } from "../http/secret-names.ts";
 import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { display, print, table } from "../output/output.ts";
@@ -25,11 +26,15 @@ export const expiring: Command = defineCommand({
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const { within = "720h" } = flags;
-    const api = new ServerApi(connectionFrom(context, flags));
+    const connection = connectionFrom(context, flags);
+    const api = new ServerApi(connection);
     const body = (await api.call({ method: "GET", path: "sys/expiring", query: { within } })).json ?? {};
     const { items = [] } = (body.data ?? {}) as { readonly items?: readonly Item[] };
-    const rows = items.map(({ kind, name, time, detail }) =>
-      [time?.replace(/\.\d{1,9}Z$/, "Z") ?? "never", kind, name, detail].map((cell) => display(cell)),
+    const names = new SecretNames(connection);
+    const rows = await Promise.all(
+      (format === "table" ? items : []).map(async ({ kind, name, time, detail }) =>
+        [time?.replace(/\.\d{1,9}Z$/, "Z") ?? "never", kind, await names.of(name), detail].map((cell) => display(cell)),
+      ),
     );
     const text = (): string =>
       rows.length === 0

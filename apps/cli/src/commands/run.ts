@@ -27,7 +27,7 @@ export const run: Command = defineCommand({
   usage: "[options] [PATH…] -- COMMAND [ARGUMENT…]",
   description: `Runs a command with secrets in its environment. Each key becomes a variable; characters that a name cannot contain become "_". If you name several secrets with the same key, the last one applies.
 
-A PATH that ends in / passes all secrets of that folder, without its subfolders. There, a secret whose only key is "value" gives the variable its own name, and two secrets may not set the same variable.
+A PATH that ends in / passes all secrets of that folder, without its subfolders. If a secret there has only the key "value", the variable is named after the secret: secret/shop/PORT sets PORT. If two of them would set the same variable, run fails and names both.
 
 NAME=PATH#KEY passes a single key under another name. Use it for variables such as PATH or LD_PRELOAD, which are otherwise refused because they make programs run other code.
 
@@ -41,7 +41,7 @@ The command receives signals, and its exit code becomes that of strongroom. The 
 
 A leased secret, such as a database user, is requested once, renewed while the command runs, and revoked when it ends. With -method, run logs in by itself. While the command runs, "strongroom consumers" lists the versions that it has.
 
-With -on-change the command is restarted or signalled when a value changes. Instances with the same -group and identity do so in turn, and stop if one is not healthy afterwards. With -cache it also starts while the cluster is unavailable.
+With -on-change the command is restarted or signalled when a value changes. To restart several instances in turn, give them the same -group and the same login. If one is not healthy afterwards, the rest are not restarted. With -cache the command also starts while the cluster is unavailable.
 
   strongroom run secret/app -- node server.js
   strongroom run secret/shop/ -- node server.js

@@ -50,9 +50,9 @@ const FOR_NEW_CLUSTER = [...Object.keys({ ...FOUNDING_FLAGS, ...SETUP_FLAGS }), 
 
 export const setup: Command = defineCommand({
   usage: "[-join | -restore=BACKUP] [options]",
-  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line. With -restore the first machine gets its cluster from a backup, on hold, and prompts for the shares of that time.
+  description: `Sets up a cluster that is fit for production, with one command on each machine. On the first it writes the configuration, starts the server, initializes and unseals it, and shows the shares once. It enables audit, a KV engine and backups, creates an administrator, prints a join line for each other machine, and revokes the root token. With -join it prompts for such a line. With -restore the first machine restores a backup, and prompts for the key shares that were valid when it was made. That cluster starts on hold: it revokes, rotates and backs up nothing by itself.
 
-At a terminal it asks what the options leave open. Otherwise it reads the secrets that it needs from standard input, one on each line. It never overwrites data, or a configuration that someone wrote; it uses that as it is. After an interruption, run it again. The exit code is 3 if a critical condition is open, the first backup has failed, or the key service would not unseal a node that has joined.
+At a terminal it asks for the settings that you did not give as options. Without a terminal it reads the secrets that it needs from standard input, one on each line. It never overwrites data. If you have written a configuration, it uses that unchanged. After an interruption, run it again. The exit code is 3 if a critical condition is open, the first backup has failed, or the key service would not unseal a node that has joined.
 
   sudo strongroom setup
   sudo strongroom setup -join

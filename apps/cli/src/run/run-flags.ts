@@ -49,7 +49,12 @@ export const RUN_FLAGS = {
     help: "Time between SIGTERM and SIGKILL in a restart.",
   },
   group: { kind: "string", value: "NAME", help: "React in turn with the other instances of this group." },
-  "max-unavailable": { kind: "integer", value: "COUNT", help: "Instances that may have a turn at once.", default: 1 },
+  "max-unavailable": {
+    kind: "integer",
+    value: "COUNT",
+    help: "Instances of the group that may restart at the same time.",
+    default: 1,
+  },
   "health-url": { kind: "string", value: "URL", help: "URL that answers with 2xx while this instance is healthy." },
   "health-command": {
     kind: "string",

@@ -9,12 +9,12 @@ import {
   type SearchQuery,
   searchFiles,
 } from "@strongroom/audit";
-import { CATALOGUE } from "@strongroom/catalogue";
 import { asError, utf8, verdictOf } from "@strongroom/runtime";
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
-import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/connection.ts";
+import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import type { Terminal } from "../../input/terminal.ts";
 import { formatFrom } from "../../output/format.ts";
@@ -103,7 +103,7 @@ Exit codes: 0 if all records of the period were searched, 3 if a node did not an
     const source =
       positional.length > 0
         ? fileSource(positional, query)
-        : serverSource(new ServerApi(connectionFrom(context, flags)), query);
+        : serverSource(connectionFrom(context, flags), query, format === "table");
     const { isEmpty, gaps, verdict, isUnknown } = await printPages(context.terminal, printer, source, limit);
     for (const gap of gaps) context.terminal.error(gapWarning(gap));
     if (isUnknown) throw unknownClient(client, positional.length > 0);
@@ -154,9 +154,11 @@ async function printPages(
 }
 
 function serverSource(
-  api: ServerApi,
+  connection: Connection,
   { addresses, requestId, ...query }: Omit<SearchQuery, "tenant" | "names" | "only" | "alsoAt" | "alsoRead">,
+  isTable: boolean,
 ): Source {
+  const [api, names] = [new ServerApi(connection), new SecretNames(connection)];
   // The first page fixes the end of the period, or the search of a busy cluster would never end.
   let { since, until } = query;
   return async (after, wanted) => {
@@ -167,10 +169,13 @@ function serverSource(
     if (!Array.isArray(page.requests) || !Array.isArray(page.gaps))
       throw new RemoteError("The response is not the result of a search. Is this the address of a node?", 200);
     [since, until] = ["", page.until ?? until];
-    const requests = page.requests.map((found: FoundRequest) => ({
-      ...found,
-      ...(found.token === undefined && UNNAMED),
-    }));
+    const requests = await Promise.all(
+      page.requests.map(async (found: FoundRequest) => ({
+        ...found,
+        ...(found.token === undefined && UNNAMED),
+        ...(isTable && { via: await names.of(found.via) }),
+      })),
+    );
     return { requests, gaps: page.gaps, more: page.next !== "", isUnknown: page.client_kind === "unknown" };
   };
 }
@@ -198,9 +203,7 @@ function isReadByReference({ operation, client, via }: FoundRequest): boolean {
 /** Returns the paths of the secret that the query may mean. Without a server, any slash may end its mount. */
 function readingsOf({ path, operations }: SearchQuery): readonly string[] {
   if (/^(?:sys|auth|identity)\//.test(path)) return [];
-  const routes = CATALOGUE.flatMap((backend) => (backend.watchedPrefix ? backend.routes : []));
-  const all = routes.flatMap(({ pattern }) => /^[\w-]+\/(?=\*)/.exec(pattern) ?? []);
-  const sections = operations.join() === "read" ? ["data/"] : all;
+  const sections = operations.join() === "read" ? ["data/"] : SECTIONS;
   // In secret/data/app the mount has ended, but secret/shop/data/app may be a name.
   const [mount = ""] = path.split(/\*|(?<=\/)data\//);
   return [...mount.matchAll(/\//g)].flatMap(({ index }) =>

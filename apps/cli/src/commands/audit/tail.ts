@@ -1,8 +1,10 @@
 import { formatTailCursor, parseTailCursor, type SearchGap } from "@strongroom/audit";
+import { trimAround } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { parseMessage, reconnectingLines, streamLines } from "../../http/live-stream.ts";
+import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
 import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
@@ -15,7 +17,12 @@ interface AuditRecord {
   readonly event?: string;
   readonly error?: string;
   readonly auth?: { readonly display_name?: string };
-  readonly request?: { readonly operation?: string; readonly path?: string; readonly remote_address?: string };
+  readonly request?: {
+    readonly operation?: string;
+    readonly path?: string;
+    readonly remote_address?: string;
+    readonly namespace?: { readonly path?: string };
+  };
 }
 
 type Message =
@@ -27,6 +34,7 @@ type Message =
 
 /** The record is printed in its own bytes, which the hash chain covers. */
 const BEFORE_RECORD = ',"record":';
+const LINES_MAX = 1000;
 
 export const auditTail: Command = defineCommand({
   usage: "[options]",
@@ -48,7 +56,11 @@ export const auditTail: Command = defineCommand({
       default: 10,
     },
     after: { kind: "list", value: "STREAM:SEQ", help: "Continue after this record. Repeat it for each stream." },
-    path: { kind: "string", value: "PREFIX", help: "Show only requests whose path begins with this text." },
+    path: {
+      kind: "string",
+      value: "PREFIX",
+      help: "Show only requests whose path, or secret's name, begins with this text.",
+    },
     type: { kind: "list", value: "TYPE", help: "Show only records of this type, such as response. Can be repeated." },
     operation: { kind: "list", value: "OPERATION", help: "Show only this operation, such as read. Can be repeated." },
     client: { kind: "string", value: "NAME", help: "Show only requests of this entity id or display name." },
@@ -59,9 +71,13 @@ export const auditTail: Command = defineCommand({
     const json = printsJson(context, flags.format);
     const connection = connectionFrom(context, flags);
     const output = new StreamOutput(context.terminal);
-    const { follow, cluster, path, client, errors } = flags;
+    const { follow, cluster, path = "", client, errors, lines: count = 10 } = flags;
+    const names = new SecretNames(connection);
+    // As in a search, reads mean those of the values.
+    const secret = path === "" || flags.operation.join() === "read" ? undefined : await secretAt(names, path, json);
+    const earlier = secret && flags.after.length === 0 && count > 0 && count <= LINES_MAX ? count : 0;
     const position = new Position(cluster === true);
-    const request = (): ApiRequest => {
+    const request = (other?: Parameters<typeof queryOf>[0]): ApiRequest => {
       const selection = { path, types: flags.type, operations: flags.operation, client, errors };
       const query = queryOf({
         after: position.cursor ?? flags.after,
@@ -69,20 +85,36 @@ export const auditTail: Command = defineCommand({
         follow,
         cluster,
         ...selection,
+        ...other,
       });
       return { method: "GET", path: "sys/audit-tail", query };
     };
-    const lines = follow
-      ? reconnectingLines(connection, request, output.progress)
-      : streamLines(new ServerApi(connection), request());
+    const api = new ServerApi(connection);
+    const widened = () => request(secret && { path: secret.mount, last: earlier > 0 ? LINES_MAX : count });
+    const all = follow ? reconnectingLines(connection, widened, output.progress) : streamLines(api, widened());
+    const ofValues = () => {
+      context.terminal.error(
+        `WARNING! Older destroys and changes of metadata may be missing. See all with: strongroom audit search -path=${path}\n`,
+      );
+      return streamLines(api, request({ follow: false }));
+    };
+    const lines = secret ? narrowed(all, secret.prefixes, earlier, ofValues) : all;
+    const textOf = async (record: AuditRecord, node: string | undefined): Promise<string> => {
+      const { path: recorded = "", namespace } = record.request ?? {};
+      const isHere = trimAround(namespace?.path ?? "", "/") === trimAround(connection.namespace ?? "", "/");
+      return [node, recordLine(record, isHere ? await names.of(recorded) : recorded)].filter(Boolean).join("  ");
+    };
     let isComplete = true;
     for await (const line of lines) {
       const message = parseMessage<Message>(line);
       if (message.type === "bookmark") position.bookmark(message.cursor);
       else if (message.type === "record") {
         if (!position.pass(message.record)) continue;
-        const text = [message.node, recordLine(message.record)].filter(Boolean).join("  ");
-        await output.line(json ? line.slice(line.indexOf(BEFORE_RECORD) + BEFORE_RECORD.length, -1) : text);
+        await output.line(
+          json
+            ? line.slice(line.indexOf(BEFORE_RECORD) + BEFORE_RECORD.length, -1)
+            : await textOf(message.record, message.node),
+        );
       } else {
         context.terminal.error(noticeOf(message));
         isComplete = false;
@@ -91,6 +123,59 @@ export const auditTail: Command = defineCommand({
     return isComplete || !cluster ? EXIT.ok : EXIT_INCOMPLETE;
   },
 });
+
+/** Returns the mount and all routes of the secrets that `path` names. For scripts, a path of the API is only a prefix. */
+async function secretAt(names: SecretNames, path: string, isJson: boolean) {
+  const { mount = "", section, name = "" } = (await names.split(path)) ?? {};
+  const isName = name !== "" && (section === "" || (section === "data/" && !isJson));
+  return isName ? { mount, prefixes: [path, ...SECTIONS.map((each) => mount + each + name)] } : undefined;
+}
+
+/**
+ * A node selects by one prefix, so this picks a secret's records from those of its mount. Of those before the first
+ * bookmark it keeps `count`. `ofValues` supplies older ones, if other secrets have crowded them out.
+ */
+async function* narrowed(
+  ofMount: AsyncIterable<string>,
+  prefixes: readonly string[],
+  count: number,
+  ofValues: () => AsyncIterable<string>,
+): AsyncGenerator<string, void> {
+  const isWanted = ({ request }: AuditRecord): boolean => prefixes.some((each) => request?.path?.startsWith(each));
+  const earlier = new Map<string, AuditRecord>();
+  let [isEarlier, isCut] = [count > 0, false];
+  async function* newest(): AsyncGenerator<string, void> {
+    const kept = [...earlier].flatMap(([line, record]) => (isWanted(record) ? line : []));
+    const older =
+      kept.length < count && (isCut || earlier.size >= LINES_MAX) ? yield* olderThan(earlier, ofValues()) : [];
+    yield* [...older, ...kept].slice(-count);
+  }
+  for await (const line of ofMount) {
+    const message = parseMessage<Message>(line);
+    if (isEarlier && message.type === "bookmark") {
+      isEarlier = false;
+      yield* newest();
+    }
+    if (isEarlier && message.type === "record") earlier.set(line, message.record);
+    else if (isEarlier && message.type === "resync") isCut = true;
+    else if (message.type !== "record" || isWanted(message.record)) yield line;
+  }
+}
+
+/** Returns the records before the known ones, and yields the notices of missing records. */
+async function* olderThan(
+  known: ReadonlyMap<string, AuditRecord>,
+  lines: AsyncIterable<string>,
+): AsyncGenerator<string, string[]> {
+  const startMs = Math.min(...[...known.values()].map(({ time }) => Date.parse(time)));
+  const older: string[] = [];
+  for await (const line of lines) {
+    const message = parseMessage<Message>(line);
+    if (message.type === "resync" || message.type === "unavailable") yield line;
+    if (message.type === "record" && !known.has(line) && Date.parse(message.record.time) <= startMs) older.push(line);
+  }
+  return older;
+}
 
 /** The place from which the command continues after it has lost its connection. */
 class Position {
@@ -126,8 +211,8 @@ function noticeOf(message: Exclude<Message, { readonly type: "record" | "bookmar
   return `WARNING! Records are missing: ${message.reason}.\n`;
 }
 
-function recordLine({ stream, seq, time, type, event, auth, request, error }: AuditRecord): string {
+function recordLine({ stream, seq, time, type, event, auth, request, error }: AuditRecord, name: string): string {
   const failure = error && `error: ${error.replace(/^1 error occurred:\s*\* /, "").trim()}`;
-  const subject = [event, request?.remote_address, auth?.display_name, request?.operation, request?.path, failure];
+  const subject = [event, request?.remote_address, auth?.display_name, request?.operation, name, failure];
   return [`${stream}:${seq}`, new Date(time).toISOString(), type.padEnd(8), ...subject.filter(Boolean)].join("  ");
 }

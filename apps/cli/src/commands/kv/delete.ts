@@ -7,7 +7,7 @@ import { remove } from "./removal.ts";
 
 export const kvDelete: Command = defineCommand({
   usage: "[options] PATH",
-  description: `Deletes the newest version of a secret, or the given ones. \`kv undelete\` restores them.
+  description: `Deletes the newest version of a secret, or the given ones. \`kv undelete\` restores them. In a mount without versions (KV 1), the secret is erased for good.
 
   strongroom kv delete secret/app
   strongroom kv delete -versions=1,2 secret/app`,

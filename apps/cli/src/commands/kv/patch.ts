@@ -21,7 +21,7 @@ export const kvPatch: Command = defineCommand({
   usage: "[options] PATH [K=V… | @FILE | -]",
   description: `Changes the given keys of a secret, and keeps the others.
 
-If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless another client has changed it meanwhile. -method=rw always works this way, and replaces each value as a whole.
+If the token lacks the "patch" capability, this tool reads the secret, changes it and writes it back, unless another client has changed it meanwhile. -method=rw always works this way, and replaces a nested JSON object instead of merging into it.
 
   strongroom kv patch secret/app password=-
   strongroom kv patch -remove-data=old_password secret/app

@@ -47,12 +47,11 @@ async function outcomeOf(api: ServerApi, { target, section, versions }: Removal)
   const name = nameOf(target);
   const subject = (numbers: readonly number[]): string =>
     numbers.length === 0 ? name : `version${numbers.length === 1 ? "" : "s"} ${numbers.join(", ")} of ${name}`;
-  // Without versions, only a read of the values would tell, and the audit trail would count this client as a reader.
+  if (!target.versioned && !target.isCounted) return outcomeByList(api, target);
   const read = { method: "GET", path: endpoint(target, "metadata"), preflight: true } as const;
-  const before = target.versioned && !target.isCounted ? await api.send(read) : undefined;
+  const before = target.isCounted ? undefined : await api.send(read);
   if (before?.status === 404) {
-    const folder = `${name} is a folder. See its secrets with: strongroom kv list ${name}`;
-    return { done: "", left: (await holdsSecrets(api, target)) ? folder : `there is no secret ${name}.` };
+    return { done: "", left: (await holdsSecrets(api, target)) ? folderAdvice(name) : `there is no secret ${name}.` };
   }
   const metadata = before?.json?.data as Metadata | null | undefined;
   if (!metadata?.versions) return { done: `${subject(versions)} (if it existed)`, left: "" };
@@ -62,6 +61,23 @@ async function outcomeOf(api: ServerApi, { target, section, versions }: Removal)
   const changed = asked.filter((_, i) => reasons[i] === undefined);
   const left = asked.flatMap((number, i) => (reasons[i] === undefined ? [] : `${subject([number])} ${reasons[i]}`));
   return { done: changed.length === 0 ? "" : subject(changed), left: left.length === 0 ? "" : `${left.join("; ")}.` };
+}
+
+/** Without versions there is no metadata, and after a read the audit trail would count this client as a reader. */
+async function outcomeByList(api: ServerApi, target: KvPath): Promise<Outcome> {
+  const name = nameOf(target);
+  const path = name.slice(0, name.lastIndexOf("/") + 1);
+  const leaf = name.slice(path.length);
+  const list = await api.call({ method: "LIST", path, preflight: true }, [404]).catch(() => undefined);
+  const keys: unknown = list?.status === 404 ? [] : list?.json?.data?.["keys"];
+  if (!Array.isArray(keys) || leaf === "") return { done: `${name} (if it existed)`, left: "" };
+  if (keys.includes(leaf)) return { done: name, left: "" };
+  const missing = `there is no secret ${name}. If your policy hid one from kv list, it is deleted now.`;
+  return { done: "", left: keys.includes(`${leaf}/`) ? folderAdvice(name) : missing };
+}
+
+function folderAdvice(name: string): string {
+  return `${name} is a folder. See its secrets with: strongroom kv list ${name}`;
 }
 
 function whyUnchanged(section: Removal["section"], version: Version | undefined): string | undefined {

@@ -26,7 +26,7 @@ const METHOD_NAMES: readonly string[] = Object.keys(METHODS);
 
 export const kvShare: Command = defineCommand({
   usage: "[options] FOLDER [NAME viewer|editor]",
-  description: `Shares a folder with a person or a group, or with -app with an application. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
+  description: `Shares a folder with a person or a group. To share it with an application, add -app. A viewer finds, reads and watches its secrets. An editor also changes and deletes them. With only FOLDER, the command lists who has access, also through other policies.
 
 Sharing never removes access. If a policy denies this person the folder, or requires approval there, that still applies. The command can be repeated. If a person and a group have the same NAME, give person:NAME or group:NAME.
 

@@ -1,6 +1,7 @@
 import type { Verdict } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
+import { SecretNames } from "../../http/secret-names.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
@@ -52,7 +53,8 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
   async run(context, { flags, positional }) {
     const [operation = "", path = ""] = positional;
     const format = formatFrom(context, flags.format);
-    const api = new ServerApi(connectionFrom(context, flags));
+    const connection = connectionFrom(context, flags);
+    const api = new ServerApi(connection);
     const request = {
       method: "POST",
       path: "sys/policies/who-can",
@@ -61,10 +63,23 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
     const body = (await api.call(request)).json ?? {};
     const holders = (body.data?.["holders"] ?? []) as readonly Granted[];
     const verdict = verdictIn(body.data, {});
-    await print(context, format, { body, table: () => text(holders, verdict) });
+    const named = format === "table" ? await withNames(holders, new SecretNames(connection)) : [];
+    await print(context, format, { body, table: () => text(named, verdict) });
     return exitCodeOf(verdict);
   },
 });
+
+/** The path of a rule stays as its policy has it. */
+function withNames(holders: readonly Granted[], names: SecretNames): Promise<Granted[]> {
+  const all = (paths: readonly string[]) => Promise.all(paths.map((path) => names.of(path)));
+  return Promise.all(
+    holders.map(async ({ reaches, except = [], via, ...holder }) => ({
+      ...holder,
+      ...(reaches && { reaches: await all(reaches), except: await all(except) }),
+      ...(via && { via: await all(via) }),
+    })),
+  );
+}
 
 /** The reasons of a verdict are among the warnings. */
 function text(holders: readonly Granted[], { answer }: Verdict): string {

@@ -5,6 +5,7 @@ import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { PolicyLink } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
+import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { HolderName, holderName } from "./holder-name.tsx";
 import { type Holder, useHolders } from "./holders.ts";
@@ -28,11 +29,11 @@ export function WhoCan(): ReactNode {
   );
 }
 
-function partsOf({ reaches = [], except = [] }: Holder): ReactNode {
+function partsOf({ reaches = [], except = [] }: Holder, secretName: (path: string) => string): ReactNode {
   return (
     <>
-      <code>{reaches.join(", ")}</code>
-      {except.length > 0 && <div className="muted small">except {except.join(", ")}</div>}
+      <code>{reaches.map(secretName).join(", ")}</code>
+      {except.length > 0 && <div className="muted small">except {except.map(secretName).join(", ")}</div>}
     </>
   );
 }
@@ -78,6 +79,7 @@ export function Warnings({ warnings }: { readonly warnings: readonly string[] | 
 
 /** The holders of an operation on a path, each with the rules that grant it and a way to end it. */
 export function Holders({ path, operation, title }: Question & { readonly title?: string }): ReactNode {
+  const secretName = useSecretName();
   const query = useHolders({ path, operation });
   return (
     <>
@@ -97,11 +99,11 @@ export function Holders({ path, operation, title }: Question & { readonly title?
                 label="Holders"
                 rows={sorted(holders)}
                 keyOf={({ kind, namespace, id }) => `${kind} ${namespace} ${id}`}
-                textOf={textOf}
+                textOf={(holder) => [textOf(holder), ...(holder.reaches ?? []).map(secretName)].join(" ")}
                 columns={{
                   Holder: (holder) => <HolderName holder={holder} />,
                   Kind: ({ kind }) => <Badge>{kind === "entity" ? "person" : kind}</Badge>,
-                  ...(holders[0]?.reaches && { Reaches: partsOf }),
+                  ...(holders[0]?.reaches && { Reaches: (holder: Holder) => partsOf(holder, secretName) }),
                   "Granted by": (holder) => <GrantingRules {...holder} />,
                   Actions: (holder) => <Revocation holder={holder} path={path} />,
                 }}

@@ -52,7 +52,11 @@ export function Requests({ requests, onSearch }: RequestsProps): ReactNode {
           <>
             <code>{name ?? <SecretName path={path} />}</code>
             {Boolean(version) && <span className="muted small nowrap"> version {version}</span>}
-            {via && <div className="muted small">via {via}</div>}
+            {via && (
+              <div className="muted small">
+                via <SecretName path={via} />
+              </div>
+            )}
           </>
         ),
         Result: ({ result, error }) => (

@@ -8,6 +8,7 @@ import { Command } from "../../components/copy.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { PersonLink } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
+import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { Gaps, PeriodSelect, searchHref } from "../audit/coverage.tsx";
@@ -21,6 +22,7 @@ const NAMED = 3;
 
 /** All clients that have read an API path in a period, the newest first. */
 export function Readers({ path }: { readonly path: string }): ReactNode {
+  const secretName = useSecretName();
   const rules = useRules();
   const [since, setSince] = useState("720h");
   const maySearch = maySearchTrail(rules);
@@ -39,7 +41,11 @@ export function Readers({ path }: { readonly path: string }): ReactNode {
       <>
         <Ago time={time} />
         <div className="muted small">
-          {[version && `version ${version}`, via && `via ${via}`, some([...paths].filter((each) => each !== path))]
+          {[
+            version && `version ${version}`,
+            via && `via ${secretName(via)}`,
+            some([...paths].filter((each) => each !== path).map(secretName)),
+          ]
             .filter(Boolean)
             .join(" · ")}
         </div>

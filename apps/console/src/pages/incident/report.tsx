@@ -4,6 +4,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Badge, Card, type Tone } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
+import { useSecretName } from "../../components/secret-name.tsx";
 import { Moment } from "../../components/time.tsx";
 import { incidentHref } from "./links.tsx";
 
@@ -51,6 +52,7 @@ interface Held {
 const ENDED = ["disabled", "deleted", "revoked", "destroyed", "stopped", "adopted", "rotated"];
 
 export function ReportTables({ report }: { readonly report: Report }): ReactNode {
+  const secretName = useSecretName();
   const held = heldIn(report);
   const isPlan = report.clean === undefined;
   const state = (row: { readonly state: string }): ReactNode => {
@@ -102,7 +104,9 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
               Secret: (secret) => (
                 <>
                   <Link href={incidentHref(secret.path)}>{secret.name ?? secret.path}</Link>
-                  <div className="muted small">{knowledgeOf(secret)}</div>
+                  <div className="muted small">
+                    {knowledgeOf({ ...secret, via: secret.via?.map(secretName) ?? [] })}
+                  </div>
                 </>
               ),
               State: state,

@@ -4,6 +4,7 @@ import { type ReactNode, useState } from "react";
 import { Command } from "../../components/copy.tsx";
 import { Card } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
+import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
 import { type Holder, useHolders } from "../access/holders.ts";
 import { GrantingRules, Warnings } from "../access/who-can.tsx";
@@ -20,6 +21,7 @@ interface Reach extends Pick<Holder, "namespace" | "rules" | "conditions"> {
 
 export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
   const [operation, setOperation] = useState("read");
+  const secretName = useSecretName();
   const query = useHolders({ path: "*", operation, client: id });
   return (
     <>
@@ -46,12 +48,16 @@ export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
                 label="Paths"
                 rows={reachesOf(holders)}
                 keyOf={(_reach, index) => String(index)}
-                textOf={({ path, rules }) => [path, ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")}
+                textOf={({ path, rules }) =>
+                  [path, secretName(path), ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")
+                }
                 columns={{
                   Path: ({ path, except }) => (
                     <>
-                      <code>{path}</code>
-                      {except.length > 0 && <div className="muted small">except {except.join(", ")}</div>}
+                      <code>{secretName(path)}</code>
+                      {except.length > 0 && (
+                        <div className="muted small">except {except.map(secretName).join(", ")}</div>
+                      )}
                     </>
                   ),
                   "Granted by": (reach) => (
