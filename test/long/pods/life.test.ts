@@ -327,10 +327,8 @@ describe.each(["synced", "plain"])("a %s release", (life) => {
       await restore();
       await lookUp();
       const [reconcile = "", release = ""] = block("Recover from a lost majority", 2).split("\n");
-      // The records on the volumes that earlier steps have lost are missing.
-      await expect(machine.shell(reconcile)).rejects.toThrow(
-        /^exit code 2.*Revoked again:\n.*responses: 1\n.*no records/s,
-      );
+      // The volumes that earlier steps have lost belonged to no member of the backup, so no records are missing.
+      expect(await machine.shell(reconcile)).toMatch(/Revoked again:\n.*responses: 1\n/);
       await machine.shell(release);
       await expect(lookUp()).rejects.toThrow("exit code 2");
 
