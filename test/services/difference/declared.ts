@@ -468,6 +468,12 @@ const OF_PKI: readonly Declared[] = [
     },
   },
   {
+    name: "a wildcard without a domain",
+    manual: [PKI, "`alt_names` cannot have `*` alone"],
+    effect: "stricter",
+    explains: (it) => weSay(it, /alt_names cannot have \* alone/),
+  },
+  {
     name: "a wildcard for localhost",
     manual: [PKI, "`*.localhost` needs `allow_subdomains`"],
     effect: "stricter",
