@@ -55,7 +55,7 @@ export async function consumersWaitBench(args: readonly string[]): Promise<void>
       // A node continues only a search whose period began no later, so each round has a first answer.
       const since = `-since=${24 + round}h`;
       const wait = () => timeOf(TOKEN, ["consumers", "-wait", since, "secret/app"], `${consumers} of ${consumers}`);
-      search.push(await timeOf(cluster.rootToken, ["audit", "search", `-path=${PATH}`, since], PATH));
+      search.push(await timeOf(cluster.rootToken, ["audit", "search", `-path=${PATH}`, since], "secret/app"));
       first.push(await wait());
       later.push(await wait(), await wait());
     }
