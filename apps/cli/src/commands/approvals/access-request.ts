@@ -31,7 +31,7 @@ export const accessRequest: Command = defineCommand({
       body: JSON.stringify({ group, ttl, reason }),
     });
     let held = heldRequestOf(response);
-    // Nobody can approve it. Looking at it ends it, with the reason.
+    // The request has no possible approver. Reading it makes the server end it, and give the reason.
     if (held.waits_for === "") held = heldRequestOf(await api.call(about("sys/control-group/request", held.id)));
     if (flags.wait || held.ended) {
       await waitForDecision(api, held, (line) => context.terminal.error(`${line}\n`));
