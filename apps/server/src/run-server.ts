@@ -93,6 +93,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   const certified = Promise.withResolvers<void>();
   const main = { ...world, logger, metrics: new MetricsRegistry() };
   let running: Supervisor | undefined;
+  let hasFailed = false;
   const certificates: CertificateReloader = new CertificateReloader({
     ...main,
     config,
@@ -130,6 +131,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
       reload: async (subsystem) => (await reloaders.promise)[subsystem](),
       onFatal: (error) => {
         logger.error("this node is stopping", { error });
+        hasFailed = true;
         ended.resolve(1);
       },
     })
@@ -156,7 +158,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
   if (config.pidFile !== undefined) writeFileSync(config.pidFile, `${process.pid}\n`);
   const caFingerprint = generatedCaFingerprint(config, world);
   const caEnd = caFingerprint && endOfGeneratedCa(config, settings.joinToken !== undefined);
-  process.stdout.write(banner({ ...settings, caFingerprint }, caEnd));
+  if (!hasFailed) process.stdout.write(banner({ ...settings, caFingerprint }, caEnd));
   stopOnSignals(ended, logger);
   reloaders.resolve({
     audit: () => {
@@ -166,7 +168,7 @@ export async function runServer(args: ServerArguments, threads: typeof startThre
     tls: () => certificates.reload(),
     "log-level": () => reloadLogLevel(args, logs, logger),
   });
-  notifyReady(process.env, logger);
+  if (!hasFailed) notifyReady(process.env, logger);
   const stopTrimming = trimIdleHeap(nodeTimers);
   const code = await ended.promise;
   stopTrimming();

@@ -17,8 +17,13 @@ const put = (n: number) => {
   return cluster.request(0, { method: "PUT", path: `secret/data/${n}`, body });
 };
 
-/** Names are hashed, so a block can by chance hold a row without which the node cannot start. Another block is tried then. */
-async function restartWithDamage(shares = [0.5, 0.3, 0.7, 0.9]): Promise<void> {
+/**
+ * Returns the statuses of reads. Names are hashed, so a block can by chance hold a row without which the node cannot apply
+ * its log. The node then stops, and another block is tried.
+ */
+async function readWithDamage(shares = [0.5, 0.3, 0.7, 0.9, 0.1]): Promise<Set<number>> {
+  const log = cluster.nodes[0]?.logFile ?? "";
+  rmSync(log);
   const [share = 0, ...others] = shares;
   const data = dirname(table());
   cpSync(data, `${data}.sound`, { recursive: true });
@@ -29,11 +34,20 @@ async function restartWithDamage(shares = [0.5, 0.3, 0.7, 0.9]): Promise<void> {
   try {
     await cluster.restart(0);
     await cluster.waitUntilServing(0);
+    const statuses = new Set<number>();
+    for (let n = 0; n < 50; n++)
+      statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
+    expect((await put(50)).status).toBe(503);
+    expect(readFileSync(log, "utf8")).not.toContain("this node is stopping");
+    return statuses;
   } catch (error) {
-    if (others.length === 0 || !String(error).includes("has a wrong checksum")) throw error;
+    const output = readFileSync(log, "utf8");
+    if (others.length === 0 || !/(?:stopping|cannot start).*has a wrong checksum/.test(output)) throw error;
+    expect(output).not.toMatch(/this node is stopping.*server started/s);
+    await cluster.kill(0);
     rmSync(data, { recursive: true });
     renameSync(`${data}.sound`, data);
-    await restartWithDamage(others);
+    return readWithDamage(others);
   }
 }
 
@@ -45,12 +59,7 @@ it("serves the reads that it can confirm, and refuses the others and all writes"
   for (let n = 0; n < 50; n++) expect((await put(n)).status).toBe(200);
   await expect.poll(tableFiles).toHaveLength(2);
   await cluster.kill(0, "SIGTERM");
-  await restartWithDamage();
-  const statuses = new Set<number>();
-  for (let n = 0; n < 50; n++)
-    statuses.add((await cluster.request(0, { method: "GET", path: `secret/data/${n}` })).status);
-  expect([...statuses].toSorted((a, b) => a - b)).toEqual([200, 503]);
-  expect((await put(50)).status).toBe(503);
+  expect(await readWithDamage()).toEqual(new Set([200, 503]));
 });
 
 it("keeps its files if LevelDB cannot find its manifest", async () => {
