@@ -1,10 +1,10 @@
 /** Nodes that unseal and join by themselves, as those of a StatefulSet do. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
 import { afterAll, beforeAll } from "vitest";
-import { createCluster } from "./local-cluster.ts";
+import { CALM_PACE, configure, createCluster } from "./local-cluster.ts";
 import { portBlock } from "./port-block.ts";
 
 /** Call at the top of a test file. `use` gets the cluster before any node has started. */
@@ -18,23 +18,13 @@ export function joiningNodes(nodes: number, use: (cluster: LocalCluster, directo
     cluster = await createCluster({ directory, nodes, basePort: await basePort(), workers: 1, config: { seal } });
     const { caCertificateFile: leader_ca_cert_file } = cluster;
     const retry_join = cluster.nodes.map(({ apiAddress }) => ({ leader_api_addr: apiAddress, leader_ca_cert_file }));
-    for (const { index } of cluster.nodes) configure(cluster, index, { retry_join });
+    for (const { index } of cluster.nodes) configure(cluster, index, { retry_join, ...CALM_PACE });
     use(cluster, directory);
   }, 60_000);
   afterAll(async () => {
     await cluster?.close();
     rmSync(directory, { recursive: true, force: true });
   }, 60_000);
-}
-
-/** Changes keys of a node's storage, and others of its configuration. */
-export function configure(cluster: LocalCluster, index: number, storage: object, others: object = {}): void {
-  const file = cluster.nodes[index]?.configFile ?? "";
-  const config = JSON.parse(readFileSync(file, "utf8")) as { readonly storage: { readonly raft: object } };
-  writeFileSync(
-    file,
-    JSON.stringify({ ...config, ...others, storage: { raft: { ...config.storage.raft, ...storage } } }),
-  );
 }
 
 /** Kills the nodes and removes their data. */

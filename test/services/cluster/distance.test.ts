@@ -6,8 +6,7 @@ import type { LocalCluster } from "@strongroom/cli";
 import { SeededRandom } from "@strongroom/runtime/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { announceProxies, ProxyNetwork } from "../../support/proxy-network.ts";
-import { configure } from "../joining-nodes.ts";
-import { createCluster } from "../local-cluster.ts";
+import { configure, createCluster } from "../local-cluster.ts";
 import { portBlock } from "../port-block.ts";
 
 const NODES = 5;

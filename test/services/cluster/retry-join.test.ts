@@ -2,7 +2,8 @@
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { describe, expect, it } from "vitest";
-import { configure, destroy, joiningNodes } from "../joining-nodes.ts";
+import { destroy, joiningNodes } from "../joining-nodes.ts";
+import { configure } from "../local-cluster.ts";
 import { environmentAt } from "../three-nodes.ts";
 
 let cluster: LocalCluster;

@@ -5,7 +5,7 @@ import { consoleCluster } from "./console-cluster.ts";
 const READER = 'path "secret/data/app/*" {\n  capabilities = ["read", "delete"]\n}\n';
 
 const newPage = browsers();
-const nodes = consoleCluster();
+const nodes = consoleCluster(3);
 const { api, url, tokenWith } = nodes;
 
 describe("the policy editor", () => {

@@ -7,7 +7,7 @@ import { browsers, button, confirm, inspect, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const newPage = browsers();
-const nodes = consoleCluster();
+const nodes = consoleCluster(3);
 const { api, url, tokenWith } = nodes;
 
 describe("the cluster's page", () => {

@@ -1,10 +1,10 @@
-/** Three nodes with the console, for a whole test file. */
+/** A cluster with the console, for a whole test file. */
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { get } from "node:https";
 import type { LocalCluster } from "@strongroom/cli";
 import { expect, vi } from "vitest";
-import { threeNodes } from "../three-nodes.ts";
+import { runningNodes } from "../three-nodes.ts";
 
 /** The members of responses that the tests read. */
 interface Reply {
@@ -17,7 +17,7 @@ interface Reply {
 
 export interface ConsoleCluster {
   readonly cluster: LocalCluster;
-  /** Returns the address of a page, such as `secrets/secret/`, on a node that at first follows. */
+  /** Returns the address of a page, such as `secrets/secret/`, on the last node. The last of three at first follows. */
   readonly url: (page: string) => string;
   /** Makes a request as root, or with the token. A path may begin with a namespace. Throws unless it succeeds. */
   readonly api: (method: "GET" | "POST", path: string, body?: object | string, token?: string) => Promise<Reply>;
@@ -26,16 +26,21 @@ export interface ConsoleCluster {
 }
 
 /** Call at the top of a test file. `prepare` runs once the nodes are up. */
-export function consoleCluster(prepare?: (nodes: ConsoleCluster) => Promise<void>): ConsoleCluster {
+export function consoleCluster(size: 1 | 3, prepare?: (nodes: ConsoleCluster) => Promise<void>): ConsoleCluster {
   let cluster: LocalCluster;
   const nodes: ConsoleCluster = {
     get cluster() {
       return cluster;
     },
-    url: (page) => `${cluster.nodes[2]?.apiAddress}/ui/${page}`,
+    url: (page) => `${cluster.nodes.at(-1)?.apiAddress}/ui/${page}`,
     async api(method, path, body, token = cluster.rootToken) {
       const text = typeof body === "object" ? JSON.stringify(body) : body;
-      const response = await cluster.request(2, { method, path, token, ...(text !== undefined && { body: text }) });
+      const response = await cluster.request(size - 1, {
+        method,
+        path,
+        token,
+        ...(text !== undefined && { body: text }),
+      });
       if (response.status >= 300) throw new Error(`${method} ${path}: ${response.status} ${response.text}`);
       return { ...JSON.parse(response.text || "{}"), text: response.text };
     },
@@ -49,7 +54,8 @@ export function consoleCluster(prepare?: (nodes: ConsoleCluster) => Promise<void
       return created.auth.client_token;
     },
   };
-  threeNodes(
+  runningNodes(
+    size,
     async (up) => {
       cluster = up;
       await Promise.all([consoleIsBuilt(up), prepare?.(nodes)]);
@@ -63,7 +69,7 @@ export function consoleCluster(prepare?: (nodes: ConsoleCluster) => Promise<void
 async function consoleIsBuilt({ nodes, caCertificateFile }: LocalCluster): Promise<void> {
   const status = async () => {
     const [response] = await once(
-      get(`${nodes[2]?.apiAddress}/ui/`, { ca: readFileSync(caCertificateFile) }),
+      get(`${nodes.at(-1)?.apiAddress}/ui/`, { ca: readFileSync(caCertificateFile) }),
       "response",
     );
     return response.resume().statusCode;

@@ -11,7 +11,7 @@ import { consoleCluster } from "./console-cluster.ts";
 const postgres = new Postgres();
 const slapd = new Slapd([]);
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api, cluster }) => {
+const nodes = consoleCluster(1, async ({ api, cluster }) => {
   await mountDatabase({ cluster, postgres });
   await api("POST", "sys/mounts/pki", { type: "pki" });
   for (const type of ["ldap", "oidc"]) await api("POST", `sys/auth/${type}`, { type });

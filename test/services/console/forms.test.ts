@@ -4,7 +4,7 @@ import { browsers, button, inspect, logIn, sees } from "./browser.ts";
 import { consoleCluster } from "./console-cluster.ts";
 
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   for (const type of ["pki", "database"]) await api("POST", `sys/mounts/${type}`, { type });
   await api("POST", "sys/auth/userpass", { type: "userpass" });
   await api("POST", "pki/roles/web", { key_type: "ec", ou: ["a,b"] });

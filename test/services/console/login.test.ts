@@ -14,7 +14,7 @@ import { consoleCluster } from "./console-cluster.ts";
 const MINUTE = 60_000;
 const slapd = new Slapd([]);
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   await api("POST", "secret/data/app", { data: { password: "hunter2" } });
   await api("POST", "sys/policies/acl/app", { policy: 'path "secret/data/app" { capabilities = ["read", "update"] }' });
   await api("POST", "sys/mounts/ssh", { type: "ssh" });
@@ -125,7 +125,7 @@ describe("a login", () => {
   it("looks at a wrapping token without spending it, and unwraps it on request", async () => {
     const wrapped = async (method: "GET" | "POST", path: string): Promise<string> => {
       const body = method === "POST" ? { body: '{"policies":["app"],"display_name":"wrapped"}' } : {};
-      const response = await nodes.cluster.request(2, { method, path, ...body, wrapTtl: "5m" });
+      const response = await nodes.cluster.request(0, { method, path, ...body, wrapTtl: "5m" });
       return JSON.parse(response.text).wrap_info.token;
     };
     const page = await newPage();
@@ -313,14 +313,14 @@ describe("a page", () => {
     await logIn(page, url("secrets/secret/app"), nodes.cluster.rootToken);
     await button(page, "Edit").click();
     await page.getByLabel("Value of password").fill("patient");
-    await nodes.cluster.kill(2);
+    await nodes.cluster.kill(0);
     await sees(page, "Disconnected");
     await inspect(page, "disconnected");
-    await nodes.cluster.restart(2);
+    await nodes.cluster.restart(0);
     await link(page, "Go to the ceremony room").waitFor();
     await inspect(page, "sealed");
-    await nodes.cluster.openNode(2);
-    await nodes.cluster.waitUntilServing(2);
+    await nodes.cluster.openNode(0);
+    await nodes.cluster.waitUntilServing(0);
     expect(await page.getByLabel("Value of password").inputValue()).toBe("patient");
   });
 

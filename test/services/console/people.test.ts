@@ -8,7 +8,7 @@ const SHOP = 'path "secret/data/shop/*" { capabilities = ["read"] }';
 const GENERATED = /entity_[0-9a-f]{8}|[0-9a-f]{8}-[0-9a-f]{4}-/;
 
 const newPage = browsers();
-const nodes = consoleCluster(async () => {
+const nodes = consoleCluster(3, async () => {
   await api("POST", "sys/policies/acl/shop", { policy: SHOP });
   await api("POST", "sys/auth/userpass", { type: "userpass" });
   for (const name of ["db", "vendor"]) await api("POST", `secret/data/shop/${name}`, { data: { password: "first" } });

@@ -18,7 +18,7 @@ const POLICIES = {
 };
 
 const newPage = browsers();
-const nodes = consoleCluster(async () => {
+const nodes = consoleCluster(1, async () => {
   await api("POST", "sys/mounts/old", { type: "kv" });
   await api("POST", "sys/auth/userpass", { type: "userpass", config: { listing_visibility: "unauth" } });
   for (const [name, policy] of Object.entries(POLICIES)) {

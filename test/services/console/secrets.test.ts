@@ -14,7 +14,7 @@ import { browsers, button, confirm, inspect, link, logIn, sees } from "./browser
 import { consoleCluster } from "./console-cluster.ts";
 
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   await api("POST", "sys/mounts/old", { type: "kv" });
   for (const path of ["app/database", "app/payments/stripe", "app/payments/webhook", "infra/dns", "smtp"]) {
     await put(path, { username: "shop", password: "hunter2" });
@@ -41,7 +41,7 @@ async function save(page: Page): Promise<void> {
 async function runShown(page: Page, typed?: string): Promise<number> {
   const { nodes: members, caCertificateFile } = nodes.cluster;
   const environment = {
-    VAULT_ADDR: members[2]?.apiAddress ?? "",
+    VAULT_ADDR: members[0]?.apiAddress ?? "",
     VAULT_CACERT: caCertificateFile,
     VAULT_TOKEN: nodes.cluster.rootToken,
   };

@@ -17,7 +17,7 @@ import { consoleCluster } from "./console-cluster.ts";
 const postgres = new Postgres();
 const slapd = new Slapd([]);
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   await api("POST", "sys/policies/acl/app", { policy: 'path "secret/data/app" { capabilities = ["read"] }' });
   await api("POST", "sys/namespaces/copy");
 });
@@ -79,7 +79,7 @@ async function runCommands(page: Page, typed: Record<string, string> = {}): Prom
   const { cluster } = nodes;
   const env = {
     HOME: temporaryDirectory(),
-    VAULT_ADDR: cluster.nodes[2]?.apiAddress,
+    VAULT_ADDR: cluster.nodes[0]?.apiAddress,
     VAULT_CACERT: cluster.caCertificateFile,
     VAULT_TOKEN: cluster.rootToken,
     VAULT_NAMESPACE: "copy",
@@ -216,7 +216,7 @@ describe("an administrator", () => {
     expect([await fact(page, "Groups"), await fact(page, "Policies")]).toEqual(["Admins", "app, default"]);
     await sees(page, "Create the group ldap-staff");
     await inspect(page, "setup-ldap");
-    const leases = await nodes.cluster.request(2, { method: "LIST", path: "sys/leases/lookup/auth/ldap/login/ada" });
+    const leases = await nodes.cluster.request(0, { method: "LIST", path: "sys/leases/lookup/auth/ldap/login/ada" });
     expect(leases.json?.data?.["keys"] ?? leases.status).toBe(404);
     expect(await runCommands(page, { bindpass: SERVICE_PASSWORD, password: PASSWORD })).toMatch(/app,? default/);
   });

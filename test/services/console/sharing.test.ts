@@ -11,7 +11,7 @@ const PASSWORD = "correct horse battery";
 
 const newPage = browsers();
 // A new cluster has one engine, and an administrator in a group.
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   const capabilities = ["create", "read", "update", "patch", "delete", "list", "scan", "sudo"];
   await api("POST", "sys/policies/acl/admin", {
     policy: `path "*" { capabilities = ${JSON.stringify(capabilities)} }`,
@@ -154,7 +154,7 @@ describe("a change in a protected folder", () => {
     ["phone", "eva", "max", PHONE],
     ["desktop", "ida", "tom", { width: 1360, height: 860 }],
   ])("is asked for, approved and in use on a %s, in the words of people", async (width, editor, approver, viewport) => {
-    const command = (line: string) => commandAt(nodes.cluster, 2, line);
+    const command = (line: string) => commandAt(nodes.cluster, 0, line);
     const folder = `secret/${width}/`;
     const invited = async (name: string, role: string): Promise<Page> => {
       const invitation = await command(`invite -field=link ${name}`);
@@ -199,7 +199,7 @@ describe("a change in a protected folder", () => {
     await step(link(hers, `Open ${folder}db`));
     await step(button(hers, "Show all values"));
     await sees(hers, "fresh");
-    const environment = environmentAt(nodes.cluster, 2);
+    const environment = environmentAt(nodes.cluster, 0);
     expect(await runScript(`strongroom run ${folder} -- printenv DB_PASSWORD`, { environment })).toBe("fresh\n");
     await link(hers, "Versions").click();
     const restore = await button(hers, "Restore").boundingBox();

@@ -29,7 +29,7 @@ const DEVELOPER =
   rule("totp/code/shop", "read");
 
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(3, async ({ api }) => {
   for (const name of ["apps/shop/dev/db", "apps/shop/dev/keys/api", "apps/shop/prod/db", "home/4", "prod/db"]) {
     await api("POST", `secret/data/${name}`, { data: { host: `host of ${name}` } });
   }

@@ -43,7 +43,7 @@ const texts = fc.record({
 
 const admin = { token: "", entity: "" };
 const newPage = browsers();
-const nodes = consoleCluster(async ({ api }) => {
+const nodes = consoleCluster(1, async ({ api }) => {
   await api("POST", "sys/policies/acl/admin", { policy: ADMIN });
   await api("POST", "sys/auth/userpass", { type: "userpass" });
   await api("POST", "auth/userpass/users/ada", { password: "pw", token_policies: "admin" });
@@ -64,7 +64,7 @@ async function send(method: "GET" | "POST" | "DELETE", target: string, body?: ob
   const [path = "", search] = target.split("?");
   const query = Object.fromEntries(new URLSearchParams(search));
   const request = { method, path, query, token: admin.token, ...(body && { body: JSON.stringify(body) }) };
-  const { status, text } = await nodes.cluster.request(2, request);
+  const { status, text } = await nodes.cluster.request(0, request);
   return status < 300 ? JSON.parse(text || "{}").data : undefined;
 }
 

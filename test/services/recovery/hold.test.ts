@@ -6,7 +6,8 @@ import { run } from "@strongroom/cli/testing";
 import { Postgres } from "@strongroom/secrets/testing";
 import { expect, it } from "vitest";
 import { mountDatabase } from "../../long/chaos/database-users.ts";
-import { configure, destroy, joiningNodes } from "../joining-nodes.ts";
+import { destroy, joiningNodes } from "../joining-nodes.ts";
+import { configure } from "../local-cluster.ts";
 import { commandAt } from "../three-nodes.ts";
 
 const postgres = new Postgres();

@@ -7,7 +7,8 @@ import { Postgres } from "@strongroom/secrets/testing";
 import { EXTENSION, readCrl } from "@strongroom/x509";
 import { expect, it } from "vitest";
 import { mountDatabase } from "../../long/chaos/database-users.ts";
-import { configure, destroy, joiningNodes } from "../joining-nodes.ts";
+import { destroy, joiningNodes } from "../joining-nodes.ts";
+import { configure } from "../local-cluster.ts";
 import { commandAt, environmentAt } from "../three-nodes.ts";
 
 type Data = Readonly<Record<string, string>>;

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import type { LocalCluster } from "@strongroom/cli";
 import { run } from "@strongroom/cli/testing";
 import { expect, it } from "vitest";
-import { configure, destroy, joiningNodes } from "../joining-nodes.ts";
+import { destroy, joiningNodes } from "../joining-nodes.ts";
+import { configure } from "../local-cluster.ts";
 import { commandAt } from "../three-nodes.ts";
 
 let cluster: LocalCluster;

@@ -28,9 +28,10 @@ import { IS_FULL, POLICY, together, World } from "./world.ts";
 
 /** The cluster version of the first release with batch writes. */
 const BATCH_VERSION = 9;
-/** The libraries are tested with the releases before and after batch writes came, and with the newest. */
+/** The libraries are tested with the newest release. The full run adds those before and after batch writes came. */
 const OLD_SERVERS = RELEASES.filter(
-  (release) => [BATCH_VERSION - 1, BATCH_VERSION].includes(release.clusterVersion) || release === RELEASES.at(-1),
+  (release) =>
+    (IS_FULL && [BATCH_VERSION - 1, BATCH_VERSION].includes(release.clusterVersion)) || release === RELEASES.at(-1),
 );
 
 const world = new World();
@@ -253,11 +254,14 @@ describe("faults", () => {
       return { name: library.name, path, watcher, writer, written: Array<number>(WRITERS).fill(0) };
     });
     const end = new AbortController();
+    let restart: Promise<void> | undefined;
     const writing = together(clients, ({ path, writer, written }) =>
       times(WRITERS, async (i) => {
         for (let number = 1; !end.signal.aborted; number++) {
           expect(await writer.put({ path: `${path}/${i}`, json: "{}" })).toBe(number);
           written[i] = number;
+          // The writers would take the cores from a node that starts.
+          if (!IS_FULL) await restart;
         }
       }),
     );
@@ -272,7 +276,8 @@ describe("faults", () => {
         const leader = await world.cluster.leader();
         await world.cluster.kill(leader);
         await progress();
-        await world.reopen(leader);
+        restart = world.reopen(leader);
+        await restart;
       }
     };
     await Promise.all([writing, killing().finally(() => end.abort())]);
