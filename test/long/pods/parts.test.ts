@@ -211,9 +211,13 @@ describe("the controller", () => {
 });
 
 describe("the DaemonSets", () => {
-  it("serve the CSI driver from another namespace, also after a change of the CA", async () => {
+  it("serve the CSI driver from another namespace, also after the change of a CA whose Secrets were pruned", async () => {
     const renew = "strongroom kubernetes renew-certificate -n secrets";
-    await machine.shell(`${renew} -new-ca; ${firstDay("strongroom login").split("\n")[0]}`);
+    await shop.whileWriting(() =>
+      machine.shell(`kubectl -n secrets delete secrets strongroom-tls strongroom-tls-ca
+        kubectl -n secrets annotate pod strongroom-0 refresh=now
+        ${renew} -new-ca -pause; ${firstDay("strongroom login").split("\n")[0]}; ${renew}`),
+    );
     const attributes = JSON.stringify({
       roleName: "web",
       objects: "[{ objectName: n, secretPath: secret/data/shop/parts, secretKey: n }]",

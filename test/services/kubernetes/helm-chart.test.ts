@@ -313,7 +313,7 @@ describe("the Helm chart", () => {
         .flatMap((flags) => renderAs(["vault", chart, ...flags], values))
         .flatMap(({ spec }) => spec?.["template"] ?? []);
     const before = templates(CHART);
-    expect(before).toHaveLength(11);
+    expect(before).toHaveLength(12);
     expect(templates(chartOf("9.9.9"))).toEqual(before);
   });
 

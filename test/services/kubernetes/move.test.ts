@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { parse, stringify } from "yaml";
 import { blocksOf } from "../docs/guide.ts";
 import { portBlock } from "../port-block.ts";
-import { CHART, NAMESPACE } from "./installed-chart.ts";
+import { CHART, NAMESPACE, runHook } from "./installed-chart.ts";
 import { runKubeseal } from "./kubernetes-clients.ts";
 import { adoptTests } from "./move/adopt.ts";
 import { addSynced, deployment, oldChart, VAULT_WEBHOOK } from "./move/old-tools.ts";
@@ -244,6 +244,8 @@ describe("the chart", () => {
       `--as=system:serviceaccount:bank:${account}`,
     ]);
 
+  const hookOf = (release: string) => world.shell(`helm template ${release} -s templates/server/upgrade-hook.yaml`);
+
   it("lets a namespace's roles use its kinds, also after the upgrades above", async () => {
     for (const role of ["view", "edit", "admin"]) {
       await world.plane.kubectl([
@@ -299,6 +301,8 @@ describe("the chart", () => {
     await world.shell(`helm install older ${older} ${on}`);
     const upgrades = ["-n bank --reuse-values", on].map((flags) => `helm upgrade older $CHART ${flags}`);
     for (const upgrade of upgrades) await expect(world.shell(upgrade)).rejects.toThrow("Set controller.aggregateRoles");
+    const hook = await hookOf(`older $CHART ${on}`);
+    await eventually(() => expect(runHook(world.plane, hook)).rejects.toThrow("Set controller.aggregateRoles"));
     const upgraded = await world.shell(
       upgrades
         .map((upgrade) => `${upgrade} --set controller.aggregateRoles=false; helm get manifest older -n bank`)
@@ -309,5 +313,23 @@ describe("the chart", () => {
       /aggregate-to|passwords|-(?:push-secrets|cluster-external-secrets|password-generator|openbao-provider)/,
     );
     expect(await world.shell(`helm install fresh $CHART ${on} --dry-run=server`)).toContain("aggregate-to-edit");
+    await world.shell("kubectl create clusterrole bank-older-strongroom-controller-view --verb=get --resource=pods");
+    await runHook(world.plane, hook);
+  });
+
+  it("has a hook that admits a new controller, and after which kubectl prunes no Secret of an earlier chart", async () => {
+    const apply = (...names: readonly string[]) => {
+      const items = names.map((name) => ({
+        apiVersion: "v1",
+        kind: "Secret",
+        metadata: { name, labels: { from: "git" } },
+      }));
+      const args = ["apply", "-n=bank", "--prune", "--prune-allowlist=core/v1/Secret", "-l=from=git", "-f=-"];
+      return world.plane.kubectl(args, JSON.stringify({ apiVersion: "v1", kind: "List", items }));
+    };
+    await apply("strongroom-tls", "strongroom-tls-ca", "dropped");
+    const hook = await hookOf("strongroom $CHART -n bank --set controller.enabled=true");
+    await eventually(() => runHook(world.plane, hook));
+    expect((await apply("added")).match(/\S+(?= pruned)/g)).toEqual(["secret/dropped"]);
   });
 });

@@ -116,15 +116,21 @@ export function identityIn(texts: TextMap | undefined, name: "tls" | "next"): Id
   return cert && key ? { cert, key } : undefined;
 }
 
-/** A server that runs with a deleted Secret still presents its certificate, and its clients trust that CA. */
+/** Returns a server that runs with the release's own certificate. It keeps the files of that Secret after a deletion. */
+export async function holderOf(release: Release): Promise<string | undefined> {
+  const pods = await Promise.all((await release.wantedPods()).map((one) => release.pod(one)));
+  return pods.find(
+    (pod) =>
+      whyNotRunning(pod) === undefined &&
+      pod?.spec.volumes?.some(({ secret }) => secret?.secretName === `${release.name}-tls`),
+  )?.metadata.name;
+}
+
 async function requireNoServer(release: Release): Promise<void> {
-  const name = `${release.name}-tls`;
-  for (const pod of await Promise.all((await release.wantedPods()).map((one) => release.pod(one)))) {
-    if (whyNotRunning(pod) === undefined && pod?.spec.volumes?.some(({ secret }) => secret?.secretName === name))
-      throw new SetupError(
-        `The secrets ${name} and ${authorityOf(release)} were deleted, and a new CA would cut off the clients. Restore them, or set server.tls.allowNewCA=true.`,
-      );
-  }
+  if ((await holderOf(release)) === undefined) return;
+  throw new SetupError(
+    `The secrets ${release.name}-tls and ${authorityOf(release)} were deleted, and a new CA would cut off the clients. Restore them, or set server.tls.allowNewCA=true. For a new CA with an overlap, restart no server, and run: ${release.command("renew-certificate", "-new-ca", "-pause")}`,
+  );
 }
 
 function faultOf(certificate: X509Certificate | undefined, wanted: Wanted): string | undefined {

@@ -1,16 +1,19 @@
 import { X509Certificate } from "node:crypto";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { KubernetesError } from "@strongroom/cloud/kubernetes";
 import { certificatesOf } from "@strongroom/network/listener-tls";
 import { serve } from "@strongroom/network/testing";
 import { nodeEntropy } from "@strongroom/runtime/node";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished } from "vitest";
 import { createIdentity } from "../cluster/identity.ts";
 import { type KubeSecret, PODS, SECRETS } from "../cluster/objects.ts";
 import { CA_ANNOTATION } from "../injector/agent-trust.ts";
 import { objectOf } from "../testing/memory-api.ts";
 import { memoryRelease, RELEASE_LABELS } from "../testing/memory-release.ts";
-import { servePods } from "../testing/pod-server.ts";
+import { runScript, servePods } from "../testing/pod-server.ts";
 import { ensureCertificate } from "./authority.ts";
 import { planRenewal, type RenewalOptions } from "./certificates.ts";
 import { fillCopy } from "./trust.ts";
@@ -51,10 +54,12 @@ function agent(
 
 /** `vault-0` runs, and `vault-1` waits. The files of pods follow their Secrets at the next pause of a wait. */
 async function start(volume = "tls") {
-  const files = { cas: CA.cert, identity: SERVER, follow: true };
+  const files = { cas: CA.cert, identity: SERVER, follow: true, root: "" };
   const stored = (name: string, key: string) =>
     atob((api.objects.find(({ metadata }) => metadata.name === name) as KubeSecret | undefined)?.data?.[key] ?? "");
-  const access = await servePods(({ url, send, exit }) => {
+  const access = await servePods((stream) => {
+    const { url, send, exit } = stream;
+    if (url.search.includes("publicEncrypt")) return runScript(files.root, stream);
     const isBroken = url.pathname.includes("/broken/");
     if (isBroken) send(2, "no such file\nat main");
     else send(1, url.search.includes("own") ? CA.cert : files.cas);
@@ -184,6 +189,22 @@ describe("a change of the CA", () => {
     expect(["tls.crt", "next.crt", "next.key"].map((key) => stored("vault-tls-ca", key))).toEqual([next, "", ""]);
     expect(stored("vault-csi-ca", "ca.crt")).toBe(next);
     expect(await plan()).toMatchObject({ changesTrust: false });
+  });
+
+  it("takes a pruned certificate from a running server, and still has an overlap", async () => {
+    const { api, release, files, plan, renew, stored, titles } = await start();
+    const texts = (await release.secret("vault-tls"))?.texts ?? {};
+    files.root = mkdtempSync(join(tmpdir(), "strongroom-pod-"));
+    onTestFinished(() => rmSync(files.root, { recursive: true }));
+    const folder = join(files.root, "etc/strongroom-tls");
+    mkdirSync(folder, { recursive: true });
+    for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
+    for (const name of ["vault-tls", "vault-tls-ca"]) await api.delete(SECRETS, release.named(name));
+    await expect(plan()).rejects.toThrow("-new-ca takes the certificate");
+    await renew({ ...NEW_CA, pauses: true });
+    expect([titles(files.cas), files.identity]).toEqual([["CA", "Strongroom CA"], SERVER]);
+    await renew();
+    expect(stored("vault-tls", "ca.crt")).toBe(stored("vault-tls-ca", "tls.crt"));
   });
 
   it("creates the CA's Secret for Helm to adopt, and lets only one of two runs store its CA", async () => {

@@ -12,6 +12,7 @@ import { keyOf, SECRETS } from "../cluster/objects.ts";
 import {
   authorityOf,
   CERT_MANAGER_MARK,
+  holderOf,
   identityIn,
   issue,
   newAuthority,
@@ -23,6 +24,7 @@ import {
 import { planCleaning } from "./helm-history.ts";
 import { encoded, INSTANCE_LABEL, type Release } from "./release.ts";
 import { findClients, holds, trustSecretOf, untilTrusted, updateCopies } from "./trust.ts";
+import { readPrivately } from "./volume-files.ts";
 import { whyNotRunning } from "./workloads.ts";
 
 export interface RenewalOptions {
@@ -61,10 +63,14 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
   if (secret === undefined) throw new SetupError("This release serves plain HTTP, so it has no certificate.");
   const { texts = {}, metadata } = (await release.secret(secret)) ?? {};
   const [certificate] = certificatesOf(texts["tls.crt"] ?? "");
-  if (certificate === undefined)
+  if (certificate === undefined) {
+    const mayRescue = options.newCa && metadata === undefined && secret === `${release.name}-tls`;
+    const pod = mayRescue ? await holderOf(release) : undefined;
+    if (pod !== undefined) return withHistory(release, await rescue({ release, options, secret }, pod), "");
     throw new SetupError(
-      `The secret ${secret} has no certificate. If it is the chart's, delete the release's Job, and upgrade or sync the release.`,
+      `The secret ${secret} has no certificate. If it is the chart's, delete the release's Job, and upgrade or sync the release. If the CA's secret is gone too, -new-ca takes the certificate from a server that still runs.`,
     );
+  }
   const trust = texts["ca.crt"] ?? "";
   const served = { release, options, secret, certificate, cas: certificatesOf(trust) };
   const isManaged = metadata?.annotations?.[CERT_MANAGER_MARK] !== undefined;
@@ -80,6 +86,17 @@ export async function planRenewal(release: Release, options: RenewalOptions): Pr
   const title = `Serve a new certificate of ${daysOf(served)} days, under the same CA`;
   const steps = [{ title, run: () => serve(served, present) }];
   return withHistory(release, { steps, fixedPods: [], changesTrust: false }, trust);
+}
+
+/** Changes the CA after its Secrets were deleted, as by pruning. No pod has the CA's key, but an overlap does not need it. */
+async function rescue(lost: Pick<Served, "release" | "options" | "secret">, pod: string): Promise<Renewal> {
+  const { release, secret } = lost;
+  const read = (file: string) => readPrivately(release, { pod, folder: "/etc/strongroom-tls", file });
+  const texts = { "ca.crt": await read("ca.crt"), "tls.crt": await read("tls.crt"), "tls.key": await read("tls.key") };
+  const served = { ...lost, certificate: new X509Certificate(texts["tls.crt"]), cas: certificatesOf(texts["ca.crt"]) };
+  const change = await changeOfCa(served, identityIn((await release.secret(authorityOf(release)))?.texts, "next"));
+  const title = `Restore the secret ${secret} from the files of ${pod}`;
+  return { ...change, steps: [{ title, run: () => store(release, secret, texts) }, ...change.steps] };
 }
 
 /** `trust` has the CAs that may come back. */

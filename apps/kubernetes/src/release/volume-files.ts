@@ -1,4 +1,4 @@
-/** The files on the data volume of a running server that Raft does not replicate. */
+/** The files of a running server that Raft does not replicate. */
 import { generateKeyPairSync, privateDecrypt } from "node:crypto";
 import { json } from "node:stream/consumers";
 import { WAIT_LIMIT_MS } from "@strongroom/network";
@@ -24,20 +24,22 @@ export async function ownFilesOf(release: Release, pod: string): Promise<OwnFile
   return (await evaluate(release, pod, { script, given: PATTERNS })) as OwnFiles;
 }
 
-/** The pod encrypts the key for this process, because API servers and gateways may record the output of programs. */
-export async function readRecoveryKey(
+export async function readRecoveryKey(release: Release, place: Record<"pod" | "file", string>): Promise<string> {
+  return (await readPrivately(release, { ...place, folder: VOLUME })).trim();
+}
+
+/** The pod encrypts the text for this process, because API servers and gateways may record the output of programs. */
+export async function readPrivately(
   release: Release,
-  { pod, file }: Record<"pod" | "file", string>,
+  { pod, folder, file }: Record<"pod" | "folder" | "file", string>,
 ): Promise<string> {
   const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
-  const script = `require("node:crypto").publicEncrypt(given.pem, fs.readFileSync(path.join(cwd, given.file))).toString("hex")`;
-  const sealed = await evaluate(release, pod, {
-    script,
-    given: { file, pem: publicKey.export({ type: "spki", format: "pem" }) },
-  });
-  return privateDecrypt(privateKey, Buffer.from(sealed as string, "hex"))
-    .toString()
-    .trim();
+  // RSA-OAEP takes at most 214 bytes with this key.
+  const script = `(fs.readFileSync(path.join(cwd, given.file), "ascii").match(/.{1,200}/gs) ?? [])
+    .map((part) => require("node:crypto").publicEncrypt(given.pem, part).toString("hex"))`;
+  const given = { file, pem: publicKey.export({ type: "spki", format: "pem" }) };
+  const parts = (await evaluate(release, pod, { script, given, folder })) as readonly string[];
+  return parts.map((part) => privateDecrypt(privateKey, Buffer.from(part, "hex")).toString()).join("");
 }
 
 export async function removeFile(release: Release, { pod, file }: Record<"pod" | "file", string>): Promise<void> {
@@ -47,12 +49,12 @@ export async function removeFile(release: Release, { pod, file }: Record<"pod" |
 async function evaluate(
   release: Release,
   pod: string,
-  { script, given }: { readonly script: string; readonly given: unknown },
+  { script, given, folder = VOLUME }: { readonly script: string; readonly given: unknown; readonly folder?: string },
 ): Promise<unknown> {
   const reason = whyNotRunning(await release.pod(pod));
   if (reason !== undefined) throw new SetupError(`${pod} does not run: ${reason}`);
   const program = `const cwd = process.argv[1], given = JSON.parse(process.argv[2]); console.log(JSON.stringify(${script} ?? null));`;
-  const command = ["node", "-e", program, VOLUME, JSON.stringify(given)];
+  const command = ["node", "-e", program, folder, JSON.stringify(given)];
   const signal = AbortSignal.timeout(WAIT_LIMIT_MS);
   return json(execute(release.parts.access, release.named(pod), { container: "strongroom", command, signal }));
 }

@@ -177,3 +177,13 @@ mounts: [{ name: strongroom-ca, mountPath: /etc/strongroom-ca, readOnly: true }]
 {{- define "strongroom.kms.health" -}}
 {{ .Values.kms.healthAddress | default "127.0.0.1:8209" }}
 {{- end -}}
+
+{{/* Empty unless the aggregated roles are on by default. With a watchNamespace, the installer may lack the right to create them. */}}
+{{- define "strongroom.defaultRoles" -}}
+{{- $values := .Values.controller }}
+{{- if and $values.enabled (not (kindIs "bool" $values.aggregateRoles)) (not $values.watchNamespace) }}
+account: {{ include "strongroom.part.name" (dict "root" . "part" "controller") }}
+role: {{ include "strongroom.part.clusterName" (dict "root" . "part" "controller") }}-view
+refusal: This upgrade would let the roles view, edit and admin use the controller's kinds. Set controller.aggregateRoles to true or false
+{{- end }}
+{{- end -}}

@@ -3,13 +3,8 @@
 {{- if $values.enabled }}
 {{- $part := dict "root" . "part" "controller" }}
 {{- $name := include "strongroom.part.clusterName" $part }}
-{{- $isWanted := $values.aggregateRoles }}
-{{- if not (kindIs "bool" $isWanted) }}
-{{- /* With a watchNamespace, the installer may have no rights outside the two namespaces. */}}
-{{- $isWanted = not $values.watchNamespace }}
-{{- if $isWanted }}{{ include "strongroom.guardRoles" $part }}{{ end }}
-{{- end }}
-{{- if $isWanted }}
+{{- include "strongroom.guardRoles" . }}
+{{- if or $values.aggregateRoles (include "strongroom.defaultRoles" .) }}
 {{- range $role, $verbs := dict "view" "get, list, watch" "edit" "create, update, patch, delete, deletecollection" }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -60,9 +60,8 @@
 {{- end -}}
 
 {{- define "strongroom.guardRoles" -}}
-{{- $runs := lookup "v1" "ServiceAccount" .root.Release.Namespace (include "strongroom.part.name" .) }}
-{{- if and $runs (not (lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (print (include "strongroom.part.clusterName" .) "-view"))) }}
-{{- fail "This upgrade would let the roles view, edit and admin use the controller's kinds. Set controller.aggregateRoles to true or false" }}
+{{- with include "strongroom.defaultRoles" . | fromYaml }}
+{{- if and (lookup "v1" "ServiceAccount" $.Release.Namespace .account) (not (lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" .role)) }}{{ fail .refusal }}{{ end }}
 {{- end }}
 {{- end -}}
 
