@@ -12,6 +12,14 @@ const X509_LOADER = "packages/x509/src/library.ts";
 const TOOLS = /\/node_modules\/(?:vite|vitest|rolldown)\//;
 /** LevelDB's native binding is loaded from a file. The others are for systems that no server runs on. */
 const BINDINGS = ["linux-x64", "linux-arm64", "darwin-x64+arm64"];
+const LOADED_ON_USE = [
+  {
+    program: "node",
+    entry: /\/(?:apps\/server\/src\/threads\/|commands\/server\.ts$)/,
+    onUse: /\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/,
+  },
+  { program: "command", entry: /\/apps\/cli\/src\/main\.ts$/, onUse: /\/node_modules\/yaml\/|\/gen\/catalogue\.ts$/ },
+];
 
 /**
  * Creates `lib` in the project at `root`. It has the folders of the sources, `bin` and `src/threads`, because the code finds
@@ -48,7 +56,7 @@ export async function bundle(root: string, { withManual }: { readonly withManual
       groups: [
         {
           name: "command",
-          test: /\/apps\/cli\/src\/(http|input|output(?!\/yaml)|commands\/(?:[^/]+\/)+group\.ts$|[^/]+\.ts$)/,
+          test: /\/apps\/cli\/src\/(http(?!\/secret-names)|(?:in|out)put(?!\/yaml)|commands\/(?:[^/]+\/)+group\.ts$|[^/]+\.ts$)/,
         },
         // The bundler would put this module into the chunk of the client for providers, and every node would load that.
         { name: "json-members", test: /\/network\/src\/providers\/json-members\.ts$/ },
@@ -80,16 +88,13 @@ export async function bundle(root: string, { withManual }: { readonly withManual
   writeFileSync(join(directory, "strongroom.cdx.json"), softwareBill(packages));
 }
 
-/** Throws if a node that uses no cloud would load the client for providers, or a chain of credentials. */
+/** Throws if each node or each command would load large modules that few of them use. */
 function checkLoadedOnUse(chunks: readonly OutputChunk[]): void {
-  const has = (chunk: OutputChunk, pattern: RegExp): boolean => chunk.moduleIds.some((id) => pattern.test(id));
-  const loaded = new Set(
-    chunks.filter((chunk) => has(chunk, /\/(?:apps\/server\/src\/threads\/|commands\/server\.ts$)/)),
-  );
-  for (const { imports } of loaded) for (const chunk of chunks) if (imports.includes(chunk.fileName)) loaded.add(chunk);
-  const early = [...loaded].find((chunk) =>
-    has(chunk, /\/providers\/provider-api\.ts$|\/(?:aws\/|azure-|google-)credentials\.ts$/),
-  );
-  if (early !== undefined)
-    throw new Error(`every node loads ${early.fileName}, which has code that only a cloud needs`);
+  for (const { program, entry, onUse } of LOADED_ON_USE) {
+    const loaded = new Set(chunks.filter(({ moduleIds }) => moduleIds.some((id) => entry.test(id))));
+    for (const { imports } of loaded)
+      for (const chunk of chunks) if (imports.includes(chunk.fileName)) loaded.add(chunk);
+    const early = [...loaded].flatMap(({ moduleIds }) => moduleIds).find((id) => onUse.test(id));
+    if (early !== undefined) throw new Error(`every ${program} loads ${early}, which must be loaded only on use`);
+  }
 }

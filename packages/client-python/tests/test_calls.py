@@ -8,6 +8,7 @@ import uuid
 import pytest
 
 import strongroom.aio
+from strongroom.v1 import kv_pb2
 
 
 def code_of(call, *args):
@@ -105,6 +106,25 @@ def test_a_second_event_loop_is_refused(node):
     with pytest.raises(strongroom.OptionsError, match="another event loop"):
         asyncio.run(client.kv().get("a"))
     asyncio.run(client.close())
+
+
+def test_the_first_report_does_not_wait(node, monkeypatch):
+    reported = threading.Event()
+
+    def respond(request, _):
+        if b"sys/consumer-reports" in request:
+            reported.set()
+            return b""
+        return kv_pb2.GetResponse(data=b"{}").SerializeToString()
+
+    async def read():
+        async with strongroom.aio.Client(consumer=strongroom.Consumer(instance="first")) as client:
+            await client.kv().get("a")
+            assert await asyncio.to_thread(reported.wait, 60)
+
+    node.respond, sleep = respond, asyncio.sleep
+    monkeypatch.setattr(asyncio, "sleep", lambda seconds: sleep(seconds and 86_400))  # No pause ends.
+    asyncio.run(read())
 
 
 def test_one_path_is_not_taken_for_a_list_of_letters(node):

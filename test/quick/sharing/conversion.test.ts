@@ -118,6 +118,11 @@ describe("the shares of release 0.5.0", () => {
       await office.cluster.call("update", PROD_DB, { token: office.tokenOf("ann"), body }),
     );
     await upgrade(office);
+    // A new group with the name of the deleted one does not get its queue.
+    await office.group(nameOf("bob"), [], "carl");
+    const queueOf = async (who: string) =>
+      (await office.as(who).send({ operation: "read", path: "sys/approvals" }))?.data;
+    expect([await queueOf("bob"), await queueOf("carl")]).toMatchObject([{ requests: [{}] }, { requests: [] }]);
     expect(await office.tries("bob", "update", "sys/control-group/authorize", { accessor })).toBe("allowed");
     await office.cluster.write("sys/wrapping/unwrap", {}, { token });
     expect(await office.read(PROD_DB)).toMatchObject(body);

@@ -6,6 +6,20 @@ import { ALL, folder, GATE, Office, rule } from "./office.ts";
 import { application, DB, editor, HOUR_MS, PROD, PROD_DB, SHOP, viewer, withAnn } from "./shop.ts";
 
 describe("a share", () => {
+  it("shows the later end if two merged people had it", async () => {
+    const office = await withAnn();
+    const { data } = await office.write("identity/entity", { name: "bob" });
+    // Each person has one lasting share, so the order of their IDs does not matter.
+    const ends = { "a/viewer:ann": {}, "a/viewer:bob": { ttl: 60 }, "b/viewer:ann": { ttl: 60 }, "b/viewer:bob": {} };
+    for (const [path, end] of Object.entries(ends)) await office.write(`sys/shares/secret/team/${path}`, end);
+    await office.write("identity/entity/merge", {
+      from_entity_ids: [data?.["id"]],
+      to_entity_id: office.ids.get("ann"),
+    });
+    for (const name of ["a", "b"])
+      expect(await office.read(`sys/shares/secret/team/${name}/viewer:ann`)).toMatchObject({ expiration: "" });
+  });
+
   it.each([
     ["", "secret/", "secret/data/", "secret/metadata/"],
     ["", "old/", "old/", "old/"],

@@ -1,17 +1,14 @@
-/** A thread that runs one search of this node's audit streams, and ends. */
+/** A thread that searches this node's audit streams, for one query after the other. */
 import { parentPort, workerData } from "node:worker_threads";
 import { NodeAuditDisk, type SearchPage, type SearchQuery, searchStreams } from "@strongroom/audit/search";
 import { present } from "@strongroom/runtime";
 import type { SearchResult } from "../wiring/known-readers.ts";
 
-const { directory, query, earlier } = workerData as {
-  readonly directory: string;
-  readonly query: SearchQuery;
-  readonly earlier: SearchResult | undefined;
-};
-const offsets = earlier?.offsets ?? new Map<string, number>();
-const progress = { page: earlier && (JSON.parse(earlier.page) as SearchPage), offsets };
-const page = searchStreams(new NodeAuditDisk(directory), query, progress);
-const result: SearchResult = { page: JSON.stringify(page), offsets: page.more ? undefined : offsets };
+const requests = present(parentPort, "this file is run as a thread");
+const disk = new NodeAuditDisk(workerData as string);
 
-present(parentPort, "this file is run as a thread").postMessage(result);
+requests.on("message", ({ query, earlier }: { readonly query: SearchQuery; readonly earlier?: SearchResult }) => {
+  const offsets = earlier?.offsets ?? new Map<string, number>();
+  const page = searchStreams(disk, query, { page: earlier && (JSON.parse(earlier.page) as SearchPage), offsets });
+  requests.postMessage({ page: JSON.stringify(page), offsets: page.more ? undefined : offsets } satisfies SearchResult);
+});

@@ -1,15 +1,17 @@
-/** Runs the searches of this node's audit streams, each on a thread that exists only as long as its search. */
+/** Runs the searches of this node's audit streams, each on a thread that does nothing else meanwhile. */
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import type { SearchQuery } from "@strongroom/audit";
 import type { Budgets } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import { Slots, type Timers } from "@strongroom/runtime";
+import { type Cancel, Slots, type Timers } from "@strongroom/runtime";
 import { KnownReaders, type SearchResult } from "./known-readers.ts";
 
 /** Includes the wait for a thread. It ends before the command line's own timeout of a minute. */
 export const SEARCH_TIMEOUT_MS = 45_000;
 const RUNNING_MAX = 2;
+/** One thread waits this long for the next page or poll, since starting a thread costs more than continuing a search. */
+const IDLE_MS = 10_000;
 const RESOURCE_LIMITS = { maxOldGenerationSizeMb: 192, maxYoungGenerationSizeMb: 8 };
 
 export class AuditSearchThreads {
@@ -22,6 +24,7 @@ export class AuditSearchThreads {
   readonly #threads = new Slots(RUNNING_MAX);
   /** A tenant's further searches wait here, and not before those of other tenants. */
   readonly #tenants = new Slots(1);
+  #idle: { readonly thread: Worker; readonly cancelEnd: Cancel } | undefined;
 
   constructor(directory: string, timers: Timers, { searches }: Pick<Budgets, "searches">) {
     this.#searches = searches;
@@ -55,22 +58,47 @@ export class AuditSearchThreads {
   close(): void {
     this.#closing.abort();
     this.#known.clear();
+    this.#endIdle();
   }
 
   async #run(query: SearchQuery, signal: AbortSignal): Promise<string> {
     signal.throwIfAborted();
+    const thread = this.#takeIdle() ?? this.#start();
+    try {
+      thread.postMessage({ query, earlier: this.#known.resultFor(query) });
+      const [result] = (await once(thread, "message", { signal })) as [SearchResult];
+      signal.throwIfAborted();
+      this.#known.remember(query, result);
+      this.#endIdle();
+      this.#idle = { thread, cancelEnd: this.#timers.after(IDLE_MS, () => this.#endIdle()) };
+      return result.page;
+    } catch (error) {
+      await thread.terminate();
+      throw error;
+    }
+  }
+
+  #start(): Worker {
     const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
     const thread = new Worker(new URL(`../threads/audit-search-thread.${extension}`, import.meta.url), {
       name: "audit search",
-      workerData: { directory: this.#directory, query, earlier: this.#known.resultFor(query) },
+      workerData: this.#directory,
       resourceLimits: RESOURCE_LIMITS,
     });
-    try {
-      const [result] = (await once(thread, "message", { signal })) as [SearchResult];
-      this.#known.remember(query, result);
-      return result.page;
-    } finally {
-      await thread.terminate();
-    }
+    // A thread can reach its memory limit just after its answer.
+    return thread.on("error", () => {
+      if (this.#idle?.thread === thread) this.#endIdle();
+    });
+  }
+
+  #takeIdle(): Worker | undefined {
+    const idle = this.#idle;
+    this.#idle = undefined;
+    idle?.cancelEnd();
+    return idle?.thread;
+  }
+
+  #endIdle(): void {
+    void this.#takeIdle()?.terminate();
   }
 }

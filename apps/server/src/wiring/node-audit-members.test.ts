@@ -1,11 +1,14 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import type { Worker } from "node:worker_threads";
 import { NodeAuditDisk, type SearchQuery } from "@strongroom/audit";
 import { ClusterRequestError } from "@strongroom/cluster";
 import { Budgets } from "@strongroom/core";
 import { MetricsRegistry, present, SecretBytes } from "@strongroom/runtime";
 import { nodeClock, nodeTimers } from "@strongroom/runtime/node";
+import { VirtualTime } from "@strongroom/runtime/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeAuditMembers } from "./node-audit-members.ts";
 
@@ -16,7 +19,7 @@ const TEXTS = { path: "", client: "", requestId: "", since: "", until: "", after
 const QUERY: SearchQuery = { ...TEXTS, addresses: [], operations: [], errors: false, limit: 10 };
 
 /** Node 1 of a cluster whose node 2 runs a release without the method. */
-async function twoMembers() {
+async function twoMembers(timers: Parts["timers"] = nodeTimers) {
   const directory = mkdtempSync(join(tmpdir(), "strongroom-audit-members-"));
   const sent: Uint8Array[] = [];
   const handlers: Handler[] = [];
@@ -41,7 +44,7 @@ async function twoMembers() {
     barrier,
     budgets: new Budgets({ clock: nodeClock, timers: nodeTimers, metrics: new MetricsRegistry() }),
     clock: nodeClock,
-    timers: nodeTimers,
+    timers,
   });
   onTestFinished(() => {
     node.close();
@@ -56,6 +59,20 @@ describe("the audit streams of the members", { timeout: 60_000 }, () => {
     const { own, old } = await twoMembers();
     expect(await own.search(QUERY)).toEqual({ requests: [], more: false, gaps: [], namesTokens: true });
     expect((await old.search(QUERY)).gaps).toMatchObject([{ node: "node-2", kind: "old_release" }]);
+  });
+
+  it("are searched on one thread, which ends when it is idle or the node closes", async () => {
+    const [time, exits] = [new VirtualTime(), [] as Promise<unknown>[]];
+    const note = (thread: Worker) => void exits.push(once(thread, "exit"));
+    process.on("worker", note);
+    onTestFinished(() => void process.off("worker", note));
+    const { own, node } = await twoMembers(time);
+    for (const pauseMs of [0, 9000, 9000, 10_000]) {
+      time.advance(pauseMs);
+      expect((await own.search(QUERY)).gaps).toEqual([]);
+    }
+    node.close();
+    expect(await Promise.all(exits)).toHaveLength(2);
   });
 
   it("are closed to a member without the keys, even if it repeats a call that it has received", async () => {

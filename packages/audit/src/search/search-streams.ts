@@ -59,8 +59,9 @@ function described(disk: AuditDisk, names: readonly SegmentName[]): Segment[] {
 function readSegment(disk: AuditDisk, name: string, collector: Collector, offsets: Map<string, number>): boolean {
   const size = disk.stat(name)?.bytes ?? 1;
   const known = offsets.get(name) ?? 0;
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   for (let [offset, length] = [known <= size ? known : 0, CHUNK_BYTES]; offset < size; ) {
-    const bytes = readIfPresent(disk, name, offset, length);
+    const bytes = readIfPresent(disk, name, offset, length, chunk);
     if (bytes === undefined) return false;
     if (isPast(collector, timeMsOf(bytes))) break;
     const end = bytes.lastIndexOf(LINE_BREAK) + 1;
@@ -89,9 +90,9 @@ function timeMsOf(line: Uint8Array): number {
   return text.startsWith(RECORD_START) && text.endsWith("Z") ? Date.parse(text.slice(RECORD_START.length)) : Number.NaN;
 }
 
-function readIfPresent(disk: AuditDisk, name: string, offset: number, length: number): Buffer | undefined {
+function readIfPresent(disk: AuditDisk, ...[name, ...range]: Parameters<AuditDisk["read"]>): Buffer | undefined {
   try {
-    const bytes = disk.read(name, offset, length);
+    const bytes = disk.read(name, ...range);
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   } catch (error) {
     if (disk.stat(name) === undefined) return undefined;

@@ -66,7 +66,7 @@ async function scene(clusterVersion?: number) {
     const result = await call("read", "sys/unreported-readers", { query: queryOf({ path: "secret/app" }) });
     return (bodyOf(result) as { readers: { token: string }[] }).readers;
   };
-  return { time, call, write, rotate, logIn, read, start, ask, forget, readers };
+  return { time, node, call, write, rotate, logIn, read, start, ask, forget, readers };
 }
 
 describe("a read that names its consumer", () => {
@@ -126,6 +126,20 @@ describe("a read that names its consumer", () => {
     expect(await ask()).toBe("yes");
     await read(web.token, "web/i/1", { version: "1" });
     expect(await ask()).toBe(OLD_READER);
+  });
+
+  it.each(["start", "quick restart"])("counts if the first report after a %s is refused", async (kind) => {
+    const { time, node, call, write, rotate, logIn, start, ask } = await scene();
+    const as = { token: await logIn(), headers: { "strongroom-consumer": ["web/i/1"] } };
+    if (kind === "quick restart") await (await start("web")).stop();
+    time.advance(500);
+    await node.call("read", APP, as);
+    await rotate();
+    await start("other");
+    await write("sys/policies/acl/app", { policy: "# withdrawn" });
+    const body = { host: "web", instance: "i", secrets: [{ path: APP, version: 1 }] };
+    const reply = await call("update", "sys/consumer-reports", { ...as, body });
+    expect([bodyOf(reply), await ask()]).toMatchObject([{ refused: [{ path: APP }] }, OLD_READER]);
   });
 
   it("counts if the secret was created again with the reported number", async () => {

@@ -91,9 +91,10 @@ export class SecretReaders {
   }
 
   /** False if the consumer's last read has given it a value about which its report says nothing. */
-  #accountsFor({ stopped, reportedMs, held }: ConsumerReport, read: FoundRequest): boolean {
+  #accountsFor({ stopped, reportedMs, held, token }: ConsumerReport, read: FoundRequest): boolean {
     const { current } = this.#of;
-    if (stopped) return Date.parse(read.time) <= reportedMs + CLOCK_SKEW_MS;
+    // Another token may be that of a restart, whose first report may never arrive.
+    if (stopped) return Date.parse(read.time) <= reportedMs + (read.token === token ? CLOCK_SKEW_MS : 0);
     if (!isSameVersion(held, current) || read.version === 0 || !isOldRead(read, current)) return true;
     // The secret was created again, which a report without a time cannot show.
     if (read.version === held.version) return held.timeMs !== undefined;

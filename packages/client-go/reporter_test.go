@@ -1,0 +1,26 @@
+package strongroom
+
+import (
+	"context"
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestTheFirstReportDoesNotWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		// A closed client refuses each call without the network, for which synctest cannot wait.
+		c := &Client{timeout: time.Minute}
+		c.life, c.end = context.WithCancel(t.Context())
+		c.token = newKeeper[token](c.life, slog.New(slog.DiscardHandler), "token", nil)
+		c.end()
+		r := newReporter(c, "web", t.Name())
+		defer r.close()
+		go r.run(t.Context())
+		r.hold(report{Path: "secret/data/app", Version: 1})
+		if synctest.Wait(); !r.refused {
+			t.Error("the reporter has made no call")
+		}
+	})
+}
