@@ -14,6 +14,12 @@ const vitest = (suite: string, part = "bundle"): string =>
   `npm run --silent package -- ${part} && TEST_BUNDLE=1 TEST_SUITE=${suite} vitest run`;
 
 export const RUNS: Readonly<Record<string, Run>> = {
+  slow: {
+    summary: "the slowest tests with services, which .ci/run leaves out",
+    needs: "services",
+    takes: "30 min",
+    command: "TEST_SLOW=only exec npm run test:services --",
+  },
   model: {
     summary: "random grants, gates and shares against a model of access",
     needs: "nothing",
@@ -69,7 +75,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
     command: `export STRONGROOM_FAULTS=all && ${vitest("all")} -t 'a fault at any call' $(git grep -l 'covers: "' -- '*.test.ts')`,
   },
   libraries: {
-    summary: "the client libraries behind nginx, under Gunicorn and from git",
+    summary: "the client libraries behind nginx, under Gunicorn, from git and with older releases",
     needs: "services",
     takes: "15 min",
     command: `export TEST_LIBRARIES=full && ${vitest("services")} test/services/clients/libraries/scenarios.test.ts`,

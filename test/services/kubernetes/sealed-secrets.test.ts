@@ -17,7 +17,7 @@ import {
   vaultOf,
 } from "@strongroom/kubernetes/testing";
 import { freePort } from "@strongroom/network/testing";
-import { afterAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { threeNodes } from "../three-nodes.ts";
 import { runKubeseal } from "./kubernetes-clients.ts";
 import { POD_ADDRESS, podTunnel } from "./pod-tunnel.ts";
@@ -71,6 +71,7 @@ threeNodes(async (up) => {
   writeFileSync(join(folder, "jwt"), await plane.tokenOf({ namespace: "shop", name: "app" }));
   await addService();
   controller = await startController();
+  await vi.waitFor(() => kubeseal(["--fetch-cert"]), { interval: 500, timeout: 60_000 });
 });
 afterAll(async () => {
   await controller?.stop();

@@ -26,13 +26,24 @@ const WITH_SERVICES = [
   "apps/agent/src/health.test.ts",
 ];
 
+/** Tests with services that each take a minute of CPU or more. `TEST_SLOW` is `skip` or `only` to run them apart. */
+const SLOW = [
+  "clients/{frameworks,libraries/scenarios}",
+  "cluster/{distance,operator-guides,setup,setup-seals}",
+  "console/{access,ceremony,engines,people,secrets-in-a-team,setup,start,written-forms}",
+  "engines/{acme,links,mongodb-cassandra}",
+  "kubernetes/{kubernetes-plugins,move,sealed-secrets,takeover}",
+  "recovery/{backups,damaged-data,recover}",
+  "seal/{ceremony-crash,seal-migration}",
+  "transfer/{complete-applications,complete-snapshot,from-vault,import,transfer-options}",
+].map((names) => `test/services/${names}.test.ts`);
+
 const ON_PODS = "test/long/pods/*.test.ts";
 
 /** Returns the patterns of the files of a suite. */
 export function filesOf(suite: string | undefined): { include: string[]; exclude: string[] } {
   if (suite === "pods") return { include: [ON_PODS], exclude: [] };
-  return {
-    include: suite === "services" ? WITH_SERVICES : ALL,
-    exclude: suite === "quick" ? [...WITH_SERVICES, ON_PODS] : [],
-  };
+  if (suite !== "services") return { include: ALL, exclude: suite === "quick" ? [...WITH_SERVICES, ON_PODS] : [] };
+  const slow = process.env["TEST_SLOW"];
+  return { include: slow === "only" ? SLOW : WITH_SERVICES, exclude: slow === "skip" ? SLOW : [] };
 }

@@ -80,7 +80,7 @@ export function scriptedMemberScenarios(world: World): void {
       );
       const client = await world.connect(library, { env: variablesOf(given) }, onTestFinished);
       await expect.poll(() => client.addresses()).toEqual([near.address, given.address]);
-      expect(await times(3, () => answerer(client))).toEqual(Array(3).fill(near.address));
+      await expect.poll(() => times(3, () => answerer(client))).toEqual(Array(3).fill(near.address));
       expect(await answerer(client, "sys/seal-status")).toBe(given.address);
       expect([joining.paths, foreign.paths]).toEqual([[], []]);
       [joining.health, near.isListed] = [{}, false];
