@@ -92,7 +92,7 @@ export class Directory {
 
   /** All entries below `base` that match. A result that the server has cut off is an error. */
   async search(query: Query): Promise<readonly Entry[]> {
-    const size = this.#settings.max_page_size;
+    const size = Math.min(this.#settings.max_page_size, 2 ** 31 - 1);
     const request = this.#searchRequest(query, "sub");
     const pages: Answer[] = [];
     let cookie: Buffer = Buffer.alloc(0);

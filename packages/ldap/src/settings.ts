@@ -104,7 +104,6 @@ export function checkConnection(settings: ConnectionSettings): readonly string[]
   if (settings.tls_max_version < settings.tls_min_version) {
     throw invalidField("tls_max_version is older than tls_min_version");
   }
-  if (settings.max_page_size >= 2 ** 31) throw invalidField("max_page_size must be below 2147483648");
   if ((cert === "") !== (key === "")) throw invalidField("both client_tls_cert and client_tls_key must be set");
   if (certificate !== "" && fails(() => new X509Certificate(plainPem(usablePem(certificate, ["certificate"]))))) {
     throw invalidField("certificate must be a certificate in PEM");

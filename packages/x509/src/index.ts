@@ -76,7 +76,7 @@ export { newSerial, parseSerial, plainHex, requireSerial, withColons } from "./s
 export {
   algorithmFor,
   algorithmNamed,
-  checkSignatureBits,
+  isSignatureBits,
   isSignedBy,
   type SignatureOptions,
   type Signer,

@@ -64,9 +64,10 @@ export function algorithmFor(
   key: KeySpec,
   { signature_bits = 0, use_pss }: Partial<SignatureOptions> = {},
 ): SignatureAlgorithm {
-  checkSignatureBits(signature_bits);
   switch (key.type) {
     case "rsa":
+      if (!isSignatureBits(signature_bits))
+        throw invalid(`unsupported hash signature algorithm: ${signature_bits}; set signature_bits to 256, 384 or 512`);
       return algorithmNamed(`SHA${signature_bits || 256}WithRSA${use_pss === true ? "PSS" : ""}`);
     case "ec":
       return algorithmNamed(`ECDSAWithSHA${Math.min(512, Math.max(256, key.bits))}`);
@@ -75,9 +76,8 @@ export function algorithmFor(
   }
 }
 
-export function checkSignatureBits(size: number): void {
-  if (size !== 0 && !HASH_BITS.includes(size))
-    throw invalid(`unsupported hash signature algorithm: ${size}; use 256, 384 or 512`);
+export function isSignatureBits(size: number): boolean {
+  return size === 0 || HASH_BITS.includes(size);
 }
 
 /** Returns the signature algorithm of a name. Throws `X509Error` for an unknown name. */

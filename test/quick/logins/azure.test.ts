@@ -39,6 +39,10 @@ describe("an azure role", () => {
       );
   });
 
+  it("names a tenant_id that cannot work", async () => {
+    await expect((await open({}, { tenant_id: "a b" })).logIn()).rejects.toThrow("tenant_id");
+  });
+
   it("admits a token of version 2, whose audience is a client ID", async () => {
     const { logIn, azure, machine } = await open({}, { resource: "api://1234" });
     azure.tokenVersion = 2;

@@ -68,6 +68,19 @@ describe("a certificate login", () => {
     await expect(login(web)).rejects.toThrow("failed to match all constraints");
   });
 
+  it("admits nobody with a malformed required extension, which stops no other role", async () => {
+    await mount.write("certs/shop", { required_extensions: "x" });
+    await expect(login(web)).rejects.toThrow("required_extensions");
+    const { certificate } = (await mount.read("certs/shop")) as { certificate: string };
+    await mount.write("certs/web", { certificate });
+    await login(web);
+  });
+
+  it.each(["ocsp_servers_override", "ocsp_ca_certificates"])("keeps a useless %s only without OCSP", async (field) => {
+    await mount.write("certs/shop", { ocsp_servers_override: "http://127.0.0.1:1", [field]: "x" });
+    await expect(mount.write("certs/shop", { ocsp_enabled: true, ocsp_fail_open: true })).rejects.toThrow(field);
+  });
+
   it("names a refused certificate only with enable_metadata_on_failures", async () => {
     await mount.write("certs/shop", { allowed_common_names: "db" });
     await expect(login(web)).rejects.toThrow(/login certificate$/);

@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { text } from "node:stream/consumers";
 import { graphUrl } from "@strongroom/auth/testing";
 import { silentLogger } from "@strongroom/runtime";
+import { faultContract, HttpProxy, loginTrials } from "@strongroom/secrets/testing";
 import { authOf, bodyOf } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { openMount, serve } from "./login-mount.ts";
@@ -21,11 +22,11 @@ function signed(claims: object): string {
   return `${content}.${sign("sha256", Buffer.from(content), privateKey).toString("base64url")}`;
 }
 
-/** The code of a login is its nonce. `failing` is the path that refuses. */
-async function logIn({ provider = "azure", failing = "" }) {
+/** Returns a login, whose code is its nonce. `failing` is the path that refuses. */
+async function prepare({ provider = "azure", failing = "", addressOf = (url: string) => url }) {
   const issuer: string = await serve((request, response) => {
     void text(request).then((body) => respond(request, body, response));
-  });
+  }).then(addressOf);
   const respond = ({ url, headers }: IncomingMessage, body: string, response: ServerResponse): void => {
     const reference = { _claim_names: { groups: "src1" }, _claim_sources: { src1: { endpoint: `${issuer}/graph` } } };
     const claims = { iss: issuer, sub: "ada", aud: "app", exp: Math.floor(Date.now() / 1000) + 100, ...reference };
@@ -64,15 +65,29 @@ async function logIn({ provider = "azure", failing = "" }) {
   const { id } = await call("update", "identity/group", { name: "last", type: "external", policies: "last" });
   const { accessor } = await call("read", "sys/auth/it");
   await call("update", "identity/group-alias", { name: GROUPS.at(-1), canonical_id: id, mount_accessor: accessor });
-  const { auth_url: address = "" } = await mount.write("oidc/auth_url", {
-    role: "staff",
-    redirect_uri: LOOPBACK_CALLBACK,
-  });
-  const { state = "", nonce = "" } = Object.fromEntries(new URL(address).searchParams);
-  return authOf(
-    await mount.send("read", "oidc/callback", { query: new Map(Object.entries({ state: [state], code: [nonce] })) }),
-  );
+  return async () => {
+    const { auth_url: address = "" } = await mount.write("oidc/auth_url", {
+      role: "staff",
+      redirect_uri: LOOPBACK_CALLBACK,
+    });
+    const { state = "", nonce = "" } = Object.fromEntries(new URL(address).searchParams);
+    return authOf(
+      await mount.send("read", "oidc/callback", { query: new Map(Object.entries({ state: [state], code: [nonce] })) }),
+    );
+  };
 }
+
+const logIn = async (options: Parameters<typeof prepare>[0]) => (await prepare(options))();
+
+describe("the provider behind a proxy", () => {
+  let upstream = "";
+  const proxy = new HttpProxy({ url: () => upstream, hasLateCredentials: true, publicCalls: /^GET / });
+  const addressOf = (url: string): string => {
+    upstream = url;
+    return proxy.url;
+  };
+  faultContract({ covers: "auth/oidc", proxy, operations: loginTrials(() => prepare({ addressOf })), sample: 0 });
+});
 
 describe("a user with more than 200 groups", () => {
   it("gets them from Microsoft Graph with the provider azure", async () => {

@@ -41,6 +41,8 @@ describe("a gcp role of type iam", () => {
     expect((await asAccount({ sub: account.uniqueId })).entityId).toBe(first.entityId);
     await write("config", { iam_alias: "unique_id" });
     expect((await asAccount()).entityId).not.toBe(first.entityId);
+    await write("config", { iam_alias: "x" });
+    await expect(asAccount()).rejects.toThrow("iam_alias");
   });
 
   it("takes over the entity of a role ID that no other role has, with sudo only", async () => {

@@ -1,5 +1,6 @@
 /** The behaviour that the gcp, azure, github and okta methods share when their provider fails. */
 import { AzureTenant, GithubServer, GoogleCloud, OktaServer, type ProviderServer } from "@strongroom/cloud/testing";
+import { faultContract, HttpProxy, loginTrials } from "@strongroom/secrets/testing";
 import { BACKENDS } from "@strongroom/server/testing";
 import { setClusterVersion, TestNode } from "@strongroom/system/testing";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
@@ -12,25 +13,25 @@ interface Setup {
   readonly body: object;
 }
 
-const SETUPS: Readonly<Record<string, () => Promise<Setup>>> = {
-  async gcp() {
-    const server = await listening(new GoogleCloud());
+const SETUPS: Readonly<Record<string, (start?: typeof listening) => Promise<Setup>>> = {
+  async gcp(start = listening) {
+    const server = await start(new GoogleCloud());
     const rows = { config: server.fields(), "role/web": { type: "gce", bound_projects: "shop" } };
     return { server, rows, body: { role: "web", jwt: server.sign(server.instanceClaims("vault/web")) } };
   },
-  async azure() {
-    const server = await listening(new AzureTenant());
+  async azure(start = listening) {
+    const server = await start(new AzureTenant());
     const config = { ...server.fields(), resource: "https://management.azure.com/" };
     const rows = { config, "role/web": { bound_service_principal_ids: "*", bound_resource_groups: "shop" } };
     return { server, rows, body: { role: "web", jwt: server.token() } };
   },
-  async github() {
-    const server = await listening(new GithubServer());
+  async github(start = listening) {
+    const server = await start(new GithubServer());
     server.addMember("ada-token", "ada");
     return { server, rows: { config: server.fields() }, body: { token: "ada-token" } };
   },
-  async okta() {
-    const server = await listening(new OktaServer());
+  async okta(start = listening) {
+    const server = await start(new OktaServer());
     return { server, rows: { config: server.fields() }, path: "login/ada", body: { password: server.user.password } };
   },
 };
@@ -93,6 +94,20 @@ describe.each(Object.entries(SETUPS))("the %s method", (type, setUp) => {
     await setClusterVersion(node, 9);
     await enable();
   });
+});
+
+describe.each(Object.entries(SETUPS))("the %s method behind a proxy", (type, setUp) => {
+  let url = "";
+  const publicCalls = /\/(?:authn|certs|keys|openid-configuration)$/;
+  const proxy = new HttpProxy({ url: () => url, hasLateCredentials: true, publicCalls });
+  const operations = loginTrials(async () => {
+    const setup = await setUp(async (server) => {
+      [url, server.url] = [(await listening(server)).url, proxy.url];
+      return server;
+    });
+    return mounted(await openMount(type), "it", setup);
+  });
+  faultContract({ covers: "auth/".concat(type), proxy, operations, sample: 0 });
 });
 
 describe.each([

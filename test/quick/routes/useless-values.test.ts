@@ -20,6 +20,11 @@ const RADIUS = { host: "127.0.0.1", port: 1, secret: "s" };
 const RADIUS_LOGIN = ["auth/radius/login/a", { password: "p" }] as const;
 const LDIF = { creation_ldif: "dn: cn=a\ncn: a", deletion_ldif: "dn: cn=a\nchangetype: delete" };
 const RABBIT = { username: "u", password: "p", verify_connection: false };
+const DATABASE = { ...RABBIT, allowed_roles: "*", port: 1 };
+const REDIS = { ...DATABASE, plugin_name: "redis-database-plugin", host: "127.0.0.1" };
+const CASSANDRA = { ...DATABASE, plugin_name: "cassandra-database-plugin", hosts: "127.0.0.1" };
+const AZURE = { ...SAMPLE_BODIES["azure/config"], tenant_id: "a b" };
+const POD_CONFIG = { kubernetes_host: "http://127.0.0.1:1", service_account_jwt: "t" };
 const POD_ROLE = { allowed_kubernetes_namespaces: "a", kubernetes_role_name: "a" };
 
 it.each([
@@ -47,8 +52,13 @@ it.each([
   ["gcp/config", { ttl: 2, max_ttl: 1 }, "max_ttl", undefined],
   ["auth/gcp/config", { credentials: "{}" }, "credentials", ["auth/gcp/config/rotate-root", {}]],
   ["auth/gcp/role/a", { type: "gce", bound_projects: "a", bound_zones: "a" }, "bound_zones", undefined],
-  ["auth/okta/config", { org_name: "shop", api_token: "a b" }, "api_token", undefined],
+  ["auth/okta/config", { org_name: "a.shop", api_token: "a b" }, "api_token", undefined],
   ["kubernetes/config", { kubernetes_ca_cert: "x" }, "kubernetes_ca_cert", undefined],
+  ["azure/config", AZURE, "tenant_id", ["azure/rotate-root", {}]],
+  ["auth/azure/config", { tenant_id: "a b", resource: "r" }, "tenant_id", undefined],
+  ["auth/gcp/config", { gce_alias: "x" }, "gce_alias", undefined],
+  ["auth/ldap/config", { groupfilter: "(a={{.X}})", max_page_size: 2 ** 31 }, "groupfilter", undefined],
+  ["aws/roles/a", { credential_type: "assumed_role", iam_tags: "a=b" }, "iam_tags", undefined],
   ["ssh/roles/a", { ...OTP, port: 70_000 }, "port", ["ssh/creds/a", { ip: "127.0.0.1" }]],
 ] as const)("%s stores %j, and warns of %s", async (path, body, setting, later) => {
   const table = await emptyMountOf(path);
@@ -87,7 +97,7 @@ it.each([
     "name_template",
     "kubernetes/",
     {
-      config: { kubernetes_host: "http://127.0.0.1:1", service_account_jwt: "t" },
+      config: POD_CONFIG,
       "roles/a": { ...POD_ROLE, name_template: "A" },
     },
   ],
@@ -104,13 +114,43 @@ it.each([
       "roles/a": { not_after: "a", key_type: "ec", require_cn: false },
     },
   ],
+  [
+    "signature_bits",
+    "pki/",
+    {
+      "root/generate/internal": { common_name: "a" },
+      "roles/a": { signature_bits: 7, key_type: "ec", require_cn: false, ttl: 60 },
+    },
+  ],
+  ["port", "database/", { "config/a": { ...REDIS, port: 70_000 }, "roles/a": { db_name: "a" } }],
+  ["port", "database/", { "config/a": { ...CASSANDRA, port: 70_000 }, "roles/a": { db_name: "a" } }],
+  ["consistency", "database/", { "config/a": { ...CASSANDRA, consistency: "x" }, "roles/a": { db_name: "a" } }],
+  [
+    "username_template",
+    "aws/",
+    { "config/root": { ...KEY, username_template: "{{" }, "roles/a": { credential_type: "iam_user" } },
+  ],
+  [
+    "username_template",
+    "ldap/",
+    {
+      config: { url: "ldap://127.0.0.1:1", binddn: "a", bindpass: "p" },
+      "role/a": { ...LDIF, username_template: "{{" },
+    },
+  ],
+  ["invalid name_template", "kubernetes/", { config: POD_CONFIG, "roles/a": { ...POD_ROLE, name_template: "{{.X}}" } }],
+  [
+    "service_account_name",
+    "kubernetes/",
+    { config: POD_CONFIG, "roles/a": { allowed_kubernetes_namespaces: "a", service_account_name: "A_" } },
+  ],
 ])("a useless %s is named by its write and by a request for a credential of %s", async (setting, mount, writes) => {
   const table = await emptyMountOf(mount);
   const responses: unknown[] = [];
   for (const [path, body] of Object.entries(writes)) responses.push(await table.call("update", mount + path, body));
   expect(responses).toContainEqual(expect.objectContaining({ warnings: [expect.stringContaining(setting)] }));
   const path = mount === "pki/" ? "pki/issue/a" : `${mount}creds/a`;
-  expect((await table.send(mount === "rabbitmq/" ? "read" : "update", path)).error).toContain(setting);
+  expect((await table.send(/rabbitmq|database|ldap/.test(mount) ? "read" : "update", path)).error).toContain(setting);
 });
 
 it.each([
@@ -122,6 +162,25 @@ it.each([
   const table = await emptyMountOf(path);
   expect((await table.send("update", path, { ...others, [field]: "http://a:b@127.0.0.1:1" })).error).toContain(field);
   expect((await table.send("read", path)).status).not.toBe(200);
+});
+
+it.each([
+  ["auth/ldap/config", { groupfilter: "(a={{.Username | urlquery}})" }],
+  ["ldap/role/a", { ...LDIF, username_template: '{{printf "%x" 1}}' }],
+  ["ldap/role/a", { ...LDIF, username_template: "{{", deletion_ldif: "" }],
+  ["kubernetes/roles/a", { allowed_kubernetes_namespaces: "a", service_account_name: "../a" }],
+])("%s refuses %j, which is unsafe or works only in Vault", async (path, body) => {
+  expect(await (await emptyMountOf(path)).send("update", path, body)).toMatchObject({ status: 400 });
+});
+
+it("an SSH role takes a number as the value of an extension", async () => {
+  const table = await emptyMountOf("ssh/");
+  await table.call("update", "ssh/roles/a", {
+    key_type: "ca",
+    allow_user_certificates: true,
+    default_extensions: { a: 1 },
+  });
+  expect((await table.send("read", "ssh/roles/a")).data).toMatchObject({ default_extensions: { a: "1" } });
 });
 
 it("credentials that are no JSON are refused, as hvac's tests expect", async () => {

@@ -1,8 +1,9 @@
 import { ldapAuthFactory } from "@strongroom/auth";
 import type { LogicalStorage } from "@strongroom/logical";
 import { ldapFactory } from "@strongroom/secrets";
-import { EffectMount, EngineTrials, faultContract, MortalNode, StreamProxy } from "@strongroom/secrets/testing";
+import { EffectMount, EngineTrials, faultContract, MortalNode } from "@strongroom/secrets/testing";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { laggingProxy } from "./lagging-proxy.ts";
 import { DYNAMIC_ROLE, dnOf, PASSWORD, person, Slapd, SUFFIX } from "./slapd.ts";
 
 /** Longer than a claim lasts. */
@@ -53,23 +54,8 @@ async function dieAtEachStep(operation: () => Promise<unknown>, check: () => unk
   }
 }
 
-/** Returns a proxy that can also lag as a replica does: it confirms a password that the directory gets only later. */
-function laggingProxy(): StreamProxy {
-  const proxy = new StreamProxy(slapd);
-  proxy.intercept = (data) => {
-    // RFC 4511 §4.1.1, for a message below 256 bytes whose ID has one byte.
-    const [id = 0, operation = 0] = data.subarray(data[1] === 0x81 ? 5 : 4);
-    const answer = (code: number) => Buffer.from([0x30, 12, 2, 1, id, operation + 1, 7, 10, 1, code, 4, 0, 4, 0]);
-    if (operation === 0x60) return proxy.postpones("unknown credential", () => undefined) ? answer(49) : undefined;
-    const [, dn, password] = /((?:uid|cn)=[\w,=]+)\x82@(\w{64})$/.exec(data.toString("latin1")) ?? [];
-    const change = () => slapd.apply(`dn: ${dn}\nchangetype: modify\nreplace: userPassword\nuserPassword: ${password}`);
-    return operation === 0x77 && proxy.postpones("late credential", change) ? answer(0) : undefined;
-  };
-  return proxy;
-}
-
 describe("the login behind a proxy", () => {
-  const proxy = laggingProxy();
+  const proxy = laggingProxy(slapd);
   const login = Object.assign(new EffectMount(ldapAuthFactory), { clusterVersion: 10 });
   const trials = new EngineTrials({ mount: login, objects: () => [] });
   const account = { binddn: dnOf("finder"), bindpass: PASSWORD };
@@ -86,8 +72,8 @@ describe("the login behind a proxy", () => {
 });
 
 describe("the engine behind a proxy", () => {
-  const proxy = laggingProxy();
-  const own = Object.assign(new EffectMount(ldapFactory), { caller: mount.caller, clusterVersion: 10 });
+  const proxy = laggingProxy(slapd);
+  const own = Object.assign(new EffectMount(ldapFactory), { caller: mount.caller, clusterVersion: 11 });
   const objects = () => [...slapd.values("(uid=v_*)", "uid"), ...slapd.values("(cn=Admins)", "member")];
   const trials = new EngineTrials({ mount: own, objects });
   const works = ({ username = "pooled", password = "" }) => slapd.accepts(dnOf(username), password);
@@ -95,6 +81,7 @@ describe("the engine behind a proxy", () => {
   beforeAll(async () => {
     await trials.must("POST config", { ...slapd.engineConfig, ...login, url: `ldap://127.0.0.1:${proxy.port}` });
     await trials.must("POST role/web", DYNAMIC_ROLE);
+    await trials.must("POST role/tried", { ...DYNAMIC_ROLE, verify_login: true });
     await trials.must("POST static-role/batch", { username: "batch", rotation_period: "10000h" });
     await trials.must("POST library/pool", { service_account_names: "pooled" });
   });
@@ -102,6 +89,8 @@ describe("the engine behind a proxy", () => {
   afterAll(() =>
     slapd.apply(`dn: ${login.binddn}\nchangetype: modify\nreplace: userPassword\nuserPassword: ${PASSWORD}`),
   );
+  const { "revokes a tried user": _same, ...tried } = trials.leased("a tried user", "GET creds/tried", works);
+  faultContract({ covers: "ldap", proxy, operations: tried, sample: 0 });
   // A check-out does not call the directory.
   const { "issues a loan": _local, ...loans } = trials.leased("a loan", "POST library/pool/check-out", works);
   faultContract({

@@ -9,6 +9,7 @@ import {
   faultContract,
   HttpProxy,
   type Keys,
+  loginTrials,
   Moto,
   policyAllowing,
 } from "@strongroom/secrets/testing";
@@ -257,8 +258,9 @@ describe("the guide", () => {
 describe("the auth method behind a proxy", () => {
   const proxy = new HttpProxy({ url: () => `http://127.0.0.1:${moto.port}`, hasStaleReads: true });
   const listKeys = () => moto.iam((iam) => iam.listAccessKeys({ UserName: "faults" }));
+  const mount = Object.assign(new EffectMount(awsAuthFactory), { nowMs: Date.now() });
   const trials = new EngineTrials({
-    mount: Object.assign(new EffectMount(awsAuthFactory), { nowMs: Date.now() }),
+    mount,
     objects: async () => (await listKeys()).AccessKeyMetadata?.map(({ AccessKeyId = "" }) => AccessKeyId) ?? [],
   });
   const role = { bound_iam_principal_arn: `${ACCOUNT}:user/faults` };
@@ -268,5 +270,13 @@ describe("the auth method behind a proxy", () => {
       await trials.must("DELETE role/app");
     });
   beforeAll(async () => trials.must("POST config/client", moto.fields(await moto.createUser("faults"), proxy.port)));
+  const operations = loginTrials(async () => {
+    await trials.must("POST role/ada", { bound_iam_principal_arn: `${ACCOUNT}:user/Ada` });
+    const signed = await signIdentityRequest({ ...ada, region: "", serverId: SERVER_ID }, AbortSignal.timeout(50_000));
+    mount.nowMs = Date.now();
+    return async () =>
+      expect(await mount.respond("POST login", { role: "ada", ...signed })).toMatchObject({ kind: "auth" });
+  });
+  faultContract({ covers: "auth/aws", proxy, sample: 0, operations });
   faultContract({ covers: "aws", proxy, sample: 1, operations: trials.root("POST config/rotate-root", use) });
 });

@@ -1,10 +1,12 @@
 import { SERVICE_PASSWORD } from "@strongroom/network/testing";
+import { faultContract, loginTrials } from "@strongroom/secrets/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { wireCode } from "@strongroom/system/testing";
 import { beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { DevApi } from "../dev-api.ts";
 import { addExternalGroup, directoryLogin, directoryScene, identityPolicies } from "../directory/directory-scene.ts";
 import { Kdc, SERVICE } from "../directory/kdc.ts";
+import { laggingProxy } from "../directory/lagging-proxy.ts";
 import { Slapd } from "../directory/slapd.ts";
 import { blocksOf, replaced, runScript } from "../docs/guide.ts";
 
@@ -34,6 +36,16 @@ beforeEach(async () => {
   await configure({ keytab, service_account: SERVICE });
   await world.write("auth/kerberos/config/ldap", slapd.loginConfig);
   await world.write("auth/kerberos/groups/admins", { policies: "admin" });
+});
+
+describe("the directory behind a proxy", () => {
+  const proxy = laggingProxy(slapd);
+  const operations = loginTrials(async () => {
+    await world.write("auth/kerberos/config/ldap", { url: `ldap://127.0.0.1:${proxy.port}` });
+    kdc.kinit("ada");
+    return async () => expect((await login(await kdc.authorization())).policies).toContain("admin");
+  });
+  faultContract({ covers: "auth/kerberos", proxy, operations, sample: 0 });
 });
 
 describe("a Kerberos login", () => {

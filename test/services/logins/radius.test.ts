@@ -1,6 +1,8 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
+import { Socket } from "node:net";
 import { SERVICE_PASSWORD, Service } from "@strongroom/network/testing";
+import { faultContract, loginTrials, StreamProxy } from "@strongroom/secrets/testing";
 import type { MemoryCluster } from "@strongroom/system/testing";
 import { beforeEach, describe, expect, it, onTestFinished, vi } from "vitest";
 import { DevApi } from "../dev-api.ts";
@@ -96,6 +98,27 @@ describe("a RADIUS login", () => {
       await expect(configure(wrong)).rejects.toThrow("config parameter");
     }
   });
+});
+
+describe("the server behind a relay", () => {
+  // It only plans the fault: a server drops a request whose shared secret it does not know yet.
+  const proxy = new StreamProxy(radius);
+  const operations = loginTrials(async () => {
+    const relay = createSocket("udp4");
+    onTestFinished(() => void relay.close());
+    let client = 0;
+    relay.on("message", (datagram, { port }) => {
+      if (port === radius.port) return relay.send(datagram, client, "127.0.0.1");
+      client = port;
+      if (proxy.postpones("unknown credential", () => undefined)) proxy.hanging.add(new Socket());
+      if (proxy.hanging.size === 0) relay.send(datagram, radius.port, "127.0.0.1");
+    });
+    await once(relay.bind(0, "127.0.0.1"), "listening");
+    world = await directoryScene();
+    await configure(radiusConfig(relay.address().port));
+    return () => login("ada");
+  });
+  faultContract({ covers: "auth/radius", proxy, operations, reason: /the shared secret/ });
 });
 
 describe("the guide", () => {

@@ -87,14 +87,9 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
     caseless: true,
     fields: declared as RoleFieldSchemas,
     operations: {
-      read: {
-        summary: "Show the setting.",
-        handler: (context, _request, fields) => {
-          const role = ROLES.read(context.storage, roleName(fields));
-          if (role === undefined) return { kind: "not-found" };
-          return { kind: "data", data: { [field]: roleBody(role)[OLD_NAMES.get(field) ?? field] ?? null } };
-        },
-      },
+      read: ROLES.readOperation("Show the setting.", roleName, (role) => ({
+        [field]: roleBody(role)[OLD_NAMES.get(field) ?? field] ?? null,
+      })),
       update: {
         summary: "Change the setting.",
         handler: (context, _request, fields) => {
@@ -118,14 +113,9 @@ export const pathLocalSecretIds: PathDefinition = definePath({
   caseless: true,
   fields: { role_name: ROLE_NAME },
   operations: {
-    read: {
-      summary: "Show the role's local_secret_ids, which has no effect.",
-      handler: (context, _request, fields) => {
-        const role = ROLES.read(context.storage, roleName(fields));
-        if (role === undefined) return { kind: "not-found" };
-        return { kind: "data", data: { local_secret_ids: role.localSecretIds ?? false } };
-      },
-    },
+    read: ROLES.readOperation("Show the role's local_secret_ids, which has no effect.", roleName, (role) => ({
+      local_secret_ids: role.localSecretIds ?? false,
+    })),
   },
   synopsis: "Show local_secret_ids, for compatibility with Vault's clients.",
   description: "There is only one cluster.",

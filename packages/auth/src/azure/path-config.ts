@@ -1,12 +1,13 @@
 /** `config`: the tenant, the audience of its tokens, and the credentials for look-ups at Azure. */
 import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
-import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
+import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/providers";
 import {
   definePath,
   type OperationDefinition,
   type PathDefinition,
   refusedField,
   updatedSettings,
+  warningsOf,
 } from "@strongroom/logical";
 import { CONFIG, LOGIN_FIELDS } from "./rows.ts";
 
@@ -25,7 +26,7 @@ const write: OperationDefinition<typeof FIELDS> = {
     if (Math.max(config.retry_delay, config.max_retry_delay) > 86_400)
       throw refusedField("retry_delay and max_retry_delay are written in seconds, up to a day");
     CONFIG.write(storage, config);
-    return { kind: "empty" };
+    return { kind: "empty", warnings: warningsOf("Logins", () => tenantOf(config)) };
   },
 };
 

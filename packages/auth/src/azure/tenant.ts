@@ -1,6 +1,6 @@
 /** The keys of a mount's tenant, and its look-ups in Resource Manager and Graph. */
 
-import { azureApi, azureEndpoint } from "@strongroom/cloud/providers";
+import { azureApi, azureEndpoint, tenantOf } from "@strongroom/cloud/providers";
 import { LogicalError, type MountInfo } from "@strongroom/logical";
 import { AZURE, allPages, type Json, objectsOf, ProviderApi, queryOf, textOf } from "@strongroom/network/provider";
 import { PublishedKeys } from "../common/published-keys.ts";
@@ -32,7 +32,7 @@ export class Tenant {
     const entra = new ProviderApi({ ...AZURE, name: "Entra ID" });
     this.keys = new PublishedKeys(async (signal) => {
       const authority = azureEndpoint(config, "authority");
-      const url = (version: string) => `${authority}/${config.tenant_id}/${version}.well-known/openid-configuration`;
+      const url = (version: string) => `${authority}/${tenantOf(config)}/${version}.well-known/openid-configuration`;
       const get = (address: string): Promise<Json> => entra.require({ method: "GET", url: address }, signal);
       // Each version of tokens has an issuer of its own. An authority may lack version 2.
       const [first, second] = [await get(url("")), await entra.send({ method: "GET", url: url("v2.0/") }, signal)];

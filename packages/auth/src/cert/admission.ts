@@ -3,7 +3,7 @@
 import { type ClientCertificates, type PrepareContext, refused } from "@strongroom/logical";
 import { type Chain, findChain, loadLibrary, PeerCertificate } from "@strongroom/x509";
 import { X509Error } from "@strongroom/x509/pem";
-import { meetsConstraints } from "./constraints.ts";
+import { checkExtensions, meetsConstraints } from "./constraints.ts";
 import { isRevoked } from "./crl-row.ts";
 import type { OcspClient } from "./ocsp-client.ts";
 import { type CertRole, ROLES, trustedBy } from "./role-row.ts";
@@ -39,7 +39,7 @@ export async function admit(
   const { storage, nowMs } = context;
   const [certificate] = presented;
   await loadLibrary();
-  let isTrusted = false;
+  const trusting: CertRole[] = [];
   let reason = UNTRUSTED;
   for (const name of names) {
     await storage.pacer.step();
@@ -47,14 +47,15 @@ export async function admit(
     const chain = role && chainFor(role, presented, nowMs);
     if (typeof chain === "string") reason = chain;
     if (role === undefined || typeof chain !== "object") continue;
-    isTrusted = true;
+    trusting.push(role);
     if (!meetsConstraints(certificate, role)) continue;
     if ((await isRevoked(storage, chain)) || (role.ocsp_enabled && (await ocsp.isRevoked(context, role, chain)))) {
       throw refused("the certificate or one of its issuers is revoked");
     }
     return { name, role, certificate };
   }
-  throw refused(isTrusted ? "failed to match all constraints for this login certificate" : `${INVALID}: ${reason}`);
+  for (const role of trusting) checkExtensions(role);
+  throw refused(trusting[0] ? "failed to match all constraints for this login certificate" : `${INVALID}: ${reason}`);
 }
 
 /** A malformed extension is a reason like any other, so that it does not stop the search among the other roles. */

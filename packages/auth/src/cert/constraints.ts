@@ -1,10 +1,15 @@
 /** The names and extensions that a role requires of a client's certificate. */
-import { checkMatchCost, matchesGlob } from "@strongroom/logical";
+import { checkMatchCost, matchesGlob, refused } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import type { PeerCertificate } from "@strongroom/x509";
 import type { CertRole } from "./role-row.ts";
 
-export const REQUIRED_EXTENSION: RegExp = /^(hex:)?(\d+(?:\.\d+)+):(.*)$/s;
+const REQUIRED_EXTENSION = /^(hex:)?(\d+(?:\.\d+)+):(.*)$/s;
+
+export function checkExtensions(role: CertRole): void {
+  if (!role.required_extensions.every((required) => REQUIRED_EXTENSION.test(required)))
+    throw refused("each of 'required_extensions' must be oid:value or hex:oid:value");
+}
 
 /** Every list of the role that is not empty needs a match. */
 export function meetsConstraints(certificate: PeerCertificate, role: CertRole): boolean {
@@ -30,7 +35,7 @@ function allows(globs: readonly string[], names: readonly string[]): boolean {
 function hasExtension(certificate: PeerCertificate, required: string): boolean {
   const [, hex, id = "", glob = ""] = REQUIRED_EXTENSION.exec(required) ?? [];
   const value = certificate.extension(id)?.value;
-  if (value === undefined) return false;
+  if (id === "" || value === undefined) return false;
   return hex === undefined
     ? matchesGlob(glob, certificate.extensionText(id) ?? "")
     : matchesGlob(glob.toLowerCase(), toHex(value));

@@ -8,6 +8,7 @@ import {
   readPemField,
   refused,
   updatedSettings,
+  warningsOf,
 } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { plainPem, toPem } from "@strongroom/x509/pem";
@@ -19,7 +20,7 @@ import {
   settingsBody,
   TOKEN_FIELDS,
 } from "../common/token-settings.ts";
-import { REQUIRED_EXTENSION } from "./constraints.ts";
+import { checkExtensions } from "./constraints.ts";
 import { type CertRole, certificatesOf, ROLE_FIELDS, ROLES, storedCertificates } from "./role-row.ts";
 
 const FIELDS = {
@@ -78,9 +79,12 @@ export const pathCerts: PathDefinition = definePath({
         for (const field of ["certificate", "ocsp_ca_certificates"] as const) {
           if (role[field] !== before?.[field]) role[field] = storedForm(field, role[field]);
         }
-        checkRole(role);
+        if (certificatesOf(role).length === 0) throw refused("failed to parse certificate");
+        // A role may fail open, and an address may have a password.
+        if (role.ocsp_enabled || role.ocsp_servers_override.join().includes("@")) checkOcsp(role);
+        const warnings = warningsOf("Logins", () => checkExtensions(role));
         ROLES.write(storage, name, role);
-        return { kind: "empty" };
+        return { kind: "empty", warnings: warnings.concat(warningsOf("Enabling OCSP", () => checkOcsp(role))) };
       },
     },
   },
@@ -106,17 +110,11 @@ function storedForm(field: string, pem: string): string {
   return blocks.every(({ label }) => label === "CERTIFICATE") && !pem.includes("\\n") ? pem : plainPem(blocks);
 }
 
-function checkRole(role: CertRole): void {
-  if (certificatesOf(role).length === 0) throw refused("failed to parse certificate");
-  if (!role.required_extensions.every((required) => REQUIRED_EXTENSION.test(required))) {
-    throw refused("each of 'required_extensions' must be oid:value or hex:oid:value");
-  }
-  if (role.ocsp_ca_certificates !== "" && storedCertificates(role.ocsp_ca_certificates).length === 0) {
+function checkOcsp(role: CertRole): void {
+  if (role.ocsp_ca_certificates !== "" && storedCertificates(role.ocsp_ca_certificates).length === 0)
     throw refused("failed to parse 'ocsp_ca_certificates': give PEM, or PEM or DER in base64");
-  }
   if (role.ocsp_servers_override.some((url) => parseHttpUrl(url) === undefined))
     throw refused("'ocsp_servers_override' must be http or https URLs");
-  if (role.ocsp_enabled && role.ocsp_servers_override.length === 0) {
+  if (role.ocsp_enabled && role.ocsp_servers_override.length === 0)
     throw refused("'ocsp_enabled' needs 'ocsp_servers_override': addresses in a client's certificate are not called");
-  }
 }

@@ -157,11 +157,8 @@ function pathMapping(kind: MappingKind): PathDefinition {
         handler: ({ storage }, _request, fields) => {
           const mapping = ROW.read(storage, pathOf(storage, fields.get("name")));
           if (mapping === undefined) return { kind: "not-found" };
-          const { policies, groups } = mapping;
-          return {
-            kind: "data",
-            data: { ...(hasGroups && { groups: kind.listsGroups ? groups : groups.join(",") }), policies },
-          };
+          const groups = kind.listsGroups ? mapping.groups : mapping.groups.join(",");
+          return { kind: "data", data: { ...(hasGroups && { groups }), policies: mapping.policies } };
         },
       },
       ...(creates && { create: write }),

@@ -1,11 +1,11 @@
 /** Compares a service account and its instance, as Google reports them now, with the bounds of a role. */
 
-import { refused } from "@strongroom/logical";
+import { checkChoice, refused } from "@strongroom/logical";
 import { objectOf, objectsOf, textOf } from "@strongroom/network/provider";
 import { type Admitted, type Attempt, checkBound } from "../common/workload-login.ts";
 import { type Google, NO_ACCOUNT } from "./google.ts";
 import type { Instance, Subject } from "./identify.ts";
-import { type GcpConfig, type GcpRole, labelOf, regionOf } from "./rows.ts";
+import { type GcpConfig, type GcpRole, IDENTITY_FIELDS, labelOf, regionOf } from "./rows.ts";
 
 type GcpAttempt = Attempt<GcpConfig, GcpRole>;
 
@@ -31,13 +31,13 @@ export async function admit(google: Google, attempt: GcpAttempt, subject: Subjec
     service_account_id: id,
     service_account_email: email,
   };
-  const [alias, recorded] = instance
-    ? [config.gce_alias, config.gce_metadata]
-    : [config.iam_alias, config.iam_metadata];
+  const alias = instance ? "gce_alias" : "iam_alias";
+  checkChoice(config, alias, IDENTITY_FIELDS[alias].choices);
+  const recorded = instance ? config.gce_metadata : config.iam_metadata;
   const ownAlias = instance ? `gce-${instance.instance_id}` : id;
   return {
     displayName: instance?.instance_name ?? email,
-    aliasName: alias === "role_id" ? role.role_id : ownAlias,
+    aliasName: config[alias] === "role_id" ? role.role_id : ownAlias,
     groupAliases: role.add_group_aliases ? await google.ancestors(project, signal) : [],
     facts: new Map(Object.entries(facts).filter(([name]) => recorded.includes(name))),
   };

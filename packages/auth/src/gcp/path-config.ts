@@ -8,6 +8,7 @@ import {
   noEffect,
   type PathDefinition,
   updatedSettings,
+  warningsOf,
 } from "@strongroom/logical";
 import { CONFIG, configOf, GCE_FACTS, type GcpConfig, IAM_FACTS, IDENTITY_FIELDS } from "./rows.ts";
 
@@ -29,9 +30,11 @@ export const pathConfig: PathDefinition = definePath({
       handler: (context, _request, fields) => {
         const before = configOf(context.storage);
         const access = changedGoogleAccess(context, before, fields);
-        const identity = updatedSettings(IDENTITY_FIELDS, before, fields);
-        checkChoice(identity, "iam_alias", IDENTITY_FIELDS.iam_alias.choices);
-        checkChoice(identity, "gce_alias", IDENTITY_FIELDS.gce_alias.choices);
+        const identity = { ...updatedSettings(IDENTITY_FIELDS, before, fields) };
+        const warnings = (["iam_alias", "gce_alias"] as const).flatMap((name) => {
+          identity[name] ||= "role_id";
+          return warningsOf("Some logins", () => checkChoice(identity, name, IDENTITY_FIELDS[name].choices));
+        });
         CONFIG.write(context.storage, {
           ...before,
           ...access,
@@ -39,7 +42,7 @@ export const pathConfig: PathDefinition = definePath({
           iam_metadata: chosenFacts("iam_metadata", { given: identity.iam_metadata, known: IAM_FACTS }),
           gce_metadata: chosenFacts("gce_metadata", { given: identity.gce_metadata, known: GCE_FACTS }),
         });
-        return { kind: "empty", warnings: googleWarnings(access) };
+        return { kind: "empty", warnings: warnings.concat(googleWarnings(access)) };
       },
     },
   },

@@ -1,7 +1,7 @@
 /** The settings of a directory with users and groups, for the methods ldap and kerberos. */
 
 import { CONNECTION_FIELDS, checkAttributeName, escapeFilterValue, isFilter } from "@strongroom/ldap";
-import { invalid, invalidField, type SettingsOf } from "@strongroom/logical";
+import { invalid, invalidField, type SettingsOf, warningsOf } from "@strongroom/logical";
 import { Budget } from "@strongroom/runtime";
 import type { TokenSettings } from "../common/token-settings.ts";
 
@@ -73,18 +73,22 @@ interface FilterValues {
   readonly groupfilter: { readonly UserDN: string; readonly Username: string };
 }
 
-/** Throws `LogicalError` for settings that cannot work. Parses a filter only if it differs from that of `before`. */
-export async function checkLdapSettings(settings: LdapSettings, before: LdapSettings): Promise<void> {
+/** Returns warnings. Throws `LogicalError` for refused settings. Parses a filter only if it differs from that of `before`. */
+export async function checkLdapSettings(settings: LdapSettings, before: LdapSettings): Promise<readonly string[]> {
   checkAttributeName(settings, "userattr");
   checkAttributeName(settings, "groupattr");
+  const member = { UserDN: "cn=a", Username: "a" };
+  // An unknown placeholder fails in Vault too, but a function or a condition works there.
+  const groupfilter = settings.groupfilter.replace(/\{\{\s*\.(?!UserDN\b)\w+\s*\}\}/g, "a");
   const filters = [
     ["userfilter", renderFilter(settings, "userfilter", { UserAttr: "cn", Username: "a" })],
-    ["groupfilter", renderFilter(settings, "groupfilter", { UserDN: "cn=a", Username: "a" })],
+    ["groupfilter", renderFilter({ ...settings, groupfilter }, "groupfilter", member)],
   ] as const;
   for (const [name, filter] of filters) {
     if (filter === "" || settings[name] === before[name] || (await isFilter(filter))) continue;
     throw invalidField(`invalid ${name}: it is not an LDAP search filter (RFC 4515)`);
   }
+  return warningsOf("The search for groups", () => renderFilter(settings, "groupfilter", member));
 }
 
 const FILTER_LIMITS = { steps: 10_000, bytes: 256 * 1024 };

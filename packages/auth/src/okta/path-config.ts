@@ -62,7 +62,7 @@ const write: OperationDefinition<typeof FIELDS> = {
       bypassesMfa: fields.get("bypass_okta_mfa") ?? before?.bypassesMfa ?? false,
       token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
     };
-    if (!/^[\w-]+$/.test(config.orgName)) throw refusedField("org_name is required, as the first label of the host");
+    if (!/^[\w.-]+$/.test(config.orgName)) throw refusedField("org_name is required, as the first label of the host");
     const address = oktaAddress(config);
     if (apiToken === undefined && before?.apiToken && address !== oktaAddress(before))
       throw addressChanged("api_token");
@@ -85,7 +85,7 @@ export const pathConfig: PathDefinition = definePath({
     update: write,
     read: CONFIG.readOperation("Show the settings, without the API token.", (config) => {
       const { orgName: org_name, baseUrl: base_url, bypassesMfa: bypass_okta_mfa, production, token } = config;
-      const data = {
+      return {
         org_name,
         organization: org_name,
         base_url,
@@ -93,7 +93,6 @@ export const pathConfig: PathDefinition = definePath({
         ...(production !== undefined && { production }),
         ...settingsBody(token),
       };
-      return data;
     }),
   },
   existence: ({ storage }) => CONFIG.read(storage) !== undefined,

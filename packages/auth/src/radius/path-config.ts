@@ -30,7 +30,10 @@ export const pathConfig: PathDefinition = definePath({
   form: { required: ["host", "secret"], common: ["port", "token_policies", "token_ttl", "token_max_ttl"] },
   fields: FIELDS,
   operations: {
-    read: { summary: "Show the settings, without the secret.", handler: read },
+    read: CONFIG.readOperation("Show the settings, without the secret.", (config) => {
+      const { secret: _secret, ...shown } = config.settings;
+      return { ...shown, unregistered_user_policies: config.unregisteredPolicies, ...settingsBody(config.token) };
+    }),
     create: { summary: "Configure the method.", handler: write },
     update: { summary: "Change the settings; omitted ones are kept.", handler: write },
   },
@@ -38,14 +41,6 @@ export const pathConfig: PathDefinition = definePath({
   synopsis: "Configures the RADIUS server.",
   description: "The server must know the address of every node as a client.",
 });
-
-function read({ storage }: RequestContext): LogicalResponse {
-  const config = CONFIG.read(storage);
-  if (config === undefined) return { kind: "not-found" };
-  const { secret: _secret, ...shown } = config.settings;
-  const data = { ...shown, unregistered_user_policies: config.unregisteredPolicies, ...settingsBody(config.token) };
-  return { kind: "data", data };
-}
 
 function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const before = CONFIG.read(storage);

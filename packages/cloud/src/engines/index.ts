@@ -25,5 +25,5 @@ export { GooglePolicies, parseResource } from "./google-policies.ts";
 export { awaitAccessKey, changeIam, createAccessKey, deleteAccessKeys, type IamReader, readIam } from "./iam-calls.ts";
 export { callApi, changeObject, checkApiServer, selectsNamespace } from "./kubernetes-calls.ts";
 export { apiServerOf, type KubernetesConnection } from "./kubernetes-connection.ts";
-export { boundedWork, CLAIM_MS, newMark, WORK_MS, type Work, whenAccepted } from "./provider-calls.ts";
+export { accepted, boundedWork, CLAIM_MS, newMark, WORK_MS, type Work, whenAccepted } from "./provider-calls.ts";
 export type { RotationState } from "./root-rotation.ts";

@@ -79,14 +79,14 @@ export class NamedRows<T extends object> {
   readOperation<F>(
     summary: string,
     nameOf: NameOf<F>,
-    bodyOf: (row: T, name: string) => DataResponse["data"],
+    bodyOf: (row: T, name: string, storage: LogicalStorage) => DataResponse["data"],
   ): RowOperation<F> {
     return {
       summary,
       handler: ({ storage }, _request, fields) => {
         const name = nameOf(fields);
         const row = this.read(storage, name);
-        return row === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(row, name) };
+        return row === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(row, name, storage) };
       },
     };
   }

@@ -37,12 +37,12 @@ export class SingleRow<T extends object> {
     throw refused(this.#kind.missing ?? `the mount is not configured: write its ${this.path} first`);
   }
 
-  readOperation(summary: string, bodyOf: (row: T) => DataResponse["data"]): RowOperation<unknown> {
+  readOperation(summary: string, bodyOf: (row: T, storage: RowReader) => DataResponse["data"]): RowOperation<unknown> {
     return {
       summary,
       handler: ({ storage }) => {
         const row = this.read(storage);
-        return row === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(row) };
+        return row === undefined ? { kind: "not-found" } : { kind: "data", data: bodyOf(row, storage) };
       },
     };
   }

@@ -151,7 +151,7 @@ export class ProviderApi {
     try {
       Object.assign(request.headers, await credentials?.authorize(request, this.#http));
     } catch (cause) {
-      return withoutCredentials(`${name}: no credentials`, asError(cause));
+      return withoutCredentials(`${name}: no credentials${signal.aborted ? " in time" : ""}`, asError(cause));
     }
     await call.admit?.();
     const response = await exchange(this.#http, request, call);

@@ -399,7 +399,7 @@ describe("settings", () => {
     ["config/root", { access_key: "other" }],
     ["config/root", { region: "a/b" }],
     ["config/root", { iam_endpoint: "http://a:b@127.0.0.1:1" }],
-    ["config/root", { username_template: "{{" }],
+    ["config/root", { username_template: '{{printf "%x" 1}}' }],
   ])("of %s are refused with %j", async (path, fields) => {
     expect(await mount.ask(`POST ${path}`, fields)).toMatchObject({ status: 400 });
   });

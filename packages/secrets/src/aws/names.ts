@@ -11,17 +11,14 @@ const MAX_LENGTH = { IAM: 64, STS: 32 } as const;
 
 /** `STS` is for federated users, `IAM` for users and for sessions of roles. Throws `LogicalError`. */
 export function makeName(type: "IAM" | "STS", template: string, input: UsernameInput): string {
-  return checkedLength(type, renderName(type, template, input));
+  const name = renderName(type, template, input);
+  if (name.length <= MAX_LENGTH[type]) return name;
+  throw invalidField(`the username_template makes an ${type} name of more than ${MAX_LENGTH[type]} characters`);
 }
 
 export function renderName(type: "IAM" | "STS", template: string, input: UsernameInput): string {
   const own = { displayName: awsName(input.displayName), fields: { Type: type, PolicyName: input.roleName } };
   return makeUsername(template || DEFAULT_TEMPLATE, { ...input, ...own }).trim();
-}
-
-export function checkedLength(type: "IAM" | "STS", name: string): string {
-  if (name.length <= MAX_LENGTH[type]) return name;
-  throw invalidField(`the username_template makes an ${type} name of more than ${MAX_LENGTH[type]} characters`);
 }
 
 /** Replaces the characters that AWS refuses in names. */

@@ -16,8 +16,9 @@ import {
   warningsOf,
   withWarnings,
 } from "@strongroom/logical";
+import { isMalformed } from "../common/username-template.ts";
 import { DEFAULT_ROOT, LEASE, RETIRED, ROOT } from "./config-rows.ts";
-import { checkedLength, DEFAULT_TEMPLATE, renderName } from "./names.ts";
+import { DEFAULT_TEMPLATE, makeName, renderName } from "./names.ts";
 
 export const pathRoot: PathDefinition = definePath({
   pattern: "config/root",
@@ -37,11 +38,12 @@ export const pathRoot: PathDefinition = definePath({
         const before = ROOT.read(storage) ?? DEFAULT_ROOT;
         const usernameTemplate = fields.get("username_template") ?? before.usernameTemplate;
         const sample = { displayName: "token", roleName: "role", nowMs, entropy };
-        const name = fields.has("username_template") ? renderName("IAM", usernameTemplate, sample) : "";
+        if (fields.has("username_template") && !isMalformed(usernameTemplate))
+          renderName("IAM", usernameTemplate, sample);
         const stsFallback = changedFallback(before.connection, fields);
         const row = { connection: { ...changedConnection(before.connection, fields), stsFallback }, usernameTemplate };
         const warnings = connectionWarnings(row.connection).concat(
-          warningsOf("creds/", () => checkedLength("IAM", name)),
+          warningsOf("creds/", () => fields.has("username_template") && makeName("IAM", usernameTemplate, sample)),
         );
         const response = RETIRED.replace(context, () => ROOT.write(storage, row));
         return withWarnings(response, warnings);

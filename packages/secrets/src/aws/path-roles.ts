@@ -3,6 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  hasClusterVersion,
   type JsonNode,
   type PathDefinition,
   refused,
@@ -10,7 +11,6 @@ import {
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { addressNameOf } from "../common/name-field.ts";
-import { hasVersion10 } from "../common/version.ts";
 import { CREDENTIAL_TYPES, type CredentialType, ROLES, type RoleRow, USER_OR_FEDERATION } from "./role-row.ts";
 
 const FIELDS = {
@@ -86,13 +86,14 @@ export const pathRoles: PathDefinition = definePath({
         const { storage } = context;
         const name = addressNameOf(fields);
         const role = roleOfOldField(fields) ?? changedRole(ROLES.read(storage, name), fields);
-        if (role.credential_type === USER_OR_FEDERATION && !hasVersion10(context))
+        if (role.credential_type === USER_OR_FEDERATION && !hasClusterVersion(context, 10))
           throw refused(
             "a role with policy needs cluster version 10: use credential_type and policy_document",
             "older_cluster",
           );
         ROLES.write(storage, name, checked(role));
-        return { kind: "empty" };
+        const ignoresTags = isSet(role.iam_tags) && role.credential_type !== "iam_user";
+        return { kind: "empty", warnings: ignoresTags ? ["iam_tags apply only to the credential_type iam_user"] : [] };
       },
     },
     read: ROLES.readOperation("Show the role.", addressNameOf, (role) => role),
@@ -153,7 +154,7 @@ function changedRole(before: Partial<RoleRow> | undefined, fields: Fields<typeof
 function checked(role: RoleRow): RoleRow {
   const own = role.credential_type.split(",") as CredentialType[];
   for (const [name, types] of TYPES_OF_SETTINGS) {
-    if (isSet(role[name]) && !own.every((type) => types.includes(type)))
+    if (name !== "iam_tags" && isSet(role[name]) && !own.every((type) => types.includes(type)))
       throw refusedField(`${name} is only valid for the credential_type ${types.join(" or ")}`);
   }
   if (role.max_sts_ttl > 0 && role.default_sts_ttl > role.max_sts_ttl)

@@ -1,7 +1,15 @@
 /** `config`: the credentials with which the engine calls Azure. */
 import { FEDERATION_FIELDS, ROOT_PASSWORD_SECONDS } from "@strongroom/cloud/engines";
-import { AZURE_FIELDS, changedAzureAccess } from "@strongroom/cloud/providers";
-import { definePath, encodeJson, type OperationDefinition, type PathDefinition, RawJson } from "@strongroom/logical";
+import { AZURE_FIELDS, changedAzureAccess, tenantOf } from "@strongroom/cloud/providers";
+import {
+  definePath,
+  encodeJson,
+  type OperationDefinition,
+  type PathDefinition,
+  RawJson,
+  warningsOf,
+  withWarnings,
+} from "@strongroom/logical";
 import { CONFIG, RETIRED } from "./config-row.ts";
 
 const FIELDS = {
@@ -24,7 +32,9 @@ const write: OperationDefinition<typeof FIELDS> = {
       subscription_id: fields.get("subscription_id") ?? before?.subscription_id ?? "",
       root_password_ttl: (fields.get("root_password_ttl") ?? before?.root_password_ttl) || ROOT_PASSWORD_SECONDS,
     };
-    return RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+    const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+    const warnings = warningsOf("Calls to Azure", () => tenantOf(row));
+    return withWarnings(response, warnings);
   },
 };
 
@@ -42,13 +52,8 @@ export function pathConfig(): PathDefinition {
         summary: "Show the configuration, without the secret.",
         handler: ({ storage }) => {
           const row = CONFIG.read(storage);
-          const {
-            subscription_id = "",
-            tenant_id = "",
-            client_id = "",
-            environment = "",
-            root_password_ttl = 0,
-          } = row ?? {};
+          const { subscription_id = "", tenant_id = "", client_id = "", environment = "" } = row ?? {};
+          const root_password_ttl = row?.root_password_ttl ?? 0;
           const addresses = (["authority_host", "graph_endpoint", "resource_manager_endpoint"] as const).flatMap(
             (name) => (row?.[name] ? [[name, row[name]] as const] : []),
           );

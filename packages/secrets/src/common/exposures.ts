@@ -6,6 +6,7 @@ import { hash } from "node:crypto";
 import {
   type ExposureHooks,
   flatMapPaced,
+  hasClusterVersion,
   type JobKind,
   type LogicalStorage,
   type MountInfo,
@@ -14,7 +15,6 @@ import {
   type PastRead,
   type RowReader,
 } from "@strongroom/logical";
-import { hasVersion10 } from "./version.ts";
 
 /** Audit records have the time of a node's clock, and rows the log time. A write this close to a read may precede it. */
 export const CLOCK_SKEW_MS = 2000;
@@ -174,7 +174,7 @@ function replacedIn(
   { clusterVersion }: { readonly clusterVersion?: (() => number) | undefined },
 ): Pick<ExposedRow, "replaced"> {
   const all = [...replaced, ...digests.filter((digest) => !marked.has(digest))].slice(-REPLACED_KEPT);
-  return all.length > 0 && hasVersion10({ ...(clusterVersion && { clusterVersion }) }) ? { replaced: all } : {};
+  return all.length > 0 && hasClusterVersion(clusterVersion ? { clusterVersion } : {}, 10) ? { replaced: all } : {};
 }
 
 function isExposed(kind: ExposedKind, secret: Secret): boolean {

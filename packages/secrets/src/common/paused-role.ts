@@ -1,6 +1,11 @@
 /** The pause of a static role: another server still rotates the password, so this one only hands it out. */
-import { type FieldSchema, type LogicalError, type RequestContext, refused } from "@strongroom/logical";
-import { hasVersion8 } from "./version.ts";
+import {
+  type FieldSchema,
+  type LogicalError,
+  type RequestContext,
+  refused,
+  requireClusterVersion,
+} from "@strongroom/logical";
 
 export const PAUSED_FIELD: FieldSchema & { readonly type: "bool" } = {
   type: "bool",
@@ -22,7 +27,7 @@ export const PAUSED_TTL_S = 60;
 
 /** Throws `LogicalError` while a member of an earlier release, which would rotate the password, may lead. */
 export function requirePausable(context: Pick<RequestContext, "clusterVersion">): void {
-  if (!hasVersion8(context)) throw refused("paused needs cluster version 8: upgrade all members first");
+  requireClusterVersion(context, 8, "paused");
 }
 
 export function pausedError(): LogicalError {

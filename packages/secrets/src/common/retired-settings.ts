@@ -7,6 +7,7 @@ import { createHash } from "node:crypto";
 import {
   flatMapPaced,
   type HeldLease,
+  hasClusterVersion,
   type JobKind,
   JsonRow,
   type LogicalStorage,
@@ -15,7 +16,6 @@ import {
   type RowReader,
   scanNames,
 } from "@strongroom/logical";
-import { hasVersion7 } from "./version.ts";
 
 interface ConnectionKind<T> {
   /** Returns the settings in force, if there are any. */
@@ -48,7 +48,7 @@ export class RetiredSettings<T extends object> {
 
   /** Returns the member of a new lease's `internal` that names its server. */
   markOf(context: RequestContext, settings: T): { readonly server?: string } {
-    return hasVersion7(context) ? { server: this.#idOf(settings) } : {};
+    return hasClusterVersion(context, 7) ? { server: this.#idOf(settings) } : {};
   }
 
   /** Runs `change`, which writes or deletes a connection, and keeps what it replaces. Returns the response. */
@@ -62,7 +62,7 @@ export class RetiredSettings<T extends object> {
     change();
     if (settings === undefined || this.#idOf(settings) === this.#currentId(storage, connection))
       return { kind: "empty" };
-    if (!hasVersion7(context)) return { kind: "empty", warnings: [NOT_KEPT] };
+    if (!hasClusterVersion(context, 7)) return { kind: "empty", warnings: [NOT_KEPT] };
     this.#rows.write(storage, `${FOLDER}${connection}/${this.#idOf(settings)}`, { retiredMs: nowMs, settings });
     return { kind: "empty" };
   }

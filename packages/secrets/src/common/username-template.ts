@@ -1,6 +1,6 @@
 /** Names of users in other systems by a template, with the functions of Vault's `username_template`. */
 import { createHash } from "node:crypto";
-import { LogicalError, randomAlphanumeric } from "@strongroom/logical";
+import { LogicalError, randomAlphanumeric, warningsOf } from "@strongroom/logical";
 import { type Budget, type Entropy, fromUtf8, randomUuid, utf8 } from "@strongroom/runtime";
 import {
   bytesOf,
@@ -54,6 +54,12 @@ export function makeUsername(template: string, input: UsernameInput): string {
   if (name.length > MAX_NAME_LENGTH)
     throw new UsernameTemplateError(`the name is longer than ${MAX_NAME_LENGTH} characters`);
   return name;
+}
+
+/** True for a syntax error or an unknown field. Vault fails on these too, but may render what fails here for another reason. */
+export function isMalformed(template: string): boolean {
+  const hasUnknownField = /\{\{[- ]{0,9}\.(?!(?:DisplayName|PolicyName|RoleName|Type)\b)\w/.test(template);
+  return hasUnknownField || warningsOf("", () => parseUsernameTemplate(template)).length > 0;
 }
 
 /** Renders any text by a template of at most `maxLength` characters. Throws `UsernameTemplateError`. */

@@ -64,6 +64,8 @@ export interface Login {
   readonly password: string;
   /** The other user of a role with two. The login needs no access that this one lacks too. */
   readonly peer?: string | undefined;
+  /** As `databaseOf` names it. */
+  readonly database?: string;
 }
 
 /** Bounds a change, and receives what the client should know about one that has succeeded. */

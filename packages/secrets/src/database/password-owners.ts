@@ -4,9 +4,15 @@
  * looks for them beforehand, and the row `owners/HASH` of the username tells whether another request has added one since.
  */
 import { createHash } from "node:crypto";
-import { JsonRow, type LogicalStorage, type PrepareContext, type RequestContext, refused } from "@strongroom/logical";
+import {
+  hasClusterVersion,
+  JsonRow,
+  type LogicalStorage,
+  type PrepareContext,
+  type RequestContext,
+  refused,
+} from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
-import { hasVersion7 } from "../common/version.ts";
 import { usersOf } from "./alternate-user.ts";
 import { accountOf, isSameAccount } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow } from "./connection-row.ts";
@@ -51,7 +57,7 @@ export async function checkOwners(
 export function addOwner(context: RequestContext, usernames: readonly string[], revision: string | undefined): boolean {
   const { storage, entropy } = context;
   if (revision !== revisionOf(storage, usernames)) return false;
-  if (!hasVersion7(context)) return true;
+  if (!hasClusterVersion(context, 7)) return true;
   for (const username of usernames) OWNER.write(storage, pathOf(username), { revision: toHex(entropy.bytes(8)) });
   return true;
 }

@@ -13,8 +13,9 @@ import {
   type PathDefinition,
   type PrepareContext,
   type RequestContext,
-  refused,
+  requireClusterVersion,
   rotationBusyError,
+  warningsOf,
   withWarnings,
 } from "@strongroom/logical";
 import { makeUsername } from "../common/username-template.ts";
@@ -117,7 +118,7 @@ export function pathConfig(connections: Connections): PathDefinition {
 
 export const pathConfigList: PathDefinition = CONNECTIONS.listPath("config");
 
-/** The settings after the request. Throws `LogicalError` if they can never work. */
+/** The settings after the request. Throws `LogicalError` if they are refused. */
 function merge(
   { storage, mount, nowMs }: Pick<PrepareContext, "storage" | "mount" | "nowMs">,
   fields: Given,
@@ -143,7 +144,9 @@ function merge(
     password: fields.get("password") ?? old.password,
     unverified: !fields.get("verify_connection"),
   };
-  driverOf(after.plugin).check(settingsOf({ name, row: after, mount }));
+  // A wrong port or consistency only makes connections fail.
+  const details = { ...after.details, ...(Number(after.details["port"]) > 0 && { port: 1 }), consistency: "" };
+  driverOf(after.plugin).check(settingsOf({ name, row: { ...after, details }, mount }));
   return after;
 }
 
@@ -169,10 +172,7 @@ async function verify(context: PrepareContext, fields: Given, connections: Conne
 function configure(context: RequestContext, fields: Given): LogicalResponse {
   const name = nameOf(fields);
   const row = merge(context, fields);
-  const { clusterVersion = 0 } = driverOf(row.plugin);
-  if ((context.clusterVersion?.() ?? clusterVersion) < clusterVersion) {
-    throw refused(`${row.plugin} needs cluster version ${clusterVersion}: upgrade all members first`);
-  }
+  requireClusterVersion(context, driverOf(row.plugin).clusterVersion ?? 0, row.plugin);
   const template = String(row.details["username_template"] ?? "");
   if (template !== "") {
     const { nowMs, entropy } = context;
@@ -183,7 +183,9 @@ function configure(context: RequestContext, fields: Given): LogicalResponse {
   if (prepared.owners !== undefined && !addOwner(context, [accountOf(row).username], prepared.owners))
     return NEEDS_PREPARE;
   const response = RETIRED.replace(context, () => writeConnection(context, name, row), name);
-  return shownUrl(row) === (row.details["connection_url"] ?? "") ? response : withWarnings(response, [PASSWORD_IN_URL]);
+  const check = () => driverOf(row.plugin).check(settingsOf({ name, row, mount: context.mount }));
+  const hasPassword = row.details["connection_url"] && shownUrl(row) !== row.details["connection_url"];
+  return withWarnings(response, warningsOf("Connections", check).concat(hasPassword ? PASSWORD_IN_URL : []));
 }
 
 function remove(context: RequestContext, name: string): LogicalResponse {

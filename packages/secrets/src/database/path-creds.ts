@@ -10,9 +10,11 @@ import {
   NoEffectError,
   type PathDefinition,
   type RequestContext,
+  type Wait,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { makeUsername } from "../common/username-template.ts";
+import { awaitLogin } from "../common/verify-login.ts";
 import { RETIRED } from "./connection-account.ts";
 import { requireAllowed, requireConnection } from "./connection-row.ts";
 import type { Connections } from "./connections.ts";
@@ -74,11 +76,11 @@ function create(
     const user = { username, expiresAtMs, credential };
     const warnings: string[] = [];
     const change = { ...boundedWait(effect.signal), warn: (text: string) => warnings.push(text) };
-    await connections
-      .changeCurrent(effect, { name: role.connection, row }, (database) =>
-        database.createUser(user, statements, change),
-      )
-      .orRevoked();
+    const target = { name: role.connection, row };
+    await connections.changeCurrent(effect, target, (db) => db.createUser(user, statements, change)).orRevoked();
+    const login = { username, password: credential.value, ...home };
+    const logIn = (wait: Wait) => connections.read(effect, target, (database) => database.logIn(login, wait));
+    if (role.verifiesLogin && password !== undefined) warnings.push(...(await awaitLogin(effect, logIn)));
     return { kind: "data", data: { username, ...data }, ...(warnings.length > 0 && { warnings }) };
   };
   const lease = grantOf(role, { role: name, username, ...home, ...RETIRED.markOf(context, row) });

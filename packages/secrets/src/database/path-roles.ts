@@ -9,6 +9,7 @@ import {
   type RequestContext,
   withWarnings,
 } from "@strongroom/logical";
+import { VERIFY_LOGIN } from "../common/verify-login.ts";
 import { CONNECTIONS } from "./connection-row.ts";
 import { PASSWORD } from "./credential-config.ts";
 import {
@@ -51,6 +52,7 @@ const FIELDS = {
   },
   credential_type: CREDENTIAL_TYPE,
   credential_config: CREDENTIAL_CONFIG,
+  verify_login: VERIFY_LOGIN,
 } as const satisfies FieldSchemas;
 
 const NEW: RoleRow = {
@@ -99,6 +101,7 @@ function save({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Logic
     rollback: fields.get("rollback_statements") ?? before.rollback,
     renewal: fields.get("renew_statements") ?? before.renewal,
     credential: mergeCredential(before.credential, fields),
+    ...((fields.get("verify_login") ?? before.verifiesLogin) && { verifiesLogin: true }),
   };
   if (role.connection === "") throw new LogicalError("invalid_field", "database name is required");
   if (STATIC_ROLES.read(storage, name) !== undefined) throw namesAreUnique();
@@ -118,5 +121,6 @@ function shown(role: RoleRow) {
     rollback_statements: role.rollback,
     renew_statements: role.renewal,
     ...shownCredential(role.credential),
+    ...(role.verifiesLogin && { verify_login: true }),
   };
 }

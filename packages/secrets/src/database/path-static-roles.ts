@@ -8,6 +8,7 @@ import {
   type FieldSchemas,
   type Fields,
   formatTimestamp,
+  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalError,
@@ -20,11 +21,11 @@ import {
   type RequestContext,
   type RotationTimes,
   refused,
+  requireClusterVersion,
   rotationBusyError,
   withWarnings,
 } from "@strongroom/logical";
 import { PAUSED_FIELD, PENDING_PASSWORD_FIELD, requirePausable } from "../common/paused-role.ts";
-import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { activeUser, usersOf, withAlternate } from "./alternate-user.ts";
 import { accountOf } from "./connection-account.ts";
 import { CONNECTIONS, type ConnectionRow, requireAllowed, requireConnection } from "./connection-row.ts";
@@ -189,9 +190,7 @@ function save(context: RequestContext, fields: Given, connections: Connections):
   requireSupported(row, role.credential);
   if (ROLES.read(storage, name) !== undefined) throw namesAreUnique();
   const prepared = context.prepared as Prepared | undefined;
-  if (role.alternate !== undefined && !hasVersion8(context)) {
-    throw refused("alternate_username needs cluster version 8: upgrade all members first");
-  }
+  if (role.alternate !== undefined) requireClusterVersion(context, 8, "alternate_username");
   if (before?.connection !== role.connection || before.alternate?.username !== role.alternate?.username) {
     if (!addOwner(context, accountNames(row, role), prepared?.owners)) return NEEDS_PREPARE;
   }
@@ -226,7 +225,7 @@ function withChecks(
   { waitsFor: _stale, ...role }: StaticRoleRow,
   { fields, isNew }: { readonly fields: Given; readonly isNew: boolean },
 ): StaticRoleRow {
-  if (!hasVersion9(context)) {
+  if (!hasClusterVersion(context, 9)) {
     if (!fields.has("verify_login") && !fields.get("wait_for_consumers")) return role;
     throw refused("verify_login and wait_for_consumers need cluster version 9: upgrade all members first");
   }

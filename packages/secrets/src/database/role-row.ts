@@ -13,6 +13,7 @@ export interface RoleRow {
   readonly rollback: readonly string[];
   readonly renewal: readonly string[];
   readonly credential: CredentialConfig;
+  readonly verifiesLogin?: true;
 }
 
 export interface CredentialConfig {

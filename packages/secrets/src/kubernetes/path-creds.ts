@@ -9,6 +9,7 @@ import {
   type EffectResult,
   type FieldSchemas,
   type Fields,
+  hasClusterVersion,
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
@@ -20,7 +21,6 @@ import {
 import { HttpCallError } from "@strongroom/logical/http";
 import { present, toHex } from "@strongroom/runtime";
 import { nameOf } from "../common/name-field.ts";
-import { hasVersion7 } from "../common/version.ts";
 import { CONFIG, RETIRED, requireConnection } from "./config-row.ts";
 import {
   collectionPath,
@@ -90,10 +90,12 @@ function create(context: RequestContext, request: LogicalRequest, fields: Fields
     namespace: checkObjectName(fields.get("kubernetes_namespace") ?? onlyNamespace(role), {
       field: "kubernetes_namespace",
     }),
-    name: role.serviceAccount || makeName(role.nameTemplate, { displayName, roleName, nowMs, entropy }),
+    name: makeName(role, { displayName, roleName, nowMs, entropy }),
     kinds: kindsFor(role, { clusterWide }),
     owner: toHex(entropy.bytes(16)),
-    ...(role.nameTemplate !== "" && role.serviceAccount === "" && hasVersion7(context) && { recordsUids: true }),
+    ...(role.nameTemplate !== "" &&
+      role.serviceAccount === "" &&
+      hasClusterVersion(context, 7) && { recordsUids: true }),
     ...(row && RETIRED.markOf(context, row)),
   };
   const wanted = fields.get("audiences") ?? [];

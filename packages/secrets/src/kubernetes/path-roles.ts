@@ -12,7 +12,7 @@ import {
   warningsOf,
 } from "@strongroom/logical";
 import { nameOf } from "../common/name-field.ts";
-import { makeUsername } from "../common/username-template.ts";
+import { isMalformed, makeUsername, parseUsernameTemplate } from "../common/username-template.ts";
 import { checkObjectName, makeName } from "./names.ts";
 import { NO_RULES, parseRules } from "./policy-rules.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
@@ -143,10 +143,12 @@ function checkRole({ nowMs, entropy }: RequestContext, role: RoleRow): readonly 
   }
   if (role.maxTtlSeconds > 0 && role.ttlSeconds > role.maxTtlSeconds)
     throw refusedField("token_default_ttl cannot be greater than token_max_ttl");
-  if (role.serviceAccount !== "") checkObjectName(role.serviceAccount, { field: "service_account_name" });
+  // A member of release 0.5.0 puts the name into a URL without a check.
+  if (/[^\w-]/.test(role.serviceAccount)) checkObjectName(role.serviceAccount, { field: "service_account_name" });
   const sample = { displayName: "token", roleName: "role", nowMs, entropy };
-  if (role.nameTemplate !== "") makeUsername(role.nameTemplate, sample);
-  return warningsOf("creds/", () => role.serviceAccount || makeName(role.nameTemplate, sample));
+  if (isMalformed(role.nameTemplate)) parseUsernameTemplate(role.nameTemplate);
+  else if (role.nameTemplate !== "") makeUsername(role.nameTemplate, sample);
+  return warningsOf("creds/", () => makeName(role, sample));
 }
 
 function roleBody(role: RoleRow, name: string): { readonly [key: string]: JsonValue } {

@@ -1,6 +1,5 @@
 /** `config`: the default settings of the mount's secrets. */
-import { definePath, formatDuration, type PathDefinition, refused } from "@strongroom/logical";
-import { hasVersion9 } from "../common/version.ts";
+import { definePath, formatDuration, type PathDefinition, requireClusterVersion } from "@strongroom/logical";
 import { KvRows } from "./kv-rows.ts";
 import { checkMaxVersions } from "./retention.ts";
 
@@ -53,8 +52,7 @@ export const pathConfig: PathDefinition = definePath({
         const seconds = fields.get("delete_version_after");
         const maxAge = fields.get("max_age");
         if ([maxVersions, casRequired, seconds, maxAge].every((each) => each === undefined)) return { kind: "empty" };
-        if (maxAge && !hasVersion9(context))
-          throw refused("max_age needs cluster version 9: upgrade all members first");
+        if (maxAge) requireClusterVersion(context, 9, "max_age");
         const rows = KvRows.of(context);
         const old = rows.config();
         rows.putConfig({

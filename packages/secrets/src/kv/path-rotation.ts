@@ -8,6 +8,7 @@ import {
   type Fields,
   formatDuration,
   formatTimestamp,
+  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -23,7 +24,6 @@ import {
   type TouchContext,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { hasVersion8, hasVersion9 } from "../common/version.ts";
 import { touch } from "./capabilities.ts";
 import { readableVersion } from "./changes.ts";
 import { KvRows } from "./kv-rows.ts";
@@ -125,7 +125,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   requireWrite(context, name);
   const before = ROTATIONS.read(storage, name);
   if (before?.webhook !== undefined || given.get("webhook_url")) requireWebhookAccess(context, name);
-  if (!hasVersion8(context)) throw refused("rotations need cluster version 8: upgrade all members first");
+  if (!hasClusterVersion(context, 8)) throw refused("rotations need cluster version 8: upgrade all members first");
   const rows = KvRows.of(context);
   const metadata = rows.metadata(name);
   if (metadata === undefined || metadata.currentVersion === 0)
@@ -142,7 +142,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
     throw refused(`${PENDING}: complete the rotation before you change its key or remove the webhook`);
   }
   const { webhook } = row;
-  if (webhook !== undefined && !metadata.hadWebhook && hasVersion9(context)) {
+  if (webhook !== undefined && !metadata.hadWebhook && hasClusterVersion(context, 9)) {
     rows.putMetadata(name, { ...metadata, hadWebhook: true });
   } else if (before === undefined) {
     // A secret from before the mount had versions gets the row that the job's plan reads.

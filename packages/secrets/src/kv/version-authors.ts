@@ -3,9 +3,8 @@
  * its first version (u48), then actor, entity id and operation (u32 length and UTF-8 each). They stay bytes, so that
  * reading a secret does not decode them.
  */
-import type { RequestContext } from "@strongroom/logical";
+import { hasClusterVersion, type RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
-import { hasVersion8 } from "../common/version.ts";
 
 export type WriteOperation = "create" | "update" | "patch" | "rotate" | "recover" | "copy" | "restore" | "reference";
 
@@ -33,7 +32,7 @@ export function authorOf(
   operation: WriteOperation | "delete" | "undelete",
 ): Author | undefined {
   const { client } = context;
-  if (client === undefined || !hasVersion8(context)) return undefined;
+  if (client === undefined || !hasClusterVersion(context, 8)) return undefined;
   return { actor: shortened(client.displayName), entityId: client.entityId, operation };
 }
 

@@ -2,9 +2,8 @@
  * The latest deletions and undeletions of a secret's versions, the newest first. Each has the version that was current (u48),
  * actor, entity id and operation (u32 length and UTF-8 each), and the versions that it left deleted (u32 count, u48 each).
  */
-import type { RequestContext } from "@strongroom/logical";
+import { hasClusterVersion, type RequestContext } from "@strongroom/logical";
 import { ByteReader, ByteWriter, fromUtf8, utf8 } from "@strongroom/runtime";
-import { hasVersion10 } from "../common/version.ts";
 import type { KeyMetadata } from "./key-metadata.ts";
 import { type Author, authorOf } from "./version-authors.ts";
 
@@ -24,7 +23,7 @@ export function withDeletion(
   numbers: readonly number[],
 ): KeyMetadata {
   const author = authorOf(context, operation);
-  if (author === undefined || !hasVersion10(context)) return metadata;
+  if (author === undefined || !hasClusterVersion(context, 10)) return metadata;
   const changed = new Set(numbers);
   const isKept = (number: number): boolean => number >= metadata.versions.first && !changed.has(number);
   const earlier = decodeDeletions(metadata)

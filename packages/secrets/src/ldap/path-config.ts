@@ -60,7 +60,13 @@ export const pathConfig: PathDefinition = definePath({
   form: { required: ["binddn", "bindpass"], common: ["url", "userdn", "schema", "starttls", "certificate"] },
   fields: FIELDS,
   operations: {
-    read: { summary: "Show the settings, without bindpass and client_tls_key.", handler: read },
+    read: CONFIG.readOperation("Show the settings, without bindpass and client_tls_key.", (config, storage) => {
+      const { client_tls_key: _key, ...shown } = config;
+      const { rotatedMs } = requireAccount(storage, ROOT);
+      const rotation = rotatedMs !== undefined && { last_bind_password_rotation: formatTimestamp(rotatedMs) };
+      const client_tls_cert = publicPem(shown.client_tls_cert) ?? "";
+      return { ...shown, client_tls_cert, userattr: userAttribute(config), ...rotation };
+    }),
     create: { summary: "Configure the directory.", prepare: findBindEntry, handler: write },
     update: { summary: "Change the settings; omitted ones are kept.", prepare: findBindEntry, handler: write },
     delete: {
@@ -97,23 +103,6 @@ export const ROOT_PASSWORD: RootCredential = {
   check: (storage) => CONFIG.require(storage),
   rotate: (context, isDue) => rotateIfUp(context, ROOT, (_account, storage) => isDue(storage)),
 };
-
-function read({ storage }: RequestContext): LogicalResponse {
-  const config = CONFIG.read(storage);
-  if (config === undefined) return { kind: "not-found" };
-  const { client_tls_key: _key, ...shown } = config;
-  const { rotatedMs } = requireAccount(storage, ROOT);
-  const rotation = rotatedMs !== undefined && { last_bind_password_rotation: formatTimestamp(rotatedMs) };
-  return {
-    kind: "data",
-    data: {
-      ...shown,
-      client_tls_cert: publicPem(shown.client_tls_cert) ?? "",
-      userattr: userAttribute(config),
-      ...rotation,
-    },
-  };
-}
 
 /** Returns the entry of a new binddn as the directory spells it, if roles or sets exist and the directory answers. */
 async function findBindEntry(

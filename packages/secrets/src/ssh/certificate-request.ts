@@ -166,11 +166,11 @@ function extensionsOf(
   return { extensions, warnings };
 }
 
-/** Reads a map of options or extensions. Throws `LogicalError` if a value is not a text. */
+/** Reads a map of options or extensions. Throws `LogicalError` if a value is no text or number. */
 export function optionsOf(node: JsonNode | undefined, field: string): ReadonlyMap<string, string> {
   return new Map(
     (node?.members() ?? []).map(({ key, value }) => {
-      const text = value.asString();
+      const text = value.asString() ?? value.asNumberText();
       if (text === undefined) throw refused(`the values of ${field} must be strings`);
       return [key, text];
     }),

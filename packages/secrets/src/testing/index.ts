@@ -10,7 +10,7 @@ export { dnsServer } from "../pki/acme/testing/dns-server.ts";
 export { certificateText, openssl, readCrl } from "../pki/testing/openssl.ts";
 export type { Reply } from "../pki/testing/pki-mount.ts";
 export { EffectMount } from "./effect-mount.ts";
-export { EngineTrials } from "./faults/engine-trials.ts";
+export { EngineTrials, loginTrials } from "./faults/engine-trials.ts";
 export { faultContract, type Operations } from "./faults/fault-contract.ts";
 export { StreamProxy } from "./faults/fault-proxy.ts";
 export { HttpProxy } from "./faults/http-proxy.ts";

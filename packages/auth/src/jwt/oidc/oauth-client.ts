@@ -69,7 +69,8 @@ export async function postAsClient(
   if (status === 401 || json?.["error"] === "invalid_client" || json?.["error"] === "invalid_request") {
     ({ status, json } = await callProvider(config, { url, form: { ...fields, client_id: id, client_secret: secret } }));
   }
-  if (json?.["error"] !== undefined) {
+  // An error of a gateway, such as 503 with an object, is no verdict of the provider.
+  if (json?.["error"] !== undefined && (status < 429 || typeof json["error"] === "string")) {
     const refusal = providerRefusal(json["error"]);
     const description = json["error_description"];
     if (typeof description === "string" && !isWaiting(json["error"])) {

@@ -62,13 +62,19 @@ export function changedAzureAccess(before: AzureAccess | undefined, fields: Fiel
   } catch (error) {
     throw invalidField(asError(error).message);
   }
-  if (!/^(?:\w[\w.-]*)?$/.test(access.tenant_id)) throw invalidField("tenant_id must be an ID or a domain name");
+  // The tenant becomes a segment of a URL.
+  if (/[/\\?#%]|^\./.test(access.tenant_id)) tenantOf(access);
   const keepsSecret = access.client_secret !== "" && !fields.has("client_secret");
   for (const field of Object.values(ADDRESS_FIELDS).filter((name) => access[name] !== "")) {
     checkedAddress(access[field], field);
     if (keepsSecret && access[field] !== before?.[field]) throw addressChanged("client_secret");
   }
   return access;
+}
+
+export function tenantOf({ tenant_id }: AzureAccess): string {
+  if (/^(?:\w[\w.-]*)?$/.test(tenant_id)) return tenant_id;
+  throw invalidField("tenant_id must be an ID or a domain name");
 }
 
 /** Returns the address of a service, without a slash at the end. */
@@ -104,6 +110,7 @@ export function azureApi(
 
 export function azureToken(access: AzureAccess, service: "graph" | "management"): Parameters<typeof bearer>[0] {
   const { tenant_id: tenantId, client_id: clientId, client_secret: secret, environment } = access;
+  if (secret !== "") tenantOf(access);
   const settings = new AzureMountSettings({ tenantId, clientId, secret, usesNode: secret === "" });
   const [authority, resource] = [azureEndpoint(access, "authority"), azureCloud(environment || undefined)[service]];
   return (signal, http) => requestAzureToken({ settings, authority, resource }, signal, http);

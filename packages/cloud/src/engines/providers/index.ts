@@ -1,5 +1,6 @@
 /** The APIs of Google Cloud, Azure and other providers, as engines and auth methods configure and call them. */
-export { AZURE_FIELDS, type AzureAccess, azureApi, azureEndpoint, changedAzureAccess } from "./azure-access.ts";
+export type { AzureAccess } from "./azure-access.ts";
+export { AZURE_FIELDS, azureApi, azureEndpoint, changedAzureAccess, tenantOf } from "./azure-access.ts";
 export {
   changedGoogleAccess,
   GOOGLE_FIELDS,

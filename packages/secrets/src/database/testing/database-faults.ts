@@ -58,7 +58,7 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
     await session?.close();
     return session !== undefined;
   };
-  mount.clusterVersion = 10;
+  mount.clusterVersion = 11;
   if (suite.rotatesSlowly && RUNS_ALL_FAULTS) proxy.minHangMs = 2500;
   mount.beforeEffect = async () =>
     leased.push(...[...mount.leases.values()].map(({ internal }) => internal["username"] as string));
@@ -81,9 +81,10 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
       allowed_roles: "*",
     });
     await trials.must("POST roles/app", { db_name: "main", creation_statements: creation });
+    await trials.must("POST roles/tried", { db_name: "main", creation_statements: creation, verify_login: true });
     const role = { db_name: "main", username: "faults_batch", password: FIRST, skip_import_rotation: true };
     await trials.must("POST static-roles/batch", { ...role, rotation_period: "10000h" });
-    return suite.rotatesSlowly ? undefined : delayPasswords(driver, proxy, direct);
+    return suite.rotatesSlowly && !RUNS_ALL_FAULTS ? undefined : delayPasswords(driver, proxy, direct);
   });
   afterAll(() => {
     mount.close();
@@ -103,10 +104,12 @@ export function databaseFaults(suite: FaultSuite): { readonly mount: EffectMount
     ...((RUNS_ALL_FAULTS || !suite.rotatesSlowly) && rotations),
   };
   faultContract({ covers, proxy, operations, sample: 2 });
+  const { "revokes a tried user": _same, ...tried } = trials.leased("a tried user", "GET creds/tried", works);
+  if (RUNS_ALL_FAULTS || covers.endsWith("redis")) faultContract({ covers, proxy, operations: tried, sample: 0 });
   return { mount, proxy };
 }
 
-/** A login hides its password from the proxy, so the real server gets the password late. Returns the undoing. */
+/** A login hides its password from the proxy, so the real server gets the password or the user late. Returns the undoing. */
 function delayPasswords(driver: DatabaseDriver, proxy: StreamProxy, direct: Database): () => void {
   const open = driver.open.bind(driver);
   const setRoot = (value: string) =>
@@ -119,6 +122,12 @@ function delayPasswords(driver: DatabaseDriver, proxy: StreamProxy, direct: Data
     database.changeCredential = async (user, statements, wait) => {
       if (!proxy.postpones("late credential", () => direct.changeCredential(user, statements, LONG)))
         await change(user, statements, wait);
+    };
+    const create = database.createUser.bind(database);
+    database.createUser = async (user, statements, wait) => {
+      const later = () => direct.createUser(user, statements, LONG);
+      if (!(/[-_]tried?[-_]/i.test(user.username) && proxy.postpones("late credential", later)))
+        await create(user, statements, wait);
     };
     return database;
   });

@@ -2,6 +2,7 @@
 import {
   definePath,
   formatTimestamp,
+  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -11,7 +12,6 @@ import {
   refused,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { hasVersion8 } from "../../common/version.ts";
 import { requireCapability } from "../capabilities.ts";
 import { mandateIn, shownOwner } from "../ownership.ts";
 import { destinationOf } from "./link-access.ts";
@@ -76,7 +76,7 @@ async function write(context: RequestContext, given: Given): Promise<LogicalResp
   const { storage } = context;
   const name = nameOf(given);
   requireSudo(context, name);
-  if (!hasVersion8(context)) throw refused("links need cluster version 8: upgrade all members first");
+  if (!hasClusterVersion(context, 8)) throw refused("links need cluster version 8: upgrade all members first");
   const before = LINKS.read(storage, name);
   const link = await changedLink(context, before, given);
   const isKept = before !== undefined && !namesVault(given);

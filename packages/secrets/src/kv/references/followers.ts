@@ -1,6 +1,7 @@
 /** The direction from a source to the secrets that follow it. */
 import {
   type Follower,
+  hasClusterVersion,
   type LogicalStorage,
   type RequestContext,
   refused,
@@ -8,7 +9,6 @@ import {
   type StandingScope,
   scanNames,
 } from "@strongroom/logical";
-import { hasVersion10 } from "../../common/version.ts";
 import { KvRows } from "../kv-rows.ts";
 import { FOLDERS } from "../links/link-rows.ts";
 import { compare } from "./compare.ts";
@@ -95,7 +95,7 @@ export async function reindex(
 ): Promise<void> {
   const wanted = new Set(placesOf(after).map(idOf));
   const isOther = (other: Place): boolean => idOf(other) !== idOf(place);
-  const remembers = hasVersion10(scope);
+  const remembers = hasClusterVersion(scope, 10);
   const follower = remembers ? { ...place, mountPath: scope.mountWith(place.mountUuid)?.mount.path } : place;
   for (const source of placesOf([...before, ...after])) {
     const storage = scope.mountWith(source.mountUuid)?.storage;

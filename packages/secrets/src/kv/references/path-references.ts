@@ -5,6 +5,7 @@ import {
   type FieldSchemas,
   type Fields,
   flatMapPaced,
+  hasClusterVersion,
   invalidField,
   type JsonValue,
   type LogicalResponse,
@@ -20,7 +21,6 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
-import { hasVersion9 } from "../../common/version.ts";
 import { isGranted, requireCapability, touch } from "../capabilities.ts";
 import { requireVersioned } from "../copy-secrets.ts";
 import { KvRows } from "../kv-rows.ts";
@@ -125,7 +125,7 @@ async function list({ storage }: RequestContext, given: Given): Promise<LogicalR
 async function write(context: Context, given: Given): Promise<LogicalResponse> {
   const name = secretKey(given);
   requireSudo(context, name);
-  if (!hasVersion9(context)) throw refused("references need cluster version 9: upgrade all members first");
+  if (!hasClusterVersion(context, 9)) throw refused("references need cluster version 9: upgrade all members first");
   const before = referenceOf(context.storage, name);
   const { named, kept } = changedKeys((path) => context.others.mountAt(path)?.mount, before, given);
   const adopts = given.get("adopt") === true;

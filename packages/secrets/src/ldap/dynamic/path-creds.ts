@@ -1,4 +1,6 @@
 /** `creds/NAME`: creates a user for the role, with a lease that ends with it. */
+
+import { withDirectory } from "@strongroom/ldap";
 import {
   definePath,
   type Fields,
@@ -6,7 +8,9 @@ import {
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
+  type Wait,
 } from "@strongroom/logical";
+import { awaitLogin } from "../../common/verify-login.ts";
 import { CONFIG } from "../config-row.ts";
 import { NAME_FIELD, nameOf } from "../names.ts";
 import { newPassword } from "../passwords.ts";
@@ -36,14 +40,17 @@ function create(
   const { storage } = context;
   const roleName = nameOf(fields);
   const role = ROLES.require(storage, roleName);
-  const password = newPassword(context, CONFIG.require(storage));
+  const config = CONFIG.require(storage);
+  const password = newPassword(context, config);
   const plan = planUser(context, role, { roleName, displayName: caller?.displayName ?? "", password });
   return {
     kind: "effect",
     lease: userGrant(storage, { kind: "user", role: roleName, deletion: plan.deletion, ...markOf(context) }),
-    run: async (effect) => ({
-      kind: "data",
-      data: { distinguished_names: await createUser(effect, plan), password, username: plan.username },
-    }),
+    async run(effect) {
+      const data = { distinguished_names: await createUser(effect, plan), password, username: plan.username };
+      const login = { dn: data.distinguished_names[0] ?? "", password };
+      const logIn = (wait: Wait) => withDirectory(config, wait, (directory) => directory.bind(login));
+      return { kind: "data", data, ...(role.verify_login && { warnings: await awaitLogin(effect, logIn) }) };
+    },
   };
 }

@@ -25,6 +25,6 @@ export const ROLE_FIELDS = {
   max_ttl: { type: "duration", default: 0, description: "Longest lifetime with renewals (0: the mount's)." },
 } as const;
 
-export type RoleRow = SettingsOf<typeof ROLE_FIELDS>;
+export type RoleRow = SettingsOf<typeof ROLE_FIELDS> & { readonly verify_login?: true };
 
 export const ROLES: NamedRows<RoleRow> = new NamedRows({ folder: "role/", noun: "role", format: 1, cached: true });

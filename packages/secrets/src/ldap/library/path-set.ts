@@ -51,17 +51,11 @@ export const pathSet: PathDefinition = definePath<typeof FIELDS>({
   fields: FIELDS,
   operations: {
     list: listOperation(SETS, "library sets"),
-    read: {
-      summary: "Show a set.",
-      handler: ({ storage }, _request, fields) => {
-        const set = SETS.read(storage, nameOf(fields));
-        if (set === undefined) return { kind: "not-found" };
-        const accounts = membersOf(storage, set).map(({ account }) => account);
-        const pause = accounts.some(({ paused }) => paused) && { paused: true };
-        const names = accounts.map(({ username }) => username);
-        return { kind: "data", data: { ...set.settings, service_account_names: names, ...pause } };
-      },
-    },
+    read: SETS.readOperation("Show a set.", nameOf, (set, _name, storage) => {
+      const accounts = membersOf(storage, set).map(({ account }) => account);
+      const pause = accounts.some(({ paused }) => paused) && { paused: true };
+      return { ...set.settings, service_account_names: accounts.map(({ username }) => username), ...pause };
+    }),
     create: { summary: "Create a set and rotate its passwords.", prepare, handler: write },
     update: { summary: "Change a set; omitted settings are kept.", prepare, handler: write },
     delete: {

@@ -51,14 +51,9 @@ export const pathStaticRole: PathDefinition = definePath<typeof FIELDS>({
   fields: FIELDS,
   operations: {
     list: listOperation(STATIC_ROLES, "roles"),
-    read: {
-      summary: "Show a static role.",
-      handler: ({ storage }, _request, fields) => {
-        const role = STATIC_ROLES.read(storage, nameOf(fields));
-        if (role === undefined) return { kind: "not-found" };
-        return { kind: "data", data: roleBody(requireAccount(storage, role.accountId)) };
-      },
-    },
+    read: STATIC_ROLES.readOperation("Show a static role.", nameOf, (role, _name, storage) =>
+      roleBody(requireAccount(storage, role.accountId)),
+    ),
     create: {
       summary: "Create a static role and rotate its password.",
       prepare: (context, _request, fields) => identifyAccounts(context, [accountOf(fields)]),

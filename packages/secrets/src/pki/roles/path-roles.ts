@@ -13,14 +13,7 @@ import {
   warningsOf,
 } from "@strongroom/logical";
 import { Networks } from "@strongroom/runtime";
-import {
-  checkSignatureBits,
-  encodeSubject,
-  keySpecOf,
-  parseOtherName,
-  purposesOf,
-  unknownUsages,
-} from "@strongroom/x509";
+import { encodeSubject, isSignatureBits, keySpecOf, parseOtherName, purposesOf, unknownUsages } from "@strongroom/x509";
 import { nameOf } from "../../common/name-field.ts";
 import { ISSUERS } from "../issuers/directory.ts";
 import { withGiven } from "../settings.ts";
@@ -80,6 +73,7 @@ function write(
   );
   for (const name of ["not_before", "not_after"] as const)
     warnings.push(...warningsOf("Issuing", () => role[name] && timestampMs(name, role[name])));
+  if (!isSignatureBits(role.signature_bits)) warnings.push("An RSA issuer needs signature_bits of 256, 384 or 512.");
   if (given.generate_lease && role.no_store) warnings.push("generate_lease is ignored, because no_store is set.");
   if (ISSUERS.find(storage, role.issuer_ref) === undefined)
     warnings.push(`The issuer "${role.issuer_ref}" does not exist yet.`);
@@ -119,7 +113,6 @@ function checkContents(role: Role): void {
   if (Networks.parse(role.allowed_ip_sans_cidr) === undefined)
     throw invalid("allowed_ip_sans_cidr must be a list of at most 256 CIDR blocks");
   for (const name of role.allowed_other_sans) if (name !== "*") parseOtherName(name);
-  checkSignatureBits(role.signature_bits);
   purposesOf(role.ext_key_usage, role.ext_key_usage_oids);
   certificatePolicies(role.policy_identifiers);
   encodeSubject(role);

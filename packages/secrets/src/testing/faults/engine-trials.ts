@@ -14,6 +14,20 @@ interface Engine {
   objects(): Promise<readonly string[]> | readonly string[];
 }
 
+/** Repeats a failed login as often as a lockout takes, because a fault of the other system must not count against the user. */
+export function loginTrials(prepare: () => Promise<() => Promise<unknown>>): Operations {
+  return {
+    async "logs a client in"() {
+      const logIn = await prepare();
+      const insist = async (error: unknown): Promise<never> => {
+        for (let tries = 0; tries < 5; tries++) await logIn().catch(() => undefined);
+        throw error;
+      };
+      return { run: () => logIn().catch(insist), check: async () => void (await logIn()) };
+    },
+  };
+}
+
 /** `noun` names the object in the titles of the tests. Each operation begins without connections and access tokens. */
 export class EngineTrials {
   readonly #engine: Engine;

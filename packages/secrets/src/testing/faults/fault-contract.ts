@@ -44,7 +44,7 @@ const FAILURES_SHOWN = 4;
 const ONCE: readonly FaultKind[] = ["late credential", "unknown credential", "only decrypts"];
 
 const UNKNOWN =
-  /401|InvalidClientTokenId|invalidCredentials|rejects binddn|28P01|refused the|does not accept the reviewer/;
+  /401|InvalidClientTokenId|invalidCredentials|rejects binddn|28P01|refused the|does not accept the (?:reviewer|token)/;
 const CLOSED = /closed|reset/i;
 const REASONS: Readonly<Record<FaultKind, RegExp>> = {
   throttling: /429|throttl/i,

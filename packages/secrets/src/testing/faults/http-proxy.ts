@@ -17,6 +17,8 @@ interface Upstream {
   readonly hasStaleReads?: boolean;
   /** It may accept a credential only after a while (default: `hasStaleReads`). */
   readonly hasLateCredentials?: boolean;
+  /** Matches the names of the calls that need no credential. */
+  readonly publicCalls?: RegExp;
 }
 
 interface Answer {
@@ -92,10 +94,10 @@ export class HttpProxy extends FaultProxy {
   }
 
   #faultsOf(name: string, isRead: boolean): readonly Fault[] {
-    const { hasStaleReads, hasLateCredentials = hasStaleReads } = this.#upstream;
+    const { hasStaleReads, hasLateCredentials = hasStaleReads, publicCalls } = this.#upstream;
     const faults = [...FAULTS];
     if (isRead && hasStaleReads) faults.push({ kind: "stale read" });
-    if (hasLateCredentials) faults.push({ kind: "unknown credential", isLasting: true });
+    if (hasLateCredentials && !publicCalls?.test(name)) faults.push({ kind: "unknown credential", isLasting: true });
     if (ISSUES.test(name)) faults.push({ kind: "late credential" });
     if (/\b(?:encrypt|wrapkey)\b/i.test(name)) faults.push({ kind: "only decrypts", isLasting: true });
     return faults;

@@ -1,13 +1,13 @@
 /** `keys/:name/skip`: gives up the versions that a restore has lost, so that their numbers get no second meaning. */
 import {
   definePath,
+  hasClusterVersion,
   invalid,
   NEEDS_PREPARE,
   type PathDefinition,
   type RequestContext,
   refused,
 } from "@strongroom/logical";
-import { hasVersion9 } from "../../common/version.ts";
 import { NAME, nameOf } from "../fields.ts";
 import { addVersion, MAX_VERSIONS, readSettings } from "./key-rows.ts";
 import type { KeySettings } from "./key-settings.ts";
@@ -35,7 +35,8 @@ export const pathKeySkip: PathDefinition = definePath({
         const { storage } = context;
         const [name, version] = [nameOf(fields), fields.get("version")];
         if (version < 1 || version > VERSION_MAX) throw invalid(`version must be between 1 and ${VERSION_MAX}`);
-        if (!hasVersion9(context)) throw refused("skipping versions needs cluster version 9: upgrade all members");
+        if (!hasClusterVersion(context, 9))
+          throw refused("skipping versions needs cluster version 9: upgrade all members");
         const settings = readSettings(storage, name);
         if (settings === undefined) {
           LOST_KEYS.write(storage, name, {

@@ -40,9 +40,9 @@ export class MongoSessions implements SessionKind<MongoSession> {
   }
 
   /** Returns the sessions of a static role's user. */
-  as({ username, password }: Login): MongoSessions {
+  as({ username, password, database = this.#target.database }: Login): MongoSessions {
     const options = new Map([...this.#target.options].filter(([name]) => name !== "authmechanism"));
-    const target = { ...this.#target, username, password, authSource: this.#target.database, options };
+    const target = { ...this.#target, username, password, authSource: database, options };
     return new MongoSessions(this.#library, this.#settings, target);
   }
 
