@@ -89,7 +89,7 @@ export const RUNS: Readonly<Record<string, Run>> = {
   histories: {
     summary: "Vaults with random pasts move without a gap, ten of each version",
     needs: "root",
-    takes: "10 min",
+    takes: "20 min",
     command: `export MOVE_HISTORIES=10 && ${vitest("services")} test/services/transfer/history.test.ts`,
   },
   difference: {

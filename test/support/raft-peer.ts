@@ -11,6 +11,8 @@ type Body = Readonly<Record<string, unknown>>;
 interface Options {
   /** The ports of the caller's servers that Vault may call. */
   readonly reaches?: readonly number[];
+  /** A second listener, which has TLS. */
+  readonly tls?: { readonly port: number; readonly cert: string; readonly key: string };
   /** Further keys of the configuration, in its JSON form. With a `seal`, the shares are recovery shares. */
   readonly config?: Body;
 }
@@ -32,14 +34,21 @@ export class RaftPeer {
     this.configFile = configFile;
   }
 
-  static async start(home: string, peer: Peer, { reaches = [], config = {} }: Options = {}): Promise<RaftPeer> {
+  static async start(home: string, peer: Peer, { reaches = [], config = {}, tls }: Options = {}): Promise<RaftPeer> {
     const folder = mkdtempSync(join(home, "raft-"));
     const [data, configFile] = [join(folder, "data"), join(folder, "config.json")];
     const [port, clusterPort] = [await freePort(), await freePort()];
     const tcp = { address: `127.0.0.1:${port}`, cluster_address: `127.0.0.1:${clusterPort}`, tls_disable: true };
+    const listener: Body[] = [{ tcp }];
+    if (tls !== undefined) {
+      const pem = join(folder, "tls.pem");
+      writeFileSync(pem, `${tls.cert}\n${tls.key}`);
+      const addresses = { address: `127.0.0.1:${tls.port}`, cluster_address: `127.0.0.1:${await freePort()}` };
+      listener.push({ tcp: { ...addresses, tls_cert_file: pem, tls_key_file: pem } });
+    }
     const settings = {
       storage: { raft: { path: data, node_id: "old", performance_multiplier: "1" } },
-      listener: [{ tcp }],
+      listener,
       api_addr: `http://${tcp.address}`,
       cluster_addr: `https://${tcp.cluster_address}`,
       ...(peer !== "OpenBao" && { disable_mlock: true }),
@@ -48,7 +57,7 @@ export class RaftPeer {
     mkdirSync(data);
     writeFileSync(configFile, JSON.stringify(settings));
     const close = await startProgram(
-      [...peerCommand(peer, { serves: [port], reaches }), "server", `-config=${configFile}`],
+      [...peerCommand(peer, { serves: tls ? [port, tls.port] : [port], reaches }), "server", `-config=${configFile}`],
       (output) => assert.match(output, /server started!/),
       { ...CHILD_ENVIRONMENT, HOME: folder, AWS_EC2_METADATA_DISABLED: "true" },
     );

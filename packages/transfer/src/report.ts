@@ -67,10 +67,10 @@ export function outcomeReport(
   return { body: { data }, table: text };
 }
 
-/** Describes what stays behind in one line, with at most `namesMax` of its names. */
+/** Describes what stays behind in one line, with at most `namesMax` of its names. It may end with a command, so it has no full stop. */
 function leftOutLine({ what, names, reason }: LeftOut, namesMax = Number.POSITIVE_INFINITY): string {
   const more = names.length > namesMax ? ` and ${names.length - namesMax} more (see -format=json)` : "";
-  return `${what}: ${names.length === 0 ? "" : `${names.slice(0, namesMax).join(", ")}${more}. `}${reason}.`;
+  return `${what}: ${names.length === 0 ? "" : `${names.slice(0, namesMax).join(", ")}${more}. `}${reason}`;
 }
 
 function leftOutData({ leftOut, notExported = [] }: Plan): Readonly<Record<string, readonly string[]>> {

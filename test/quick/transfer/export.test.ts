@@ -54,9 +54,9 @@ describe("an export to a file", () => {
     );
     expect(report["left_out"]).toEqual([
       has("transit/ (transit): Strongroom has this engine, but an export does not copy it"),
-      "keys of transit/: orders. An export does not copy them.",
+      "keys of transit/: orders. An export does not copy them",
       has("namespaces: team/. An export does not copy them. Create each one"),
-      "entities: ann. An export does not copy them. Clients may have more access without them.",
+      "entities: ann. An export does not copy them. Clients may have more access without them",
     ]);
     expect(existsSync(file)).toBe(false);
   });

@@ -1,11 +1,13 @@
 /** The gaps of an import. The plan foresees each, and its remedy works as it is printed. */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { AzureGraph, GoogleIam } from "@strongroom/cloud/testing";
 import { temporaryDirectory } from "@strongroom/network/testing";
 import { protobuf } from "@strongroom/transfer/testing";
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { type Body, has, MemoryServer, rule } from "./memory-server.ts";
 import { OldVault } from "./old-vault.ts";
+import { KEYTAB, PING_SETTINGS } from "./secret-files.ts";
 
 const SEED = "JBSWY3DPEHPK3PXP";
 
@@ -20,7 +22,7 @@ const device = (description: string) => ({ type: "file", description, options: {
 /** Runs the commands in a text. `files` has the content of FILE for each field. */
 async function follow(text: unknown, files: Body = {}): Promise<void> {
   for (const [, input = "", line = ""] of String(text).matchAll(
-    /(?:printf %s '([^']*)' \| )?strongroom ([\w/=@ -]+)/g,
+    /(?:printf %s '([^']*)' \| )?strongroom ([\w/=@.: -]+)/g,
   )) {
     const filled = line.replace(/ (\w+)=@FILE/g, (_, field: string) => {
       const file = join(temporaryDirectory(), field);
@@ -155,6 +157,63 @@ describe("a complete move", () => {
     expect((await imported())["gaps"]).toEqual({});
   });
 
+  it("clears the settings and secrets that the source has cleared, and that its reads omit", async () => {
+    const [role, connection, directory] = ["auth/gcp/role/web", "db/config/main", "auth/ldap/config"];
+    const [url, plugin_name] = [`ldap://${from.host}`, "postgresql-database-plugin"];
+    const details = {
+      connection_url: `postgres://{{username}}:{{password}}@${from.host}/a`,
+      username: "a",
+      password: "b",
+    };
+    const database = { plugin_name, verify_connection: false, ...details };
+    const account = { url, binddn: "cn=admin", bindpass: "old" };
+    await from.fill({
+      "sys/auth/gcp": { type: "gcp" },
+      "sys/auth/ldap": { type: "ldap" },
+      "sys/mounts/db": { type: "database" },
+      "sys/config/cors": { allowed_origins: "*" },
+      "auth/gcp/config": { custom_endpoint: { iam: from.address } },
+      [role]: { type: "iam", bound_service_accounts: "*", bound_projects: "shop" },
+      [connection]: { ...database, disable_escaping: true, max_open_connections: 9, username_template: "a" },
+      [directory]: account,
+    });
+    await old.storeMounts();
+    old.put({
+      "auth/gcp/config": {},
+      [directory]: account,
+      [connection]: { plugin_name, connection_details: details },
+    });
+    expect((await imported())["gaps"]).toEqual({});
+
+    await from.remove("sys/config/cors", connection);
+    await from.fill({
+      "auth/gcp/config": { custom_endpoint: { iam: "" } },
+      [connection]: database,
+      [directory]: { binddn: "", bindpass: "" },
+    });
+    from.amend(`read ${role}`, (data) => ({ ...data, bound_projects: undefined }));
+    old.put({ [directory]: { url } });
+    expect((await imported())["gaps"]).toEqual({});
+    expect(await to.read(role)).toMatchObject({ bound_projects: [] });
+    expect(await to.read(connection)).toMatchObject({
+      connection_details: { disable_escaping: false, max_open_connections: 0, username_template: "" },
+    });
+    for (const path of ["sys/config/cors", "auth/gcp/config"])
+      expect(await to.read(path)).toEqual(await from.read(path));
+    await to.write(directory, { binddn: account.binddn });
+    expect((await to.run(["write", "-f", `${directory}/rotate-root`])).err).toContain("configure binddn and bindpass");
+  });
+
+  it("brings an enforcement whose entity takes the name that a later one gives up", async () => {
+    const { id: former } = await from.read("identity/entity/name/ann");
+    await from.write(`identity/entity/id/${String(former)}`, { name: "former" });
+    const { id } = await from.write("identity/entity", { name: "ann" });
+    from.amend("list identity/entity/id", ({ keys }) => ({ keys: [...new Set([id, ...(keys as string[])])] }));
+    const mfa_method_ids = await from.keys("identity/mfa/method/totp");
+    await from.write("identity/mfa/login-enforcement/ann", { mfa_method_ids, identity_entity_ids: [id] });
+    expect((await imported())["gaps"]).toEqual({});
+  });
+
   it("refuses the cut-over after an import that has lost the source before its first write", async () => {
     from.refuse("list identity/entity/id", 502);
     await expect(imported("-plan")).rejects.toThrow("502");
@@ -167,6 +226,11 @@ describe("a complete move", () => {
 
 describe("a plain import", () => {
   const plain = (...flags: string[]) => to.report(["import", ...flags], { other: from });
+  async function expectComplete(): Promise<void> {
+    const report = await plain();
+    expect([report["gaps"], report["code"]], JSON.stringify(report)).toEqual([{}, 0]);
+    expect(await to.run(["cut-over"])).toMatchObject({ code: 0 });
+  }
   beforeEach(async () => {
     await Promise.all([from.close(), to.close()]);
     [from, to] = [await MemoryServer.start(), await MemoryServer.start()];
@@ -202,6 +266,76 @@ describe("a plain import", () => {
     expect(await to.keys("auth/approle/role/web/secret-id")).toHaveLength(1);
     await to.run(["bridge", "dismiss", "auth/approle/role/web"]);
     expect((await to.report(["bridge", "status"]))["gaps"]).toEqual([]);
+  });
+
+  it("has no gap after the commands for the clouds, and then gives their credentials", async () => {
+    const [google, azure] = [new GoogleIam(), new AzureGraph()];
+    for (const cloud of [google, azure]) {
+      await cloud.listen();
+      onTestFinished(() => cloud.close());
+    }
+    for (const type of ["aws", "gcp", "azure"])
+      await from.fill({ [`sys/mounts/${type}`]: { type }, [`sys/auth/${type}`]: { type } });
+    const aws = {
+      access_key: "AKIAOLD",
+      secret_key: "hunter2",
+      iam_endpoint: from.address,
+      sts_endpoint: from.address,
+    };
+    const token_scopes = "https://www.googleapis.com/auth/cloud-platform";
+    const bindings = 'resource "//cloudresourcemanager.googleapis.com/projects/shop" { roles = ["roles/viewer"] }';
+    const azure_roles = JSON.stringify([{ role_name: "Reader", scope: `/subscriptions/${azure.subscriptionId}` }]);
+    google.addAccount("web");
+    const account = { service_account_email: "web@shop.iam.gserviceaccount.com", token_scopes };
+    await from.fill({
+      "aws/config/root": aws,
+      "auth/aws/config/client": aws,
+      "gcp/config": google.fields(),
+      "auth/gcp/config": google.fields(),
+      "azure/config": { ...azure.fields(), subscription_id: azure.subscriptionId },
+      "auth/azure/config": { ...azure.fields(), resource: "shop" },
+      "gcp/roleset/web": { project: "shop", bindings, token_scopes },
+      "gcp/static-account/web": account,
+      "gcp/impersonated-account/web": account,
+      "azure/roles/kept": { azure_roles, persist_app: true },
+    });
+    const { credentials } = await plain();
+    expect(Object.keys(credentials as Body)).toHaveLength(6);
+    const files = { ...aws, ...google.fields(), ...azure.fields() };
+    await follow(Object.values(credentials as Body).join("\n"), files);
+    await follow(((await plain())["left_out"] as string[]).join("\n"));
+    await expectComplete();
+    for (const kind of ["roleset", "static-account", "impersonated-account"])
+      expect(await to.read(`gcp/${kind}/web/token`)).toHaveProperty("token");
+    expect(await to.report(["read", "azure/creds/kept"])).toHaveProperty("client_secret");
+  });
+
+  it("has no gap after the commands for a keytab, PingID, a revocation list and an audit device", async () => {
+    await from.write("sys/mounts/pki", { type: "pki" });
+    const { certificate } = await from.write("pki/root/generate/internal", { common_name: "root", key_type: "ec" });
+    const crl = (await from.read("pki/cert/crl"))["certificate"];
+    await from.remove("sys/mounts/pki");
+    const [keytab, settings_file_base64] = [KEYTAB.toString("base64"), btoa(PING_SETTINGS)];
+    const { method_id } = await from.write("identity/mfa/method/pingid", { settings_file_base64 });
+    await from.fill({
+      "sys/auth/cert": { type: "cert" },
+      "sys/auth/kerberos": { type: "kerberos" },
+      "auth/cert/crls/old": { crl },
+      "auth/cert/certs/web": { certificate },
+      "auth/kerberos/config": { keytab, service_account: "a", remove_instance_name: true },
+      "identity/mfa/login-enforcement/all": { mfa_method_ids: [method_id], auth_method_types: ["cert"] },
+      "sys/audit/team/siem": { type: "socket", options: { address: from.host, skip_test: "true" } },
+      "sys/audit/web": { type: "http", options: { uri: from.address, headers: '{"Key":["a"]}', skip_test: "true" } },
+    });
+    const found = (await plain())["gaps"] as Body;
+    expect(found).toMatchObject({ "auth/cert/certs/web": has("Withheld"), "sys/audit/web": has("uri=@FILE") });
+    // A file usually ends with a line break.
+    const files = { crl, keytab: `${keytab}\n`, settings_file_base64: `${settings_file_base64}\n` };
+    for (const text of Object.values(found))
+      await follow(String(text).replace("NAME", "old"), { ...files, uri: from.address, headers: '{"Key":["a"]}' });
+    await expectComplete();
+    for (const path of ["auth/cert/certs/web", "auth/kerberos/config", "sys/audit"])
+      expect(await to.read(path)).toEqual(await from.read(path));
   });
 
   it("gives an entity the source's ID after it and the record are deleted", async () => {

@@ -12,6 +12,8 @@ import { DevServer } from "../dev-process.ts";
 export interface Server {
   readonly port: number;
   readonly rootToken: string;
+  /** The listener for requests with a client certificate. */
+  readonly tls?: { readonly port: number; readonly ca: string };
 }
 
 export interface Servers {

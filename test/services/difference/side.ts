@@ -1,5 +1,6 @@
 /** One of the two servers, on one connection, with the values that it has chosen for the names in the steps. */
 import { Agent, request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { text } from "node:stream/consumers";
 import type { Server } from "./servers.ts";
 import type { Body, Facts, Reply, Request, Step } from "./step.ts";
@@ -16,11 +17,13 @@ export interface Outcome {
 export class Side {
   readonly values = new Map<string, string>();
   readonly #port: number;
+  readonly #tls: Server["tls"];
   readonly #agent = new Agent({ keepAlive: true, maxSockets: 1 });
 
-  constructor({ port, rootToken }: Server) {
+  constructor({ port, rootToken, tls }: Server) {
     this.values.set("root", rootToken);
     this.#port = port;
+    this.#tls = tls;
   }
 
   async take(step: Step): Promise<Outcome> {
@@ -47,7 +50,7 @@ export class Side {
     this.#agent.destroy();
   }
 
-  #send({ method, path, body, as = "root", wrapTtl }: Request) {
+  #send({ method, path, body, as = "root", wrapTtl, client }: Request) {
     const resolved = (template: string): string =>
       template.replace(/<([\w-]+)>/g, (all, name: string) => this.values.get(name) ?? all);
     const headers = {
@@ -56,9 +59,10 @@ export class Side {
       ...(method === "PATCH" && { "Content-Type": "application/merge-patch+json" }),
     };
     const target = { host: "127.0.0.1", port: this.#port, path: `/v1/${resolved(path)}`, agent: this.#agent };
+    const secure = client && { ...this.#tls, ...client, servername: "localhost", agent: false };
     return new Promise<{ status: number; reply: Reply & { readonly errors?: readonly string[] } }>(
       (resolve, reject) => {
-        const sent = httpRequest({ ...target, method, headers }, (response) => {
+        const sent = (secure ? httpsRequest : httpRequest)({ ...target, ...secure, method, headers }, (response) => {
           text(response)
             .then((json) => resolve({ status: response.statusCode ?? 0, reply: JSON.parse(json || "{}") }))
             .catch(reject);

@@ -21,6 +21,8 @@ export interface Request {
   /** The name of the token. The default is the root token, and "" is none. */
   readonly as?: string;
   readonly wrapTtl?: string;
+  /** The client's certificate and its key, in PEM. */
+  readonly client?: { readonly cert: string; readonly key: string };
 }
 
 export interface Step extends Request {

@@ -2,6 +2,7 @@
 import { type BackendEntry, CATALOGUE, type RouteEntry } from "@strongroom/catalogue";
 import { eventually } from "@strongroom/runtime/testing";
 import { SAMPLE_BODIES, SAMPLE_NAME } from "../../quick/routes/samples.ts";
+import { KEYTAB, PING_SETTINGS } from "../../quick/transfer/secret-files.ts";
 import type { DevServer } from "../dev-process.ts";
 
 type Body = Readonly<Record<string, unknown>>;
@@ -40,18 +41,6 @@ const BY_HAND = [
 ];
 
 const NO_ROUTE = /: 404 .*(?:unsupported path|enterprise-only|Invalid path for a versioned)/;
-
-export const PING_SETTINGS: string = `use_base64_key=${btoa("key")}
-use_signature=true
-token=t
-org_alias=org
-${["idp_url", "admin_url", "authenticator_url"].map((name) => `${name}=https://127.0.0.1:1`).join("\n")}`;
-
-/** A keytab with one key of 16 zero bytes for the principal `a@R`. */
-export const KEYTAB: Buffer = Buffer.from(
-  `0502 00000025 0001 000152 000161 00000001 00000000 01 0011 0010${"00".repeat(16)}`.replaceAll(" ", ""),
-  "hex",
-);
 
 /** The types and aliases of all backends, each with the name of its mount. The first mount of a backend gets its objects. */
 const MOUNTS = CATALOGUE.flatMap((backend): Mount[] => {

@@ -2,9 +2,9 @@
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from "node:crypto";
 import { fromBase32 } from "@strongroom/logical";
 import type { Postgres } from "@strongroom/secrets/testing";
+import { KEYTAB, PING_SETTINGS } from "../../quick/transfer/secret-files.ts";
 import type { RaftPeer } from "../../support/raft-peer.ts";
 import { PASSWORD } from "../directory/slapd.ts";
-import { KEYTAB, PING_SETTINGS } from "./default-objects.ts";
 
 export type Body = Readonly<Record<string, unknown>>;
 /** Sends a request below the namespace of the test, and returns the data of the response. */

@@ -3,15 +3,17 @@ import { randomInt } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { SERVICE_START_MS } from "@strongroom/network/testing";
+import { LOCALHOST_CERTIFICATE, LOCALHOST_KEY, serveNode } from "@strongroom/api/testing";
+import { freePort, SERVICE_START_MS } from "@strongroom/network/testing";
 import { eventually } from "@strongroom/runtime/testing";
-import { Postgres } from "@strongroom/secrets/testing";
+import { Moto, Postgres } from "@strongroom/secrets/testing";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { MemoryServer } from "../../quick/transfer/memory-server.ts";
 import { VAULTS } from "../../support/peers.ts";
 import { RaftPeer } from "../../support/raft-peer.ts";
 import { describeFinding } from "../difference/finding.ts";
 import { Comparison } from "../difference/run.ts";
+import { dnOf, Slapd } from "../directory/slapd.ts";
 import { Past } from "./past.ts";
 
 const { MOVE_HISTORIES: count, STRONGROOM_SEED: given } = process.env;
@@ -23,21 +25,32 @@ const HISTORIES = Array.from({ length: count === undefined ? 1 : VAULTS.length *
 const STEPS_BETWEEN_EPISODES = 5;
 const STEPS_AFTER_THE_MOVE = 150;
 const postgres = new Postgres();
+/** Only the long run takes the time to start these. */
+const accounts = count === undefined ? undefined : ([new Slapd(), new Moto()] as const);
 
 describe("a Vault with a past", { timeout: SERVICE_START_MS }, () => {
   it.each(HISTORIES)("moves without a gap or a difference: seed $seed, $peer", async ({ seed, peer }) => {
     const home = mkdtempSync(join(tmpdir(), "strongroom-history-"));
     onTestFinished(() => rmSync(home, { recursive: true, force: true }));
     const config = { raw_storage_endpoint: true, log_level: "error" };
-    const vault = await RaftPeer.start(home, peer, { config, reaches: [postgres.port] });
+    const tls = { port: await freePort(), cert: LOCALHOST_CERTIFICATE, key: LOCALHOST_KEY };
+    const reaches = [postgres, ...(accounts ?? [])].map(({ port }) => port);
+    const vault = await RaftPeer.start(home, peer, { config, reaches, tls });
     onTestFinished(vault.close);
     const node = await MemoryServer.start();
     onTestFinished(node.close);
     await node.write("sys/audit/file", { type: "file", description: "own", options: { file_path: "discard" } });
     const ours = { port: Number(new URL(node.address).port), rootToken: node.node.rootToken };
-    const comparison = await Comparison.beforeMove({ vault, ours, close: node.close });
+    const secure = await serveNode(node.node, { protocol: "https" });
+    onTestFinished(() => secure.server.close(0));
+    const comparison = await Comparison.beforeMove({
+      vault: { port: vault.port, rootToken: vault.rootToken, tls: { port: tls.port, ca: tls.cert } },
+      ours: { ...ours, tls: { port: secure.port, ca: tls.cert } },
+      close: node.close,
+    });
     onTestFinished(() => comparison.close());
     const [steps, past] = [comparison.steps(seed), await Past.begin(comparison.vault, postgres, seed)];
+    if (accounts) await past.manage(...accounts);
 
     async function live(rounds: number): Promise<void> {
       for (const episode of past.episodes(rounds)) {
@@ -90,5 +103,28 @@ describe("a Vault with a past", { timeout: SERVICE_START_MS }, () => {
     expect(await leased()).not.toEqual([]);
     await node.write("sys/leases/revoke-prefix/sql/creds");
     await eventually(async () => expect(await leased()).toEqual([]));
+    if (accounts) await expectWorkingAccounts(node, ...accounts);
   });
 });
+
+async function expectWorkingAccounts(node: MemoryServer, slapd: Slapd, moto: Moto): Promise<void> {
+  const names = async (folder: string) => (await node.keys(folder)) as string[];
+  for (const name of await names("ldap/static-role/")) {
+    await node.write(`ldap/rotate-role/${name}`);
+    const { username, password } = await node.read(`ldap/static-cred/${name}`);
+    expect(slapd.accepts(dnOf(String(username)), String(password))).toBe(true);
+  }
+  await node.write("sys/leases/revoke-prefix/ldap/library");
+  for (const name of await names("ldap/library/")) {
+    const status = () => node.read(`ldap/library/${name}/status`);
+    await eventually(async () => expect(JSON.stringify(await status())).not.toContain('"available":false'));
+    const { service_account_name, password } = await node.report(["write", "-f", `ldap/library/${name}/check-out`]);
+    expect(slapd.accepts(dnOf(String(service_account_name)), String(password))).toBe(true);
+  }
+  for (const name of await names("aws/static-roles")) {
+    await node.write(`aws/rotate-role/${name}`);
+    const UserName = String((await node.read(`aws/static-roles/${name}`))["username"]);
+    const { AccessKeyMetadata: keys = [] } = await moto.iam((iam) => iam.listAccessKeys({ UserName }));
+    expect(keys.map((key) => key.AccessKeyId)).toContain((await node.read(`aws/static-creds/${name}`))["access_key"]);
+  }
+}

@@ -4,10 +4,11 @@
  */
 import { generateKeyPairSync } from "node:crypto";
 import { eventually } from "@strongroom/runtime/testing";
-import type { Postgres } from "@strongroom/secrets/testing";
+import type { Moto, Postgres } from "@strongroom/secrets/testing";
 import { Choices } from "../../quick/simulation/choices.ts";
 import type { Side } from "../difference/side.ts";
 import { type Body, DURATIONS, members, type Request, type Step } from "../difference/step.ts";
+import { person, type Slapd } from "../directory/slapd.ts";
 
 const TEXT = btoa("text");
 const ENGINES = { transit: "transit", ca: "pki", flat: "kv", kept: "kv-v2", db: "database", ssh: "ssh", totp: "totp" };
@@ -69,6 +70,7 @@ export class Past {
   readonly #probes = new Map<string, Step>();
   readonly #seed: number;
   readonly #leases: string[] = [];
+  #hasAccounts = false;
   #round = 0;
 
   private constructor(vault: Side, seed: number) {
@@ -81,7 +83,7 @@ export class Past {
     const past = new Past(vault, seed);
     for (const [path, type] of Object.entries({ ...ENGINES, ...CLOUDS, sql: "database", ldap: "ldap" }))
       await past.#must(`sys/mounts/${path}`, { type });
-    for (const type of METHODS) await past.#must(`sys/auth/${type}`, { type });
+    for (const type of [...METHODS, "cert"]) await past.#must(`sys/auth/${type}`, { type });
     await past.#must("sys/auth/staff", { type: "approle" });
     for (const name of ["admin", ...[0, 1, 2].flatMap((number) => [`static${number}_0`, `static${number}_1`])])
       await postgres.query(`CREATE ROLE ${name}_${seed} SUPERUSER LOGIN PASSWORD 'first'`);
@@ -97,6 +99,9 @@ export class Past {
     await past.#must("azure/config", { subscription_id: "s", tenant_id: "t", client_id: "c", client_secret: "x" });
     await past.#must("ssh/config/ca", { key_type: "ed25519" });
     await past.#must("ca/roles/any", { allow_any_name: true, key_type: "ec", ttl: "1h" });
+    await past.#must("sys/mounts/clients", { type: "pki" });
+    await past.#must("clients/root/generate/internal", { common_name: "clients", key_type: "ec", ttl: "90h" });
+    await past.#must("clients/roles/any", { allow_any_name: true, key_type: "ec", ttl: "9h" });
     await past.#must("sys/audit/file", { type: "file", options: { file_path: "discard" } });
     past.#probes.set("audit", {
       method: "POST",
@@ -106,6 +111,18 @@ export class Past {
     });
     past.#probe("ssh/config/ca", ["public_key"]);
     return past;
+  }
+
+  /** Adds episodes with the accounts of a directory and of IAM. */
+  async manage(slapd: Slapd, moto: Moto): Promise<void> {
+    const admin = `admin-${this.#seed}`;
+    const users = (prefix: string) =>
+      ["0a", "0b", "1a", "1b", "2a", "2b"].map((name) => `${prefix}${name}-${this.#seed}`);
+    slapd.apply([...users("static"), ...users("set")].map((uid) => person(uid)).join("\n\n"));
+    for (const name of users("static")) await moto.createUser(name);
+    await this.#must("ldap/config", { ...slapd.engineConfig });
+    await this.#must("aws/config/root", { ...moto.fields(await moto.createUser(admin)), region: "us-east-1" });
+    this.#hasAccounts = true;
   }
 
   /** Each round has every kind of episode, in a random order. */
@@ -123,6 +140,9 @@ export class Past {
         () => this.#staticRole(),
         () => this.#objects(),
         () => this.#cloudObjects(),
+        () => this.#certificateLogin(),
+        () => this.#clearedSettings(),
+        ...(this.#hasAccounts ? [() => this.#staticAccounts(), () => this.#librarySet()] : []),
       ];
       while (rest.length > 0) yield* rest.splice(this.#choices.below(rest.length), 1);
     }
@@ -271,6 +291,74 @@ export class Past {
     });
     if (this.#choices.chance(60)) await this.#must(`sql/rotate-role/${name}`);
     this.#probe(`sql/static-creds/${name}`, ["username", "password", "rotation_period", "rotation_schedule"]);
+  }
+
+  async #staticAccounts(): Promise<void> {
+    for (const folder of ["ldap/static-role/", "aws/static-roles/"]) {
+      const name = this.#name("static", 2);
+      if (this.#choices.chance(50)) await this.#delete(folder + this.#name("static", 2));
+      const other = `${name}${this.#choices.pick(["a", "b"])}-${this.#seed}`;
+      const username = (await this.#get(folder + name))?.["username"] ?? other;
+      await this.#must(folder + name, { username, rotation_period: this.#choices.pick(["5h", "9h"]) });
+      if (folder.startsWith("ldap") && this.#choices.chance(60)) await this.#must(`ldap/rotate-role/${name}`);
+      this.#probe(folder + name, ["username", "rotation_period"]);
+      this.#probe(folder.replace("role", "cred") + name, ["password", "access_key", "secret_key"]);
+    }
+  }
+
+  async #librarySet(): Promise<void> {
+    const name = `set${Math.floor(this.#round / 2)}`;
+    const path = `ldap/library/${name}`;
+    const service_account_names = Object.keys((await this.#get(`${path}/status`)) ?? {});
+    await this.#post(`ldap/library/manage/${name}/check-in`, { service_account_names });
+    if (this.#choices.chance(40)) {
+      await this.#delete(path);
+      if (service_account_names.length > 0 && this.#choices.chance(50)) return;
+    }
+    // In its second round a set loses the account that it has lent.
+    const letters = this.#round % 2 === 1 ? ["b"] : this.#choices.pick([["a"], ["a", "b"]]);
+    const accounts = letters.map((each) => `${name}${each}-${this.#seed}`);
+    await this.#must(path, { service_account_names: accounts, ttl: this.#choices.pick(["5h", "9h"]) });
+    await this.#must(`${path}/check-out`);
+    this.#probe(path, ["service_account_names", "ttl"]);
+    const facts: Step["facts"] = ({ data }) => ({
+      lent: Object.entries(data ?? {}).flatMap(([account, status]) => ((status as Body)["available"] ? [] : account)),
+    });
+    this.#probes.set(name, { method: "GET", path: `${path}/status`, facts });
+  }
+
+  async #certificateLogin(): Promise<void> {
+    const [name, common_name, token] = [this.#name("machine"), this.#name("host", 2), `cert-token-${this.#round}`];
+    const issued = await this.#must("clients/issue/any", { common_name });
+    const client = { cert: String(issued["certificate"]), key: String(issued["private_key"]) };
+    if (this.#choices.chance(35)) await this.#delete(`auth/cert/certs/${this.#name("machine")}`);
+    await this.#must(`auth/cert/certs/${name}`, {
+      certificate: issued["issuing_ca"],
+      allowed_common_names: this.#choices.pick([[], [common_name]]),
+      token_policies: name,
+    });
+    const login: Step = { method: "POST", path: "auth/cert/login", as: "", body: { name }, client };
+    const { bound, error } = await this.#vault.take({ ...login, binds: ({ auth }) => ({ ...auth }) });
+    if (error !== "") throw new Error(error);
+    this.#vault.values.set(token, String(bound["client_token"]));
+    const facts: Step["facts"] = ({ auth }) => members(auth, "token_policies", "entity_id");
+    this.#probes.set(token, { method: "POST", path: "auth/token/renew-self", as: token, client, facts });
+    this.#probes.set(client.cert, { ...login, facts });
+    if (this.#choices.chance(40)) await this.#must("clients/revoke", { serial_number: issued["serial_number"] });
+    const list = `auth/cert/crls/${this.#name("list", 2)}`;
+    if (this.#choices.chance(30)) await this.#delete(list);
+    else await this.#must(list, { crl: (await this.#get("clients/cert/crl"))?.["certificate"] });
+  }
+
+  /** Vault's reads omit these settings once they are cleared. */
+  async #clearedSettings(): Promise<void> {
+    const isSet = this.#round === 2 || this.#choices.chance(20);
+    const [role, cors] = ["auth/gcp/role/cleared", "sys/config/cors"];
+    await this.#must(role, { type: "iam", bound_service_accounts: "*", bound_projects: isSet ? ["shop"] : [] });
+    if (isSet) await this.#must(cors, { allowed_origins: "https://shop.test" });
+    else await this.#delete(cors);
+    this.#probe(role, ["bound_projects"]);
+    this.#probe(cors, ["enabled"]);
   }
 
   async #objects(): Promise<void> {

@@ -102,7 +102,8 @@ export function addAccount(
 export function removeAccount({ storage, nowMs }: Pick<RequestContext, "storage" | "nowMs">, id: string): void {
   const account = ACCOUNTS.read(storage, id);
   if (account === undefined) return;
-  if (account.loan !== undefined) {
+  // Before the cut-over an imported loan is only a copy, which the old server may have ended.
+  if (account.loan !== undefined && !(account.paused && account.loan.move !== undefined)) {
     throw refused(`${JSON.stringify(account.username)} can't be deleted because it is currently checked out`);
   }
   if ((account.pending?.busyUntilMs ?? 0) > nowMs) throw rotationBusyError();

@@ -10,7 +10,7 @@ import { mountPathOf, readItem } from "./inventory.ts";
 import { type Body, type Item, type Kind, pick, secretsOf, without } from "./kind.ts";
 import { LoginEntities } from "./login-entities.ts";
 import { backendOfMount } from "./mount-kinds.ts";
-import { command, differences, isSet, normal } from "./settings.ts";
+import { command, differences, emptied, isSet, normal, otherSettings } from "./settings.ts";
 import { AUTH_MOUNTS, ENTITY_ALIASES, MOUNTS, POLICY } from "./system-kinds.ts";
 import { mayRestrict, Writable } from "./writable.ts";
 import { creationPath, fieldsApart, writeItem } from "./write-item.ts";
@@ -255,10 +255,18 @@ export class Copier {
     // In a plan, the mount of a new object may not exist yet.
     const isUnmounted = this.#run.plans && this.writes.get(this.#mounts.get(item.mount)?.path ?? "") === "new";
     const path = isUnmounted ? undefined : (found?.path ?? creationPath(item));
-    const split = await this.#writable.split(kind, path, without(body, apart));
+    const omitted = this.#importedFields(item, found).filter((name) => (item.body[name] ?? null) === null);
+    const cleared = emptied(without(pick(found?.body ?? {}, omitted), own));
+    const split = await this.#writable.split(kind, path, without({ ...body, ...cleared }, apart));
     // A field that cannot be written is not lost if it has the same value here.
     const lost = differences(found?.body ?? {}, pick(body, split.unknown));
     return { body: { ...split.body, ...pick(body, apart) }, lost };
+  }
+
+  /** The settings with a value here that the source shows, or has shown to an earlier import. */
+  #importedFields({ kind, path, body }: Item, found: Item | undefined): readonly string[] {
+    const shown = [...otherSettings(body, []), ...(this.#run.record.get(path)?.fields ?? [])];
+    return otherSettings(pick(found?.body ?? {}, shown), kind.computed ?? []);
   }
 
   /** The reason for which the destination stays as it is. */
@@ -363,6 +371,7 @@ export class Copier {
     record.set(item.path, {
       digest: this.#digest(stored),
       base: item.mount + kind.path,
+      fields: this.#importedFields(item, stored),
       ...(stored.path !== item.path && { path: stored.path }),
       ...(partial && { partial }),
       ...((created || record.get(item.path)?.created) && { created: true }),

@@ -20,22 +20,19 @@ const STATES = ["equal", "different", "failed"];
 
 export function credentialsOf({ from, catalogue, gaps }: ImportRun, copier: Copier): readonly Credential[] {
   const credentials: Credential[] = [];
+  const isMadeByHand = (item: Item) => item.kind.obstacle?.(item.body, item) && !gaps.mended.has(item.path);
   for (const item of from.items.values()) {
     const state = copier.results.get(item.path)?.state ?? "";
-    if (!item.selected || !STATES.includes(state)) continue;
     const { kind, body } = item;
+    if (!item.selected || !STATES.includes(state) || isMadeByHand(item)) continue;
     const here = copier.found(item) ?? item;
     const secrets = secretsOf(item);
     // An object that was refused may only lack its secrets, so its command has all settings.
     const isRefused = state === "failed";
     if (isRefused && secrets.length === 0) continue;
-    const settings = Object.entries(
-      without(here.body, [...(kind.computed ?? []), "id", "type", "namespace_id", "namespace_path"]),
-    );
-    const others =
-      kind.replacesAll || isRefused
-        ? Object.fromEntries(settings.filter(([, value]) => isSet(value) || value === false))
-        : {};
+    const computed = [...(kind.computed ?? []), "id", "type", "namespace_id", "namespace_path"];
+    const settings = kind.replacesAll || isRefused ? Object.entries(without(here.body, computed)) : [];
+    const others = Object.fromEntries(settings.filter(([, value]) => isSet(value) || value === false));
     const command =
       kind.credential?.(body, here) ?? (secrets.length > 0 ? writeCommand(here.path, others, secrets) : undefined);
     if (command !== undefined)

@@ -26,7 +26,7 @@ export function kindsOf(backend: BackendEntry, particulars: Particulars = {}): r
 function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
   const { category } = backend;
   const { pattern, object, operations, fields = {} } = route;
-  const path = folderOf(pattern);
+  const path = pattern.replace(/[:*].*/, "");
   // Stored values are transferred separately.
   if (object === undefined || route.effects?.update?.class === "secret") return undefined;
   // The objects of `sys/` without a read are in a table.
@@ -70,12 +70,6 @@ function kindOf(backend: BackendEntry, route: RouteEntry): Kind | undefined {
       isOptional: true,
     }),
   };
-}
-
-/** Returns the part of a pattern before its first capture. */
-function folderOf(pattern: string): string {
-  const at = pattern.search(/[:*]/);
-  return at < 0 ? pattern : pattern.slice(0, at);
 }
 
 function pluralOf(noun: string, isOneOfMany: boolean): string {

@@ -107,13 +107,9 @@ function mayExcept(rule: MergedRule, wildcard: MergedRule): boolean {
   return rule !== wildcard && isMeant && takesAway && commonPath(rule.pattern, wildcard.pattern) !== undefined;
 }
 
-function hasCondition({
-  restrictsParameters,
-  gates,
-  minWrappingTtlSeconds,
-  maxWrappingTtlSeconds,
-}: MergedRule): boolean {
-  return restrictsParameters || gates !== undefined || minWrappingTtlSeconds + maxWrappingTtlSeconds > 0;
+function hasCondition(rule: MergedRule): boolean {
+  const limitsWrapping = rule.minWrappingTtlSeconds + rule.maxWrappingTtlSeconds > 0;
+  return rule.restrictsParameters || rule.gates !== undefined || limitsWrapping;
 }
 
 function endpointsOf({ path, backend }: Mounted): readonly Endpoint[] {

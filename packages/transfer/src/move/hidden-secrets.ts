@@ -6,7 +6,7 @@
 import { RefusedError } from "../failures.ts";
 import { tryRow } from "../snapshot/errors.ts";
 import type { ImportRun, Join } from "./import-run.ts";
-import type { Item } from "./kind.ts";
+import type { Body, Item } from "./kind.ts";
 
 const KEPT = "its secret here was not written by this import, and is kept";
 
@@ -19,6 +19,8 @@ export class HiddenSecrets {
   readonly #item: Item;
   readonly #key: string;
   readonly #digest: string;
+  /** The secret texts that imports have written, and those that this one writes. */
+  readonly #fields: readonly string[];
   #isOwn: Promise<boolean> | undefined;
 
   constructor(run: ImportRun, item: Item) {
@@ -29,6 +31,13 @@ export class HiddenSecrets {
     this.#item = item;
     this.#key = `${item.path}?secrets`;
     this.#digest = this.join === undefined ? "" : run.record.digest(item.path, this.join.secrets);
+    const texts = Object.entries(this.join?.secrets ?? {}).filter(([, value]) => value && typeof value === "string");
+    this.#fields = [...new Set([...(run.record.get(this.#key)?.fields ?? []), ...texts.map(([name]) => name)])];
+  }
+
+  /** The first fields of a write. They remove each secret that the source has cleared, and that the join omits. */
+  get blanks(): Body {
+    return Object.fromEntries(this.join === undefined ? [] : this.#fields.map((name) => [name, ""]));
   }
 
   get wereImported(): boolean {
@@ -68,7 +77,7 @@ export class HiddenSecrets {
     if (this.join === undefined || this.join.fits !== undefined) return write();
     const { record } = this.#run;
     const before = record.get(this.#key);
-    record.set(this.#key, { digest: "", partial: true });
+    record.set(this.#key, { digest: "", partial: true, fields: this.#fields });
     await record.save();
     try {
       return await write();
@@ -86,7 +95,8 @@ export class HiddenSecrets {
     if (this.join === undefined && (kind.secrets === undefined || kind.bridged)) return;
     const here = this.join?.fits === undefined && !this.#run.plans ? await this.#stampOf(stored) : undefined;
     const digest = this.join === undefined ? (record.get(this.#key)?.digest ?? "") : this.#digest;
-    if (this.join !== undefined || here !== undefined) record.set(this.#key, { digest, ...(here && { here }) });
+    if (this.join !== undefined || here !== undefined)
+      record.set(this.#key, { digest, fields: this.#fields, ...(here && { here }) });
   }
 
   /** Returns undefined if the destination is older, or the token may not ask. */

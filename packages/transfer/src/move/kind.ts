@@ -76,10 +76,10 @@ export interface Kind {
   readonly isOptional?: true;
   /** A write replaces all fields, and so would remove secrets that an operator has entered. */
   readonly replacesAll?: true;
-  /** Further fields of each write. */
-  readonly fixed?: Body;
-  /** Returns the fields that a write needs for check-and-set. */
-  readonly condition?: (target: PacedApi, path: string, body: Body) => Promise<Body>;
+  /** Returns the fields that a write needs beside the settings, or in place of one. */
+  readonly extraFields?: (write: Pick<Write, "body" | "found" | "item" | "target">) => Body | Promise<Body>;
+  /** True for the settings that only a deletion brings about. */
+  readonly isOff?: (body: Body) => boolean;
   /** Its credentials stay at the source, where the bridge can check them. */
   readonly bridged?: true;
   /** The mount cannot call its provider until an operator has entered the secrets of this object. */

@@ -7,7 +7,7 @@ import { type BackendEntry, backendOf, type Catalogue } from "@strongroom/catalo
 import { canonicalJson } from "@strongroom/runtime";
 import { kindsOf, type Particulars } from "./declared-kinds.ts";
 import { type Body, type Item, type Kind, type Place, pick, put, strings, without } from "./kind.ts";
-import { command, isSet, otherSettings, writeCommand } from "./settings.ts";
+import { command, emptied, isSet, otherSettings, writeCommand } from "./settings.ts";
 import { AUTH_MOUNTS } from "./system-kinds.ts";
 import { TRANSIT_KEYS } from "./transit-keys.ts";
 import { caseOfAliases } from "./vault-behaviour.ts";
@@ -46,8 +46,14 @@ const unexportable = (what: string, path: string, advice: (item: Place) => strin
 
 const ROOT_ROTATION = ["last_bind_password_rotation"];
 const CONNECTION: Partial<Kind> = { computed: ROOT_ROTATION };
-/** A random text is no file of credentials. */
-const GOOGLE: Partial<Kind> = { ...CONNECTION, placeholders: [] };
+const GOOGLE: Partial<Kind> = {
+  ...CONNECTION,
+  // A random text is no file of credentials.
+  placeholders: [],
+  // A write changes only the services that it names.
+  extraFields: ({ body: { custom_endpoint: wanted }, found }) =>
+    wanted ? { custom_endpoint: { ...emptied((found?.body["custom_endpoint"] ?? {}) as Body), ...wanted } } : {},
+};
 
 const staticRoles = (credentials: string, handsOut: readonly [string, ...string[]] = ["password"]): Partial<Kind> => ({
   handsOut,
@@ -99,7 +105,7 @@ const DATABASE: Particulars = {
       ...connectionDetails((details ?? {}) as Body),
       root_rotation_statements: statements,
     }),
-    fixed: { verify_connection: false },
+    extraFields: () => ({ verify_connection: false }),
     withheld: (body) => strings(body["keys_to_enter"]),
     credential: ({ connection_url: url }, { path }) =>
       /:(?:\*{5}|x{5})@/.test(String(url))
@@ -115,7 +121,8 @@ const LDAP: Particulars = {
   "library/": {
     resumePath: ({ path }) => path,
     body: (data) => data,
-    obstacle: (body, { path }) => `Creating it rotates its passwords. After the cut-over: ${writeCommand(path, body)}`,
+    obstacle: (body, { path }) =>
+      `Creating it rotates its passwords. Once the source lends no more: ${writeCommand(path, body)}`,
   },
 };
 

@@ -20,7 +20,7 @@ import type { MovePlan } from "./plan.ts";
 import { RecordedTarget } from "./recorded-target.ts";
 import { itemsInStage } from "./stages.ts";
 import { markUnfinished, storeGaps } from "./store-gaps.ts";
-import { ENTITIES } from "./system-kinds.ts";
+import { ENFORCEMENTS, ENTITIES } from "./system-kinds.ts";
 
 const WITHHELD = "It would grant more than at the source: ";
 
@@ -67,7 +67,7 @@ async function runStages(plan: MovePlan, progress: Progress): Promise<MoveOutcom
     // An object may refer to one that comes later, or take the name that a later one gives up.
     for (const item of items) {
       const { partial, state } = copier.results.get(item.path) ?? {};
-      if (partial || (state === "failed" && item.kind.byId)) await copy(item);
+      if (partial || (state === "failed" && (item.kind.byId || item.kind === ENFORCEMENTS))) await copy(item);
     }
     await record.save();
   };

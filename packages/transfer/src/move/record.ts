@@ -24,6 +24,8 @@ export interface Imported {
   readonly login?: true;
   /** The folder or single object that it was found in; absent for a secret. */
   readonly base?: string;
+  /** The fields that have their values from the source. Its reads may omit one that it has cleared since. */
+  readonly fields?: readonly string[];
   /** The digests of a secret's stamps at the source and at the destination, when it was last verified. */
   readonly there?: string;
   readonly here?: string;

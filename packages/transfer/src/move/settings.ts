@@ -3,6 +3,7 @@ import { canonicalJson, parseDuration, shellQuoted } from "@strongroom/runtime";
 import type { Body } from "./kind.ts";
 
 const DURATION = /^(?:\d{1,12}h)?(?:\d{1,12}m)?(?:\d{1,12}s)?$/;
+const EMPTY: Body = { string: "", number: 0, boolean: false };
 
 /** Older names of a role's or user's settings, with the current ones. A server shows one only if it was written last. */
 const OLDER_NAMES: ReadonlyMap<string, string> = new Map([
@@ -27,6 +28,12 @@ export function differences(found: Body, wanted: Body): readonly string[] {
 /** The names of the members that have a value, but for the `known` ones. */
 export function otherSettings(data: Body, known: readonly string[]): readonly string[] {
   return Object.keys(data).filter((name) => !known.includes(name) && isSet(data[name]));
+}
+
+/** Returns the empty value of each member's type. A write that omits a field would keep its value. */
+export function emptied(body: Body): Body {
+  const empty = (value: unknown): unknown => (Array.isArray(value) ? [] : (EMPTY[typeof value] ?? {}));
+  return Object.fromEntries(Object.entries(body).map(([name, value]) => [name, empty(value)]));
 }
 
 export function isSet(value: unknown): boolean {

@@ -132,7 +132,7 @@ export const POLICY: Kind = {
   }),
   isDefault: ({ policy, ...settings }, name) =>
     name === DEFAULT_POLICY && !isEditedDefault(String(policy)) && otherSettings(settings, []).length === 0,
-  condition: casFor,
+  extraFields: ({ target, item, body }) => casFor(target, item.path, body),
 };
 
 function kindsAt(mount: string, particulars: Particulars = {}): readonly Kind[] {
@@ -165,10 +165,14 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
     keepsNamesake: true,
     table: (data) => data as Readonly<Record<string, Body>>,
     body: (data) => without(data, ["path"]),
-    obstacle: (body, { path }) =>
-      body["type"] === "file"
-        ? undefined
-        : `It sends to another system. Enable it at the cut-over: ${command("audit", "enable", `-path=${path.split("/").slice(2).join("/")}`, String(body["type"]))} OPTIONS`,
+    obstacle: ({ type, options }, { name }) => {
+      // The address and the headers of an HTTP device may have credentials.
+      const words = Object.entries(options ?? {}).map((pair) =>
+        pair.join("=").replace(/^(uri|headers)=.+/s, "$1=@FILE"),
+      );
+      const enable = command("audit", "enable", `-path=${name}`, String(type), ...words);
+      return type === "file" ? undefined : `It sends to another system. Just before the cut-over: ${enable}`;
+    },
   },
   "member-unseal": { isDefault: ({ enabled }) => enabled !== true },
   "rotate/config": {
@@ -185,6 +189,7 @@ export const SYSTEM_KINDS: readonly Kind[] = kindsAt("sys/", {
       ),
     }),
     isDefault: ({ enabled }) => enabled !== true,
+    isOff: ({ enabled }) => enabled !== true,
   },
   "config/ui/headers/": { body: ({ value, values }) => ({ values: values ?? [value] }) },
   "storage/raft/autopilot/configuration": {
@@ -214,6 +219,7 @@ const byId = (path: string, key: (body: Body) => unknown, more: Partial<Kind>): 
 });
 const byName = ({ name }: Body): string => String(name).toLowerCase();
 const byAlias = (body: Body): unknown => [body["mount_accessor"], body["name"]];
+const DEFAULT_KEY = { algorithm: "RS256", allowed_client_ids: ["*"], rotation_period: "24h", verification_ttl: "24h" };
 const ALIAS = ["name", "mount_accessor", "canonical_id"];
 
 /** True if the entity is as a login has created it. */
@@ -297,14 +303,7 @@ export const IDENTITY_KINDS: readonly Kind[] = kindsAt("identity/", {
   "oidc/key/": {
     resumePath: ({ path }) => `${path}/pause`,
     builtIn: ["default"],
-    isDefault: (body, name) =>
-      name === "default" &&
-      JSON.stringify([
-        body["algorithm"],
-        body["allowed_client_ids"],
-        body["rotation_period"],
-        body["verification_ttl"],
-      ]) === '["RS256",["*"],86400,86400]',
+    isDefault: (body, name) => name === "default" && differences(body, DEFAULT_KEY).length === 0,
   },
   "oidc/scope/": {},
   "oidc/assignment/": { builtIn: ["allow_all"], isDefault: (_body, name) => name === "allow_all" },

@@ -23,25 +23,17 @@ const TYPE_CODES: Readonly<Record<string, number>> = {
 const KDF_HKDF = 1;
 const EXPORT_FLAGS = ["exportable", "allow_plaintext_backup"];
 const FLAGS = ["derived", ...EXPORT_FLAGS, "deletion_allowed", "soft_deleted"];
+const COMPUTED = ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version", "paused"];
 const VERSIONS = ["latest_version", "min_decryption_version", "min_encryption_version"];
 
 export const TRANSIT_KEYS: Kind = {
   what: "keys",
   path: "keys/",
-  computed: ["kdf", "convergent_encryption", "imported_key", "remote_versions", "first_own_version", "paused"],
+  computed: COMPUTED,
   resumePath: ({ path }) => `${path}/config`,
   allowDeletion: (target, { path }) => put(target, `${path}/config`, { deletion_allowed: true }),
   body: (data) => ({
-    ...pick(data, [
-      "type",
-      "auto_rotate_period",
-      "kdf",
-      "convergent_encryption",
-      "imported_key",
-      "paused",
-      ...FLAGS,
-      ...VERSIONS,
-    ]),
+    ...pick(data, ["type", "auto_rotate_period", ...COMPUTED, ...FLAGS, ...VERSIONS]),
     versions: creationTimes(data["keys"]),
     ...withoutOwnVersion(data),
   }),
@@ -85,9 +77,8 @@ export async function keepFlags({ target, item, body, found }: Write): Promise<v
 /** The version that the bridge has made is no difference between the servers. */
 function withoutOwnVersion(data: Body): Body {
   const own = data["first_own_version"];
-  const marks = pick(data, ["remote_versions", "first_own_version"]);
-  if (own !== data["latest_version"]) return marks;
-  return { ...marks, latest_version: Number(own) - 1, versions: without(creationTimes(data["keys"]), [String(own)]) };
+  if (own !== data["latest_version"]) return {};
+  return { latest_version: Number(own) - 1, versions: without(creationTimes(data["keys"]), [String(own)]) };
 }
 
 /** The time at which each version was made, in seconds. It tells two keys of one name apart. */

@@ -20,6 +20,7 @@ export async function writeItem(
   const write = hidden?.join?.write ?? kind.write;
   const keptId = snapshot !== undefined && kind.takesId && found === undefined ? { imported_id: item.id } : {};
   if (write !== undefined) return readBack(await write({ ...given, source, target, keptId }));
+  if (kind.isOff?.(body)) return target.call({ method: "DELETE", path: item.path }).then(() => readBack(item.id));
   if (found === undefined && kind.withId !== undefined && record.keepsIds) {
     await put(target, item.mount + kind.withId.path, { id: item.id, ...pick(body, kind.withId.fields) });
     await put(target, item.path, body);
@@ -28,9 +29,9 @@ export async function writeItem(
   // OpenBao refuses an empty time, which is needed only to remove one.
   const needless = body["expiration"] === "" && !isSet(found?.body["expiration"]) ? ["expiration"] : [];
   const request = {
+    ...(found && hidden?.blanks),
     ...without(body, [...fieldsApart(kind), ...needless]),
-    ...kind.fixed,
-    ...(await kind.condition?.(target, item.path, body)),
+    ...(await kind.extraFields?.({ ...given, target })),
     ...(kind.bridged && found === undefined && !run.addsOnly && { imported_from: sourceOf(run, item) }),
     ...keptId,
     ...Object.fromEntries(secrets.map((name) => [name, randomBytes(32).toString("base64url")])),
