@@ -52,3 +52,13 @@ describe("statements without a placeholder", () => {
     expect(await warningsOf("roles/app", { creation_statements: '["+@read"]' })).toEqual([]);
   });
 });
+
+it("warns of a connection's URL only if it has a password in place of the placeholder", async () => {
+  const { mount } = await open("postgresql", POSTGRES);
+  const warningsOf = async (connection_url: string) =>
+    (
+      await mount.ask("POST config/db", { connection_url, password: "s3cret", verify_connection: false })
+    ).warnings.join();
+  expect(await warningsOf(POSTGRES.connection_url)).toBe("");
+  expect(await warningsOf("postgresql://ada:s3cret@127.0.0.1:1/shop")).toContain("contains a password");
+});
