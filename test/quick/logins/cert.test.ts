@@ -68,7 +68,7 @@ describe("a certificate login", () => {
     await expect(login(web)).rejects.toThrow("failed to match all constraints");
   });
 
-  it("admits nobody with a malformed required extension, which stops no other role", async () => {
+  it("refuses all logins of a role with a malformed required extension, and serves other roles", async () => {
     await mount.write("certs/shop", { required_extensions: "x" });
     await expect(login(web)).rejects.toThrow("required_extensions");
     const { certificate } = (await mount.read("certs/shop")) as { certificate: string };

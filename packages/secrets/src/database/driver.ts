@@ -64,7 +64,7 @@ export interface Login {
   readonly password: string;
   /** The other user of a role with two. The login needs no access that this one lacks too. */
   readonly peer?: string | undefined;
-  /** As `databaseOf` names it. */
+  /** The database that holds the user, as `databaseOf` returns it. */
   readonly database?: string;
 }
 
