@@ -11,6 +11,7 @@ import { SharedKeys } from "@strongroom/barrier";
 import {
   createServerCertificates,
   DEFAULT_PACE,
+  type HostPort,
   localChannelPair,
   NodeWalDisk,
   openInlineWal,
@@ -26,8 +27,8 @@ import { createLogger, type LogFormat } from "./logger.ts";
 import { processMetrics } from "./node/process-metrics.ts";
 import { ReplicaHost } from "./node/replica-host.ts";
 import { WorkerHost } from "./node/worker-host.ts";
-import type { WorkerHostParts } from "./node/worker-parts.ts";
 import { WorkerTurnover } from "./seal/worker-turnover.ts";
+import { generatedTlsSettings } from "./settings/listener-tls.ts";
 import type { NodeSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
@@ -116,87 +117,58 @@ async function serve(settings: NodeSettings, rootTokenId: string | undefined, an
     onFatal: fail,
   });
   try {
-    return await serveWith({ settings, rootTokenId, announce, world, replica, keys, ended: ended.promise, fail });
+    const [workerEnd, replicaEnd] = localChannelPair<readonly WorkerToReplica[], readonly ReplicaToWorker[]>(
+      nodeTimers,
+    );
+    replica.attach(replicaEnd);
+    prepareAuditDirectory(settings, world);
+    const turnover = WorkerTurnover.create();
+    let made: DevCredentials | undefined;
+    const worker: WorkerHost = await WorkerHost.open({
+      ...world,
+      settings,
+      index: 0,
+      keys,
+      channel: workerEnd,
+      allMetrics: async () => [metrics.snapshot(), await processMetrics([])],
+      // A development server has no certificate files to read.
+      reload: async (subsystem) => {
+        if (subsystem === "audit") worker.reopenAuditDevices();
+        if (subsystem === "log-level") logs.configure(settings.logLevel);
+        return true;
+      },
+      onCertified: () => void replica.certified().catch((error: unknown) => fail(asError(error))),
+      // No other thread can take over: after sealing, a development server is unsealed with its key share.
+      turnover,
+      bodies: new BodyMemory({
+        counts: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT),
+        slot: 0,
+        limitBytes: settings.bodyMemoryBytes,
+      }),
+      restartWorkers: async () => turnover.end(),
+      onFatal: fail,
+      reusePort: false,
+      loopbackHostsOnly: true,
+      // Scripts wait until the server answers, and then write to `secret/`.
+      beforeListening: async (core) => {
+        made = await initialise(core);
+      },
+      ...(rootTokenId === undefined ? {} : { firstRootToken: utf8(rootTokenId) }),
+    });
+    try {
+      const { unsealKey, rootToken } = present(made, "it is initialised before it listens");
+      announce(settings, unsealKey, rootToken);
+      const reopen = (): void => worker.reopenAuditDevices();
+      process.on("SIGHUP", reopen);
+      const code = await ended.promise;
+      process.off("SIGHUP", reopen);
+      return code;
+    } finally {
+      await worker.close(0);
+    }
   } finally {
     await replica.close(0);
     keys.wipe();
-  }
-}
-
-interface DevParts {
-  readonly settings: NodeSettings;
-  readonly rootTokenId: string | undefined;
-  readonly announce: Announce;
-  readonly world: DevWorld;
-  readonly replica: ReplicaHost;
-  readonly keys: SharedKeys;
-  /** Resolves to the exit code. */
-  readonly ended: Promise<number>;
-  readonly fail: (error: Error) => void;
-}
-
-/** The environment of the development server. */
-type DevWorld = Pick<WorkerHostParts, "clock" | "timers" | "entropy" | "logger"> & {
-  readonly logs: SharedLog;
-  readonly metrics: MetricsRegistry;
-};
-
-async function serveWith({
-  settings,
-  rootTokenId,
-  announce,
-  world,
-  replica,
-  keys,
-  ended,
-  fail,
-}: DevParts): Promise<number> {
-  const [workerEnd, replicaEnd] = localChannelPair<readonly WorkerToReplica[], readonly ReplicaToWorker[]>(nodeTimers);
-  replica.attach(replicaEnd);
-  prepareAuditDirectory(settings, world);
-  const turnover = WorkerTurnover.create();
-  let made: DevCredentials | undefined;
-  const worker: WorkerHost = await WorkerHost.open({
-    ...world,
-    settings,
-    index: 0,
-    keys,
-    channel: workerEnd,
-    allMetrics: async () => [world.metrics.snapshot(), await processMetrics([])],
-    // A development server has no certificate files to read.
-    reload: async (subsystem) => {
-      if (subsystem === "audit") worker.reopenAuditDevices();
-      if (subsystem === "log-level") world.logs.configure(settings.logLevel);
-      return true;
-    },
-    onCertified: () => void replica.certified().catch((error: unknown) => fail(asError(error))),
-    // No other thread can take over: after sealing, a development server is unsealed with its key share.
-    turnover,
-    bodies: new BodyMemory({
-      counts: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT),
-      slot: 0,
-      limitBytes: settings.bodyMemoryBytes,
-    }),
-    restartWorkers: async () => turnover.end(),
-    onFatal: fail,
-    reusePort: false,
-    loopbackHostsOnly: true,
-    // Scripts wait until the server answers, and then write to `secret/`.
-    beforeListening: async (core) => {
-      made = await initialise(core);
-    },
-    ...(rootTokenId === undefined ? {} : { firstRootToken: utf8(rootTokenId) }),
-  });
-  try {
-    const { unsealKey, rootToken } = present(made, "it is initialised before it listens");
-    announce(settings, unsealKey, rootToken);
-    const reopen = (): void => worker.reopenAuditDevices();
-    process.on("SIGHUP", reopen);
-    const code = await ended;
-    process.off("SIGHUP", reopen);
-    return code;
-  } finally {
-    await worker.close(0);
   }
 }
 
@@ -233,34 +205,17 @@ async function initialise(core: Core): Promise<DevCredentials> {
   return { unsealKey: unsealKey ?? "", rootToken };
 }
 
-function settingsOf({
-  host,
-  port,
-  grpcPort,
-  dataDirectory,
-  logLevel,
-  logFormat,
-  certificates,
-}: {
-  host: string;
-  port: number;
-  grpcPort: number | undefined;
-  dataDirectory: string;
-  logLevel: LogLevel;
-  logFormat: LogFormat;
-  certificates: StoredServerCertificates | undefined;
-}): NodeSettings {
+interface DevChoices extends HostPort, Pick<NodeSettings, "dataDirectory" | "logLevel" | "logFormat"> {
+  readonly grpcPort: number | undefined;
+  readonly certificates: StoredServerCertificates | undefined;
+}
+
+function settingsOf(choices: DevChoices): NodeSettings {
+  const { host, port, grpcPort, dataDirectory, logLevel, logFormat, certificates } = choices;
   const listener = {
     host,
     port,
-    tls: certificates && {
-      certPem: certificates.certPem,
-      keyPem: certificates.keyPem,
-      minVersion: "TLSv1.2" as const,
-      maxVersion: "TLSv1.3" as const,
-      clientCaPem: undefined,
-      requireClientCert: false,
-    },
+    tls: certificates && generatedTlsSettings(certificates),
     maxRequestBytes: DEFAULT_JSON_LIMITS.maxBytes,
     maxRequestDurationMs: 90_000,
     readHeaderTimeoutMs: 10_000,
@@ -314,7 +269,7 @@ function settingsOf({
   };
 }
 
-function isFree(address: { readonly host: string; readonly port: number }): Promise<boolean> {
+function isFree(address: HostPort): Promise<boolean> {
   if (address.port > 65_535) return Promise.resolve(false);
   return new Promise((resolve) => {
     const probe = createServer();
@@ -324,7 +279,7 @@ function isFree(address: { readonly host: string; readonly port: number }): Prom
 }
 
 /** Clients of a development server can read its root token in plain text, so it only listens on loopback. */
-function loopback(address: string): { readonly host: string; readonly port: number } {
+function loopback(address: string): HostPort {
   const match = /^(.*):(\d{1,5})$/.exec(address);
   const host = (match?.[1] ?? "").replace(/^\[|\]$/g, "");
   if (match === null || !(host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host))) {

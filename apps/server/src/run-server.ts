@@ -28,7 +28,7 @@ import { CertificateReloader, withCertificates } from "./settings/certificate-re
 import { refuseOthersData } from "./settings/data-owner.ts";
 import { requireFreeAddresses } from "./settings/free-addresses.ts";
 import { endOfGeneratedCa, generatedCaFingerprint, tlsReader } from "./settings/listener-tls.ts";
-import { type NodeSettings, resolveSettings } from "./settings/settings.ts";
+import { type ListenerSettings, type NodeSettings, resolveSettings } from "./settings/settings.ts";
 import { SettingsError } from "./settings/settings-error.ts";
 import { SharedLog } from "./shared-log.ts";
 
@@ -242,24 +242,14 @@ function keepMemoryOutOfCoreDumps(): void {
 }
 
 function banner(settings: NodeSettings, caEnd: string | undefined): string {
+  const describe = (listener: ListenerSettings): string =>
+    `tcp (addr: "${formatHostPort(listener)}", tls: "${listener.tls === undefined ? "disabled" : "enabled"}")`;
   const lines: (readonly [string, string])[] = [
     ["Api Address", settings.apiAddress],
     ["Cluster Address", settings.clusterAddress],
     ...(settings.ui === true ? [["Console", new URL("/ui/", settings.apiAddress).href] as const] : []),
-    ...settings.listeners.map(
-      ({ host, port, tls }, i) =>
-        [
-          `Listener ${i + 1}`,
-          `tcp (addr: "${formatHostPort({ host, port })}", tls: "${tls === undefined ? "disabled" : "enabled"}")`,
-        ] as const,
-    ),
-    ...settings.grpcListeners.map(
-      ({ host, port, tls }) =>
-        [
-          "gRPC Listener",
-          `tcp (addr: "${formatHostPort({ host, port })}", tls: "${tls === undefined ? "disabled" : "enabled"}")`,
-        ] as const,
-    ),
+    ...settings.listeners.map((listener, i) => [`Listener ${i + 1}`, describe(listener)] as const),
+    ...settings.grpcListeners.map((listener) => ["gRPC Listener", describe(listener)] as const),
     ["Storage", `raft (${settings.dataDirectory})`],
     ...(settings.caFingerprint === undefined ? [] : [["CA Fingerprint", settings.caFingerprint] as const]),
     ...(caEnd ? [["CA Validity", `temporary: this node uses its cluster's CA once ${caEnd}`] as const] : []),

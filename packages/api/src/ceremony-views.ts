@@ -1,6 +1,6 @@
 /** A ceremony as a sequence of its states, for the listeners that stream it. */
 import { type Core, type CoreRequest, type JsonMembers, randomUuid } from "@strongroom/core";
-import { type Clock, type Entropy, StrongroomError, type Timers } from "@strongroom/runtime";
+import { type Clock, type Entropy, StrongroomError, sleep, type Timers } from "@strongroom/runtime";
 
 export interface CeremonyViewsParts {
   readonly core: Pick<Core, "handle">;
@@ -50,7 +50,7 @@ export async function* ceremonyViews(
       if (last["ended_at"] !== "") return;
     } catch (error) {
       if (last === undefined || !(error instanceof StrongroomError) || ++failures > RETRIES) throw error;
-      await new Promise<void>((resolve) => timers.after(RETRY_MS, resolve));
+      await sleep(timers, RETRY_MS);
     }
   }
 }

@@ -1,10 +1,47 @@
 /** What the HTTP and the gRPC listener have in common: a port, its connections, and their end. */
+
+import { once } from "node:events";
 import type { AddressInfo, Server, Socket } from "node:net";
 import type { Timers } from "@strongroom/runtime";
+import type { ForwardedForOptions } from "./forwarded-for.ts";
+import type { ProxyProtocolOptions } from "./proxy-protocol.ts";
+import type { HttpTlsOptions } from "./tls-options.ts";
 
-export interface ListenerAddress {
+interface ListenerAddress {
   readonly host: string;
   readonly port: number;
+}
+
+export interface ListenerOptions {
+  readonly host: string;
+  /** 0 for any free port. */
+  readonly port: number;
+  /** Allows several workers to listen on one port; the kernel distributes the connections. */
+  readonly reusePort?: boolean;
+  /** Without it, connections are not encrypted. `minVersion` defaults to TLS 1.2 for HTTP and to TLS 1.3 for gRPC. */
+  readonly tls?: HttpTlsOptions;
+  readonly maxRequestDurationMs?: number;
+  readonly maxConnections?: number;
+  /** Proxies whose `X-Forwarded-For` contains the client's address. */
+  readonly forwardedFor?: ForwardedForOptions;
+  /** Load balancers that send the client's address before a connection's first byte. */
+  readonly proxyProtocol?: ProxyProtocolOptions;
+}
+
+export interface ListeningServer {
+  readonly address: ListenerAddress;
+  /**
+   * Uses other certificates for new handshakes; only for a server that was started with TLS. Throws if they are
+   * unusable. Clients whose CA is gone lose their connections.
+   */
+  setTls(tls: HttpTlsOptions): void;
+  /** Accepts no new connections. Calls continue, and an HTTP connection closes after its next response. Idempotent. */
+  stopListening(): Promise<void>;
+  /**
+   * Stops listening, ends gRPC streams and WebSockets, completes the current requests, and closes the remaining
+   * connections after `graceMs`. Idempotent.
+   */
+  close(graceMs?: number): Promise<void>;
 }
 
 export const DEFAULT_GRACE_MS = 5_000;
@@ -34,7 +71,7 @@ export class Listener {
   /** Resolves when `server` listens. Rejects with Node's error if the address is in use. */
   static async open(
     server: Server,
-    { host, port, reusePort = false }: ListenerAddress & { readonly reusePort?: boolean | undefined },
+    { host, port, reusePort = false }: ListenerOptions,
     timers: Timers,
   ): Promise<Listener> {
     const sockets = new Set<Socket>();
@@ -42,13 +79,7 @@ export class Listener {
       sockets.add(socket);
       socket.once("close", () => sockets.delete(socket));
     });
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen({ host, port, reusePort, backlog: BACKLOG }, () => {
-        server.removeListener("error", reject);
-        resolve();
-      });
-    });
+    await once(server.listen({ host, port, reusePort, backlog: BACKLOG }), "listening");
     return new Listener(server, sockets, timers);
   }
 

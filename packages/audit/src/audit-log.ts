@@ -10,6 +10,7 @@ import {
   type Logger,
   type Metrics,
   type NodeCondition,
+  type RuntimeParts,
   type Timers,
 } from "@strongroom/runtime";
 import { AUDIT_UNAVAILABLE } from "./audit-conditions.ts";
@@ -56,15 +57,12 @@ export interface AuditLogOptions {
   readonly fsync?: boolean;
 }
 
-export interface AuditLogParts {
+export interface AuditLogParts extends RuntimeParts {
   readonly disk: AuditDisk;
   readonly salt: AuditSalt;
   /** The source of the key that signs the stream. Without it the stream is not signed. */
   readonly keys?: SaltSource | undefined;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics: Metrics;
 }
 

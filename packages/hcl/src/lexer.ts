@@ -5,21 +5,16 @@
  */
 import { HclError, type Position } from "./tree.ts";
 
-export type Token =
-  | { readonly type: "identifier"; readonly text: string; readonly at: Position; readonly raw: string }
-  /** `text` is decoded; `raw` is the original with its quotes. */
-  | { readonly type: "string"; readonly text: string; readonly at: Position; readonly raw: string }
-  | {
-      readonly type: "number";
-      readonly value: number;
-      readonly text: string;
-      readonly at: Position;
-      readonly raw: string;
-    }
-  | { readonly type: "punctuation"; readonly text: string; readonly at: Position; readonly raw: string }
-  /** With its comment marks, without the line end. */
-  | { readonly type: "comment"; readonly text: string; readonly at: Position; readonly raw: string }
-  | { readonly type: "end"; readonly text: ""; readonly at: Position; readonly raw: "" };
+export type Token = {
+  /** A string is decoded. A comment has its marks, and no line end. */
+  readonly text: string;
+  /** The original, such as a string with its quotes. */
+  readonly raw: string;
+  readonly at: Position;
+} & (
+  | { readonly type: "identifier" | "string" | "punctuation" | "comment" | "end" }
+  | { readonly type: "number"; readonly value: number }
+);
 
 const NUMBER = /-?(?:0[xX][0-9a-fA-F]{1,16}|[0-9]{1,400}(?:\.[0-9]{1,400})?(?:[eE][+-]?[0-9]{1,4})?)/y;
 const HEREDOC = /<<(-?)([A-Za-z0-9_]{1,64})[ \t]{0,64}\r?\n/y;

@@ -64,6 +64,7 @@ export { endpointOf, ProxyError, proxyFor } from "./proxy-choice.ts";
 export type { Random } from "./random.ts";
 export { randomBelow } from "./random-below.ts";
 export { SecretBytes } from "./redacted.ts";
+export type { RuntimeParts } from "./runtime-parts.ts";
 export { shellQuoted } from "./shell-quote.ts";
 export { slabBytes, slabCopy } from "./slab.ts";
 export { sleep } from "./sleep.ts";

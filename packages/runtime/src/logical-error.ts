@@ -6,31 +6,9 @@
 import { StrongroomError } from "./errors.ts";
 
 /** Codes are stable. `@strongroom/api` maps them to HTTP and gRPC. */
-export type LogicalErrorCode =
-  | "invalid_request"
-  | "invalid_path"
-  | "invalid_field"
-  | "malformed_json"
-  | "duplicate_json_key"
-  | "json_too_complex"
-  | "check_and_set_mismatch"
-  | "check_and_set_required"
-  | "unsupported_backend"
-  | "unsupported_path"
-  | "unsupported_operation"
-  | "body_too_large"
-  | "value_too_large"
-  | "unsupported_media_type"
-  /** The client must send a valid Kerberos ticket by HTTP Negotiate. */
-  | "negotiation_required"
-  | "permission_denied"
-  | "overloaded"
-  /** An invalid request for which Vault's clients expect the status 500. */
-  | "legacy_refusal"
-  /** A system that the engine depends on, such as a database, refused or did not answer. */
-  | "external_error";
+export type LogicalErrorCode = keyof typeof LOGICAL_ERROR_STATUS;
 
-export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = {
+export const LOGICAL_ERROR_STATUS = {
   invalid_request: 400,
   invalid_path: 400,
   invalid_field: 400,
@@ -45,12 +23,15 @@ export const LOGICAL_ERROR_STATUS: Readonly<Record<LogicalErrorCode, number>> = 
   body_too_large: 413,
   value_too_large: 413,
   unsupported_media_type: 415,
+  /** The client must send a valid Kerberos ticket by HTTP Negotiate. */
   negotiation_required: 401,
   permission_denied: 403,
   overloaded: 429,
+  /** An invalid request for which Vault's clients expect the status 500. */
   legacy_refusal: 500,
+  /** A system that the engine depends on, such as a database, refused or did not answer. */
   external_error: 500,
-};
+} as const;
 
 export interface LogicalErrorOptions {
   readonly fromState?: boolean;

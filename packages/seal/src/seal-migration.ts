@@ -3,15 +3,15 @@
  * stay: unseal keys become recovery keys, and the reverse. The root key is replaced as well, so that a key service that
  * was removed, or an old copy of the record, opens nothing that is written later.
  */
-import { copyBytes, type Entropy, SecretBytes, StrongroomError } from "@strongroom/runtime";
+import { copyBytes, SecretBytes, StrongroomError } from "@strongroom/runtime";
 import type { Ceremony, CeremonyMembers } from "./ceremony/ceremony-members.ts";
 import type { CeremonyParts } from "./ceremony/ceremony-parts.ts";
 import { createEphemeralKey } from "./ceremony/sealed-message.ts";
 import { NONCE_BYTES } from "./ceremony/unseal-ceremony.ts";
 import { sealRootKey, wrapRootKey } from "./create-seal.ts";
 import { CeremonyRefusedError } from "./errors.ts";
-import type { KeyServices, SealFilter } from "./key-services/key-services.ts";
-import { decodeSealRecord, encodeSealRecord, type KeyWrap, type SealRecord } from "./seal-record.ts";
+import type { SealFilter } from "./key-services/key-services.ts";
+import { decodeSealRecord, encodeSealRecord, type SealRecord } from "./seal-record.ts";
 import { UNSEAL_KEY_BYTES } from "./shamir.ts";
 
 const ROOT_KEY_BYTES = 32;
@@ -128,11 +128,7 @@ export class SealMigration {
 export async function trialRecord(
   present: SealRecord,
   name: string,
-  {
-    keyServices,
-    keyWrap,
-    entropy,
-  }: { readonly keyServices: KeyServices; readonly keyWrap: KeyWrap; readonly entropy: Entropy },
+  { keyServices, keyWrap, entropy }: Pick<CeremonyParts, "keyServices" | "keyWrap" | "entropy">,
 ): Promise<Uint8Array | undefined> {
   if (present.type !== "auto") return undefined;
   const unsealKey = entropy.bytes(UNSEAL_KEY_BYTES);

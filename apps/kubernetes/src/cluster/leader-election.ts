@@ -5,16 +5,13 @@
  * A leader that cannot reach the API server stops writing but keeps its term, until it sees another holder. It thus goes
  * on renewing credentials while the control plane is away.
  */
-import { asError, type Clock, type Logger, sleep, type Timers } from "@strongroom/runtime";
+import { asError, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { statusOf } from "./errors.ts";
 import type { KubeApi } from "./kube-api.ts";
 import type { KubeObject, ObjectName, Resource } from "./objects.ts";
 
-export interface ElectionOptions {
+export interface ElectionOptions extends RuntimeParts {
   readonly api: KubeApi;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly lease: ObjectName;
   /** Differs for each process. */
   readonly identity: string;

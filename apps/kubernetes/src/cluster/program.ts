@@ -2,14 +2,13 @@
 import { setFlagsFromString } from "node:v8";
 import type { DeliveryParts } from "@strongroom/delivery";
 import {
-  type Clock,
   type Entropy,
   type Logger,
   type Metrics,
   MetricsRegistry,
   metricsText,
   type Random,
-  type Timers,
+  type RuntimeParts,
   VERSION,
 } from "@strongroom/runtime";
 import { nodeClock, nodeEntropy, nodeRandom, nodeTimers } from "@strongroom/runtime/node";
@@ -23,12 +22,9 @@ export interface ProgramOptions {
   readonly parts?: DeliveryParts;
 }
 
-export interface Program {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface Program extends RuntimeParts {
   readonly random: Random;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics: Metrics;
   /** Replaces the client for the servers that stores and classes name. */
   readonly http?: DeliveryParts["http"];

@@ -2,19 +2,13 @@
 import { asError } from "@strongroom/runtime";
 import { type Condition, writeStatus } from "../cluster/conditions.ts";
 import { type KubeObject, keyOf } from "../cluster/objects.ts";
-import type { Term } from "../cluster/reconciler.ts";
 import { WorkQueue } from "../cluster/work-queue.ts";
-import type { Catalog } from "./catalog.ts";
 import type { Connection } from "./connection.ts";
-import type { Connections } from "./connections.ts";
 import { GENERATORS, PASSWORDS } from "./definitions.ts";
+import type { Shared } from "./job.ts";
 import type { Custom } from "./specs.ts";
 
-interface StoreParts {
-  readonly term: Term;
-  readonly catalog: Catalog;
-  readonly connections: Connections;
-}
+type StoreParts = Omit<Shared, "externalSecrets">;
 
 type Readiness = Omit<Condition, "type">;
 

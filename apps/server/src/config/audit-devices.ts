@@ -1,8 +1,7 @@
 /** The `audit "TYPE" "PATH"` blocks of a configuration: OpenBao's declarative audit devices. */
 import { DeviceOptionError, parseDevice } from "@strongroom/audit";
 import type { ConfiguredAuditDevice } from "@strongroom/core";
-import type { HclObject, Position } from "@strongroom/hcl";
-import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
+import { type Block, ConfigError, ObjectReader } from "@strongroom/hcl/config";
 
 /** Reads the `audit` blocks. Throws `ConfigError` for a mistake, also for options that the device's type rejects. */
 export function readAuditDevices(reader: ObjectReader, warnings: string[]): readonly ConfiguredAuditDevice[] {
@@ -15,11 +14,7 @@ export function readAuditDevices(reader: ObjectReader, warnings: string[]): read
     );
 }
 
-function readDevice(
-  type: string,
-  { label: path, body, at }: { readonly label: string; readonly body: HclObject; readonly at: Position },
-  warnings: string[],
-): ConfiguredAuditDevice {
+function readDevice(type: string, { label: path, body, at }: Block, warnings: string[]): ConfiguredAuditDevice {
   const reader = new ObjectReader(body, `audit ${JSON.stringify(type)} ${JSON.stringify(path)}`, warnings);
   const device = {
     type,

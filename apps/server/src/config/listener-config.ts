@@ -1,6 +1,7 @@
 /** The `listener` and `grpc_listener` blocks of a configuration. */
 
 import { isIP } from "node:net";
+import type { ForwardedForOptions, ProxyProtocolOptions } from "@strongroom/api";
 import type { CoreRequest } from "@strongroom/core";
 import type { HclObject } from "@strongroom/hcl";
 import { ConfigError, ObjectReader } from "@strongroom/hcl/config";
@@ -28,24 +29,6 @@ export interface TlsFilesConfig {
   readonly reloadIntervalMs: number | undefined;
 }
 
-/** Proxies whose `X-Forwarded-For` headers name the client. */
-interface ForwardedForConfig {
-  /** Addresses and networks of proxies. */
-  readonly authorized: readonly string[];
-  /** Number of addresses at the end of the header that belong to proxies. */
-  readonly hopSkips: number;
-  readonly rejectNotAuthorized: boolean;
-  readonly rejectNotPresent: boolean;
-  /** Lower case. */
-  readonly clientCertHeader: string | undefined;
-}
-
-/** Load balancers whose PROXY protocol headers name the client. */
-interface ProxyProtocolConfig {
-  readonly behavior: "use_always" | "allow_authorized" | "deny_unauthorized";
-  readonly authorized: readonly string[];
-}
-
 export interface ListenerConfig {
   /** Empty: all interfaces, IPv6 and IPv4. */
   readonly host: string;
@@ -67,9 +50,9 @@ export interface ListenerConfig {
   /** The ceremonies that clients may start and cancel without a token; absent if there are none. */
   readonly openCeremonies?: CoreRequest["openCeremonies"];
   /** Undefined: the header is not read. */
-  readonly forwardedFor: ForwardedForConfig | undefined;
+  readonly forwardedFor: ForwardedForOptions | undefined;
   /** Undefined: connections begin with the client's first byte. */
-  readonly proxyProtocol: ProxyProtocolConfig | undefined;
+  readonly proxyProtocol: ProxyProtocolOptions | undefined;
 }
 
 export interface ListenerDefaults {
@@ -175,9 +158,9 @@ function readOpenCeremonies(reader: ObjectReader): Pick<ListenerConfig, "openCer
   return openCeremonies.length === 0 ? {} : { openCeremonies };
 }
 
-function readForwardedFor(reader: ObjectReader, body: HclObject): ForwardedForConfig | undefined {
+function readForwardedFor(reader: ObjectReader, body: HclObject): ForwardedForOptions | undefined {
   const authorized = readNetworks(reader, "x_forwarded_for_authorized_addrs", body);
-  const config: ForwardedForConfig = {
+  const config: ForwardedForOptions = {
     authorized,
     hopSkips: reader.integer("x_forwarded_for_hop_skips", 0, 100) ?? 0,
     rejectNotAuthorized: reader.boolean("x_forwarded_for_reject_not_authorized") ?? true,
@@ -187,7 +170,7 @@ function readForwardedFor(reader: ObjectReader, body: HclObject): ForwardedForCo
   return authorized.length === 0 ? undefined : config;
 }
 
-function readProxyProtocol(reader: ObjectReader, body: HclObject, where: string): ProxyProtocolConfig | undefined {
+function readProxyProtocol(reader: ObjectReader, body: HclObject, where: string): ProxyProtocolOptions | undefined {
   const behavior = reader.choice("proxy_protocol_behavior", ["use_always", "allow_authorized", "deny_unauthorized"]);
   const authorized = readNetworks(reader, "proxy_protocol_authorized_addrs", body);
   if (behavior === undefined) return undefined;

@@ -5,7 +5,7 @@
 import { readdir, readFile, stat } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import type { ConsoleSource, ConsoleState, Site } from "@strongroom/api";
-import { asError, type Clock, type Logger, type Timers } from "@strongroom/runtime";
+import { asError, type RuntimeParts } from "@strongroom/runtime";
 import { runBuild } from "./run-build.ts";
 
 interface ConsoleLocation {
@@ -21,12 +21,6 @@ interface ConsoleLocation {
   };
 }
 
-interface World {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
-}
-
 /** The disk is checked for changes at most once in this time. */
 const CHECK_INTERVAL_MS = 1_000;
 /** A request waits this long for a build, which usually ends sooner. */
@@ -39,7 +33,7 @@ const SOURCES = {
 };
 
 /** Returns the sites of this installation. Each is read only when it is asked for. */
-export function installedSites(world: World): ConsoleSource {
+export function installedSites(world: RuntimeParts): ConsoleSource {
   const sites = {
     console: new ConsoleFiles(locationOf("console"), world),
     manual: new ConsoleFiles(locationOf("manual"), world),
@@ -61,7 +55,7 @@ function locationOf(site: Site): ConsoleLocation {
 
 export class ConsoleFiles {
   readonly #location: ConsoleLocation;
-  readonly #world: World;
+  readonly #world: RuntimeParts;
   #state: ConsoleState = { kind: "building" };
   #checkedMs = Number.NEGATIVE_INFINITY;
   /** Resolves when the current check has ended or has taken `PATIENCE_MS`. */
@@ -69,7 +63,7 @@ export class ConsoleFiles {
   /** The times of the sources and of the page that `#state` belongs to. */
   #version = "";
 
-  constructor(location: ConsoleLocation, world: World) {
+  constructor(location: ConsoleLocation, world: RuntimeParts) {
     this.#location = location;
     this.#world = world;
   }

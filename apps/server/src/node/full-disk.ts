@@ -1,25 +1,14 @@
 /** Lets a node whose threads have stopped on a full disk wait for room. It answers probes meanwhile, and says why it waits. */
 import { statfs } from "node:fs/promises";
 import { DISK_FULL, NodeDiskSpace } from "@strongroom/cluster/node";
-import {
-  asError,
-  type Clock,
-  type Logger,
-  type Metrics,
-  type NodeCondition,
-  sleep,
-  type Timers,
-} from "@strongroom/runtime";
+import { asError, type Metrics, type NodeCondition, type RuntimeParts, sleep, type Timers } from "@strongroom/runtime";
 import { mebibytes, roomOf, startBytesOf } from "@strongroom/storage";
 import { describeDisk, type NodeDirectories } from "../wiring/disk-usage.ts";
 import { hasCluster } from "./retry-join.ts";
 import { exitOnStopSignals, releaseStopSignals } from "./stop-signals.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
 
-interface FullDiskParts {
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
+interface FullDiskParts extends RuntimeParts {
   readonly metrics: Metrics;
   readonly waiting: Pick<WaitingListener, "open">;
 }

@@ -29,6 +29,7 @@ import { type Core, currentAutopilotSettings, freshMemberUnsealSettings } from "
 import { asError, type PeriodicDuty, utf8 } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import { isStaticSeal, type KeyServices } from "@strongroom/seal";
+import { localRow } from "@strongroom/storage";
 import { AutoUnseal } from "../seal/auto-unseal.ts";
 import { JoinOpening } from "../seal/join-opening.ts";
 import { unsealAgain } from "../seal/kept-root-key.ts";
@@ -61,7 +62,7 @@ interface DutyParts extends WorkerHostParts {
  * running background work.
  */
 export async function startDuties(parts: DutyParts): Promise<() => Promise<void>> {
-  const { store, cluster, barrier, manager, identity, self, keyServices, clock, timers, entropy } = parts;
+  const { store, cluster, barrier, manager, self, keyServices, clock, timers, entropy } = parts;
   const nodes = await NodeDirectory.open(store, parts.logger);
   const logger = withMemberNames(parts.logger, () => nodes.nodes);
   const staticKeys = new StaticKeyDuty({ ...parts, nodes, renewSeal: (isDue) => host.renewSeal(isDue) });
@@ -71,10 +72,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     open: (rootKey) => host.open(rootKey).then(() => staticKeys.settle()),
   });
   const host: SealHost = new SealHost({
-    store,
-    cluster,
-    barrier,
-    identity,
+    ...parts,
     nodes,
     prover: new StateProver({
       store,
@@ -82,16 +80,9 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
       openLog: () => new NodeWalDisk(join(parts.settings.dataDirectory, "wal")),
       logger,
     }),
-    self,
-    keyServices,
     problem: () => autoUnseal.problem,
-    onCertified: parts.onCertified,
     sealNode: () => parts.seal.takeKeysAway(),
     recordStep: (step) => parts.auditLog.ceremony(step),
-    turnover: parts.turnover,
-    clock,
-    timers,
-    entropy,
     logger,
   });
   await host.announce();
@@ -112,7 +103,7 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     manager,
     mayLead: () => store.isLeaderNode(),
     config: () => currentAutopilotSettings(store, barrier),
-    isDemoted: (nodeId) => isDemoted(store, nodeId),
+    isDemoted: (nodeId) => localRow(store, demotedNodeKey(nodeId)) !== undefined,
   });
   const keyServiceDuty = new KeyServiceDuty({
     ...common,
@@ -147,20 +138,15 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
   cluster.serve(JOIN_METHOD, (payload, caller) => admission.handle(payload, caller).finally(() => autopilot.lookIn(0)));
   const opening = new JoinOpening({ ...parts, nodes, logger, open: (rootKey) => host.open(rootKey) });
   const memberUnsealing = new MemberUnsealing({
+    ...parts,
     random: nodeRandom,
     nodeId: store.nodeId,
     hasKeyServices: keyServices.enabled.length > 0,
     settings: () => freshMemberUnsealSettings(store, barrier, clock),
-    cluster,
-    barrier,
     authenticator,
-    identity,
     nodes,
     open: (rootKey) => host.open(rootKey),
     record: (member) => parts.auditLog.memberUnseal(member),
-    clock,
-    timers,
-    entropy,
     logger,
   });
   const { joinToken } = parts.settings;
@@ -192,13 +178,4 @@ export async function startDuties(parts: DutyParts): Promise<() => Promise<void>
     host.close();
     await parts.core.background.close();
   };
-}
-
-function isDemoted(store: WorkerStore, nodeId: number): boolean {
-  const snapshot = store.localSnapshot();
-  try {
-    return snapshot.get(demotedNodeKey(nodeId)) !== undefined;
-  } finally {
-    snapshot.release();
-  }
 }

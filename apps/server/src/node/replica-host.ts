@@ -50,28 +50,23 @@ import {
 import { toNodeId } from "@strongroom/raft";
 import {
   asError,
-  type Clock,
   type Entropy,
   fromHex,
-  type Logger,
   type Metrics,
   type Random,
+  type RuntimeParts,
   StrongroomError,
-  type Timers,
 } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 import { describeDisk } from "../wiring/disk-usage.ts";
 import { withMemberNames } from "./member-names.ts";
 import { type HealingParts, healTable } from "./table-healing.ts";
 
-export interface ReplicaHostParts extends Pick<HealingParts, "onFetching"> {
+export interface ReplicaHostParts extends Pick<HealingParts, "onFetching">, RuntimeParts {
   readonly settings: NodeSettings;
   readonly keys: SharedKeys;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics: Metrics;
   /** `directory` has the log's segments. */
   readonly openWal: (directory: string, wal: WalContents, events: WalEvents) => WalHandle;
@@ -95,15 +90,13 @@ const JOIN_TIMEOUT_MS = 600_000;
 export class ReplicaHost {
   readonly #shell: ReplicaShell;
   readonly #transport: TlsPeerTransport;
-  readonly #settings: NodeSettings;
+  readonly #parts: ReplicaHostParts;
   readonly #damageWatch: DamageWatch;
-  readonly #onFatal: (error: Error) => void;
 
   private constructor(shell: ReplicaShell, transport: TlsPeerTransport, parts: ReplicaHostParts) {
     this.#shell = shell;
     this.#transport = transport;
-    this.#settings = parts.settings;
-    this.#onFatal = parts.onFatal;
+    this.#parts = parts;
     const onCurable = (): void => parts.onDamaged?.();
     this.#damageWatch = new DamageWatch({ ...parts, transport, status: () => shell.status(), onCurable });
     this.#damageWatch.start();
@@ -190,7 +183,7 @@ export class ReplicaHost {
   }
 
   attach(channel: ReplicaChannel): void {
-    this.#shell.attach(channel).catch((error: Error) => this.#onFatal(error));
+    this.#shell.attach(channel).catch((error: Error) => this.#parts.onFatal(error));
   }
 
   updateMetrics(): void {
@@ -205,7 +198,7 @@ export class ReplicaHost {
 
   /** The first unsealing has given the node a certificate, so the cluster port can open. */
   async certified(): Promise<void> {
-    await this.#transport.start(NodeIdentity.open(this.#settings.dataDirectory));
+    await this.#transport.start(NodeIdentity.open(this.#parts.settings.dataDirectory));
   }
 
   async close(handOverMs: number): Promise<void> {
@@ -305,15 +298,8 @@ async function bootstrap({ entropy, generations, logger }: BeginParts, disk: Nod
   }
 }
 
-async function joinByToken({
-  settings,
-  identity,
-  transport,
-  clock,
-  timers,
-  random,
-  logger,
-}: BeginParts): ReturnType<typeof joinCluster> {
+async function joinByToken(parts: BeginParts): ReturnType<typeof joinCluster> {
+  const { settings, identity, logger } = parts;
   if (settings.joinToken === undefined) {
     throw new UnusableDirectoryError(
       `${settings.dataDirectory} has the identity of a member but no log. Remove that member from the cluster, empty the directory, and start with a new join token.`,
@@ -332,7 +318,7 @@ async function joinByToken({
       timeoutMs: JOIN_TIMEOUT_MS,
       roundTripMs: timingsFor(settings.pace).timings.roundTripMs,
     },
-    { transport, clock, timers, random, logger },
+    parts,
   );
   identity.adopt(joined.membership);
   logger.info("this node has joined the cluster", {

@@ -5,17 +5,14 @@
  */
 import { readFileSync } from "node:fs";
 import { hasSnapshotState, NodeIdentity } from "@strongroom/cluster/node";
-import { asError, type Clock, type Entropy, type Logger, type Timers } from "@strongroom/runtime";
+import { asError, type Entropy, type RuntimeParts, sleep } from "@strongroom/runtime";
 import { type JoinLeader, requestJoinToken } from "@strongroom/seal";
 import type { PemSource, RetryJoinConfig } from "../config/index.ts";
 import { openKeyServices } from "../seal/configured-key-services.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 
-export interface RetryJoinParts {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface RetryJoinParts extends RuntimeParts {
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 const PAUSE_MS = 2_000;
@@ -23,8 +20,7 @@ const PAUSE_MS = 2_000;
 export class RetryJoin {
   readonly #settings: NodeSettings;
   readonly #parts: RetryJoinParts;
-  readonly #closed = Promise.withResolvers<void>();
-  #isClosed = false;
+  readonly #closed = new AbortController();
   /** The latest reason of each member, so that the log has each only once. */
   readonly #reasons = new Map<string, string>();
 
@@ -69,22 +65,18 @@ export class RetryJoin {
    * each round without a token, and ends the wait by throwing.
    */
   async untilAdmitted(check: () => Promise<void>): Promise<string | undefined> {
-    while (!this.#isClosed && this.isPossible) {
+    while (!this.#closed.signal.aborted && this.isPossible) {
       const token = await this.ask();
       // A name for all members may lead to this node, which admits itself once it is initialised or restored.
       if (token !== undefined) return this.isPossible ? token : undefined;
       await check();
-      const pause = Promise.withResolvers<void>();
-      const cancel = this.#parts.timers.after(PAUSE_MS, pause.resolve);
-      await Promise.race([pause.promise, this.#closed.promise]);
-      cancel();
+      await sleep(this.#parts.timers, PAUSE_MS, this.#closed.signal);
     }
     return undefined;
   }
 
   close(): void {
-    this.#isClosed = true;
-    this.#closed.resolve();
+    this.#closed.abort();
   }
 
   #log(address: string, reason: string): void {

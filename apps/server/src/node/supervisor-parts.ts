@@ -1,15 +1,12 @@
 /** The parts that the main thread gives to the supervisor. */
 import type { Subsystem } from "@strongroom/core";
-import type { Clock, Entropy, Logger, MetricsRegistry, Timers } from "@strongroom/runtime";
+import type { Entropy, MetricsRegistry, RuntimeParts } from "@strongroom/runtime";
 import type { ListenerCertificates } from "../settings/certificate-reloader.ts";
 import type { startThread } from "./start-thread.ts";
 import type { WaitingListener } from "./waiting-listener.ts";
 
-export interface SupervisorParts {
-  readonly clock: Clock;
+export interface SupervisorParts extends RuntimeParts {
   readonly entropy: Entropy;
-  readonly timers: Timers;
-  readonly logger: Logger;
   /** The metrics and conditions of the main thread. */
   readonly metrics: MetricsRegistry;
   /** The buffer of the `SharedLog`. */

@@ -12,18 +12,15 @@ import {
   TlsPeerTransport,
   type WalContents,
 } from "@strongroom/cluster";
-import { assert, type Clock, type Logger, type Random, type Timers } from "@strongroom/runtime";
+import { assert, type Random, type RuntimeParts } from "@strongroom/runtime";
 import type { NodeSettings } from "../settings/settings.ts";
 
-export interface HealingParts {
+export interface HealingParts extends RuntimeParts {
   readonly settings: Pick<NodeSettings, "dataDirectory" | "clusterListen">;
   readonly identity: NodeIdentity;
   readonly generations: Generations;
   readonly walDirectory: string;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
-  readonly logger: Logger;
   /** The table is damaged, and the node is about to ask the members for the state. */
   readonly onFetching?: () => void;
 }

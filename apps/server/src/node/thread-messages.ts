@@ -66,7 +66,7 @@ export type ToWorkerThread =
   | { readonly type: "close"; readonly graceMs: number };
 
 export type FromWorkerThread =
-  | { readonly type: "ready"; readonly addresses: readonly string[] }
+  | { readonly type: "ready" }
   | { readonly type: "metrics"; readonly id: number; readonly snapshot: MetricsSnapshot }
   | { readonly type: "all-metrics"; readonly id: number }
   | { readonly type: "certified" }

@@ -3,7 +3,7 @@
  * disk space, or replaces a damaged table. Probes find it alive and not ready.
  */
 import type { HttpServer } from "@strongroom/api";
-import { type Clock, type Entropy, type Logger, type MetricsRegistry, present, type Timers } from "@strongroom/runtime";
+import { type Entropy, type MetricsRegistry, present, type RuntimeParts } from "@strongroom/runtime";
 import { notifyReady } from "@strongroom/runtime/service-manager";
 import { installedSites } from "../console/console-files.ts";
 import type { NodeSettings } from "../settings/settings.ts";
@@ -11,13 +11,10 @@ import { httpOptions, tlsOptions } from "./listener-options.ts";
 import { exitOnStopSignals, releaseStopSignals } from "./stop-signals.ts";
 import { type Wait, waitingCore } from "./waiting-core.ts";
 
-interface WaitingListenerParts {
+interface WaitingListenerParts extends RuntimeParts {
   /** Returns the settings with the current certificates. */
   readonly settings: () => Pick<NodeSettings, "listeners" | "ui" | "bodyMemoryBytes">;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics: MetricsRegistry;
 }
 

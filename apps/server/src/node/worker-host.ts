@@ -4,6 +4,7 @@
  */
 
 import { join } from "node:path";
+import type { ListeningServer } from "@strongroom/api";
 import { Barrier } from "@strongroom/barrier";
 import {
   ClusterClient,
@@ -37,29 +38,23 @@ import { tlsOptions } from "./listener-options.ts";
 import { serveSurveys } from "./member-surveys.ts";
 import { startDuties } from "./node-duties.ts";
 import { PeerClusterWatch } from "./peer-cluster-watch.ts";
-import { type ListeningServer, openServers } from "./worker-listeners.ts";
+import { openServers } from "./worker-listeners.ts";
 import type { WorkerHostParts } from "./worker-parts.ts";
 
+type Closer = () => Promise<void> | void;
+
 export class WorkerHost {
-  readonly #closers: (() => Promise<void> | void)[];
+  readonly #closers: Closer[];
   /** HTTP listeners, then gRPC listeners, in the order of the settings. */
   readonly #servers: readonly ListeningServer[];
-  readonly core: Core;
-  readonly store: WorkerStore;
+  readonly #core: Core;
   readonly #audit: WorkerAudit;
 
-  private constructor(parts: {
-    core: Core;
-    store: WorkerStore;
-    audit: WorkerAudit;
-    servers: readonly ListeningServer[];
-    closers: (() => Promise<void> | void)[];
-  }) {
-    this.core = parts.core;
-    this.store = parts.store;
-    this.#audit = parts.audit;
-    this.#servers = parts.servers;
-    this.#closers = parts.closers;
+  private constructor(core: Core, audit: WorkerAudit, servers: readonly ListeningServer[], closers: Closer[]) {
+    this.#core = core;
+    this.#audit = audit;
+    this.#servers = servers;
+    this.#closers = closers;
   }
 
   static async open(parts: WorkerHostParts): Promise<WorkerHost> {
@@ -68,58 +63,39 @@ export class WorkerHost {
     const port = new WorkerPort(parts.channel, { timers });
     const cluster = new ClusterClient({ port, clock, timers });
     const store = await WorkerStore.open({
+      ...parts,
       port,
       signer: { sign: (message) => barrier.signCommand(message) },
-      clock,
-      timers,
-      logger,
       openTable: (generation) =>
         LevelTable.open(join(settings.dataDirectory, generation), {
           multithreading: true,
           onDamage: ({ message }) => cluster.damageMet(message),
         }),
-      onFatal: parts.onFatal,
     });
     const identity = NodeIdentity.open(settings.dataDirectory);
     const self = selfRecord(settings, identity);
     const manager = new MembershipManager({ store, client: cluster, clock, timers });
     const keyServices = openKeyServices(settings.seal, parts);
+    const node = { ...parts, store, cluster, barrier, manager, identity, self, keyServices, nodeId: store.nodeId };
     const seal = new NodeSealGate({
-      store,
-      cluster,
-      barrier,
-      self,
+      ...node,
       clusterName: settings.clusterName,
-      keyServices,
       joins: settings.joinToken !== undefined,
       signOfCluster: () => signOfCluster(settings, parts.allMetrics),
       isMember: () => identity.membership !== undefined,
-      turnover: parts.turnover,
-      restartWorkers: parts.restartWorkers,
-      clock,
-      timers,
-      entropy,
-      logger,
     });
     const passwords = new PasswordThread(DEFAULT_PASSWORD_THREAD, timers);
-    const audit = openAudit({ ...parts, barrier, store });
+    const audit = openAudit(node);
     const census = new RequestCensus(settings, timers, () => core.runningRequests());
-    const backups = new NodeBackupHost({ ...parts, cluster, nodeId: store.nodeId });
+    const backups = new NodeBackupHost(node);
     const budgets = new Budgets(parts, { ...defaultBudgetLimits(settings.workers), ...settings.limits });
-    const auditMembers = new NodeAuditMembers({
-      ...parts,
-      budgets,
-      cluster,
-      nodeId: store.nodeId,
-      disk: audit.disk,
-      barrier,
-    });
+    const auditMembers = new NodeAuditMembers({ ...node, budgets, disk: audit.disk });
     const host = (): Promise<JsonMembers> => hostInfo(settings.dataDirectory, clock);
     const dependencies: CoreDependencies = {
       store,
       barrier,
       seal,
-      cluster: new NodeClusterView({ store, cluster, barrier, manager, keyServices, clock, entropy }),
+      cluster: new NodeClusterView(node),
       workers: nodeWorkerCalls({ cluster, nodeId: store.nodeId, index: parts.index, workers: settings.workers }),
       process: {
         hostInfo: host,
@@ -152,23 +128,8 @@ export class WorkerHost {
       commit: readBuild().commit,
     };
     const core: Core = Core.open(dependencies, ENDPOINTS);
-    const closers: (() => Promise<void> | void)[] = [];
-    if (parts.index === 0)
-      closers.push(
-        await startDuties({
-          ...parts,
-          core,
-          store,
-          cluster,
-          barrier,
-          manager,
-          identity,
-          self,
-          seal,
-          keyServices,
-          auditLog: audit.log,
-        }),
-      );
+    const closers: Closer[] = [];
+    if (parts.index === 0) closers.push(await startDuties({ ...node, core, seal, auditLog: audit.log }));
     if (parts.index === 0) closers.push(audit.startDevices({ core, store }));
     if (parts.index === 0 && settings.retryJoin.length > 0) {
       const peers = new PeerClusterWatch({ ...parts, clusterId: async () => (await seal.status()).clusterId });
@@ -191,21 +152,14 @@ export class WorkerHost {
     if (parts.index === 0 && settings.joinToken === undefined && settings.initialRequests?.length) {
       const requests = settings.initialRequests;
       const { dataDirectory } = settings;
-      initializeItself({
-        core,
-        requests,
-        dataDirectory,
-        environment: process.env,
-        clock,
-        timers,
-        entropy,
-        logger,
-      }).catch((error: unknown) => parts.onFatal(asError(error)));
+      initializeItself({ ...parts, core, requests, dataDirectory, environment: process.env }).catch((error: unknown) =>
+        parts.onFatal(asError(error)),
+      );
     }
     try {
       await parts.beforeListening?.(core);
       const servers = await openServers(parts, core);
-      return new WorkerHost({ core, store, audit, servers, closers });
+      return new WorkerHost(core, audit, servers, closers);
     } catch (error) {
       for (const close of closers) await close();
       throw error;
@@ -237,7 +191,7 @@ export class WorkerHost {
 
   /** Accepts no new requests and finishes the running ones, for at most `graceMs`. Idempotent. */
   async close(graceMs: number): Promise<void> {
-    this.core.endStreams();
+    this.#core.endStreams();
     await Promise.all(this.#servers.map((server) => server.close(graceMs)));
     for (const close of this.#closers.splice(0)) await close();
   }

@@ -3,21 +3,18 @@ import type { BodyMemory } from "@strongroom/api";
 import type { SharedKeys } from "@strongroom/barrier";
 import type { WorkerChannel } from "@strongroom/cluster";
 import type { Core, NodeLogs, Subsystem } from "@strongroom/core";
-import type { Clock, Entropy, Logger, MetricsRegistry, MetricsSnapshot, Timers } from "@strongroom/runtime";
+import type { Entropy, MetricsRegistry, MetricsSnapshot, RuntimeParts } from "@strongroom/runtime";
 import type { WorkerTurnover } from "../seal/worker-turnover.ts";
 import type { NodeSettings } from "../settings/settings.ts";
 
-export interface WorkerHostParts {
+export interface WorkerHostParts extends RuntimeParts {
   readonly settings: NodeSettings;
   readonly index: number;
   readonly keys: SharedKeys;
   /** The root key that the node had before it replaced a damaged table. The worker wipes it. */
   readonly keptRootKey?: Uint8Array | undefined;
   readonly channel: WorkerChannel;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly logs: NodeLogs;
   readonly metrics: MetricsRegistry;
   /** Metrics of all threads of the node. */

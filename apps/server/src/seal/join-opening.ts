@@ -17,14 +17,12 @@ import {
 import type { Core } from "@strongroom/core";
 import {
   asError,
-  type Clock,
   concatBytes,
   copyBytes,
   type Entropy,
-  type Logger,
+  type RuntimeParts,
   StrongroomError,
   sleep,
-  type Timers,
 } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import type { NodeDirectory } from "../wiring/node-directory.ts";
@@ -32,7 +30,7 @@ import { createRootKeyRequest, sealRootKey, verifyRootKeyRequest } from "./root-
 
 const OPEN_METHOD = "join.open";
 
-export interface JoinOpeningParts {
+export interface JoinOpeningParts extends RuntimeParts {
   readonly core: Pick<Core, "hasJoinEnded">;
   readonly store: WorkerStore;
   readonly cluster: ClusterClient;
@@ -41,10 +39,7 @@ export interface JoinOpeningParts {
   readonly nodes: NodeDirectory;
   /** Unseals this node's barrier; the caller wipes the bytes. */
   readonly open: (rootKey: Uint8Array) => Promise<void>;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 /** The token does not allow unsealing: it was not created for it, was already used for it, or has expired. */

@@ -7,13 +7,11 @@ import type { Barrier } from "@strongroom/barrier";
 import type { WorkerStore } from "@strongroom/cluster";
 import {
   asError,
-  type Clock,
   type ConditionSubject,
-  type Logger,
   type Metrics,
   type NodeCondition,
   PeriodicDuty,
-  type Timers,
+  type RuntimeParts,
   toHex,
 } from "@strongroom/runtime";
 import type { KeyServices, SealedUnsealKey, SealRecord } from "@strongroom/seal";
@@ -21,14 +19,11 @@ import { KEY_SERVICE_FAILING } from "./seal-conditions.ts";
 import { sealHealthy } from "./seal-metrics.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
 
-export interface KeyServiceDutyParts {
+export interface KeyServiceDutyParts extends RuntimeParts {
   readonly store: Pick<WorkerStore, "localSnapshot" | "isLeaderNode">;
   readonly barrier: Pick<Barrier, "sealed">;
   readonly keyServices: KeyServices;
   readonly renewSeal: () => Promise<void>;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly metrics: Metrics;
 }
 

@@ -10,19 +10,17 @@ import {
   asError,
   backoffMs,
   type Cancel,
-  type Clock,
   type Entropy,
-  type Logger,
   type Random,
+  type RuntimeParts,
   StrongroomError,
   sleep,
-  type Timers,
 } from "@strongroom/runtime";
 import type { KnownNode, NodeDirectory } from "../wiring/node-directory.ts";
 import { Presence } from "./presence.ts";
 import { createRootKeyRequest, sealRootKey, verifyRootKeyRequest } from "./root-key-request.ts";
 
-export interface MemberUnsealingParts {
+export interface MemberUnsealingParts extends RuntimeParts {
   readonly nodeId: number;
   /** True if key services unseal this node, so that it needs no key shares when a member refuses. */
   readonly hasKeyServices?: boolean;
@@ -37,11 +35,8 @@ export interface MemberUnsealingParts {
   readonly open: (rootKey: Uint8Array) => Promise<void>;
   /** Records that a member gets the root key. If that fails, it does not get it. */
   readonly record: (member: { readonly name: string; readonly id: string; readonly address: string }) => Promise<void>;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 /** The message says what the operator can do. */

@@ -20,13 +20,11 @@ import {
   type StaticKeyStatus,
 } from "@strongroom/core";
 import {
-  type Clock,
   type Entropy,
   fromUtf8,
-  type Logger,
+  type RuntimeParts,
   type SecretBytes,
   silentLogger,
-  type Timers,
   toUuid,
   utf8,
 } from "@strongroom/runtime";
@@ -53,7 +51,7 @@ import { STATIC_KEY_METHOD } from "./static-key-duty.ts";
 import { storedSealRecord } from "./stored-seal-record.ts";
 import type { WorkerTurnover } from "./worker-turnover.ts";
 
-export interface NodeSealGateParts {
+export interface NodeSealGateParts extends RuntimeParts {
   readonly store: WorkerStore;
   readonly cluster: ClusterClient;
   readonly barrier: Barrier;
@@ -73,10 +71,7 @@ export interface NodeSealGateParts {
    * rejects.
    */
   readonly restartWorkers: () => Promise<void>;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 /** The status does not wait longer for a key service that is silent. */

@@ -47,15 +47,7 @@ export class Presence {
   }
 }
 
-function reportMessage({
-  from,
-  to,
-  atMs,
-}: {
-  readonly from: number;
-  readonly to: number;
-  readonly atMs: number;
-}): Uint8Array {
+function reportMessage({ from, to, atMs }: Record<"from" | "to" | "atMs", number>): Uint8Array {
   return new ByteWriter().u64(from).u64(to).u64(atMs).finish();
 }
 

@@ -6,19 +6,16 @@
 import { type Barrier, IntegrityError } from "@strongroom/barrier";
 import { CLUSTER_VERSION_KEY, decodeClusterVersion, VERSION_OF, type WorkerStore } from "@strongroom/cluster";
 import { replaceSeal } from "@strongroom/core";
-import { type Cancel, type Clock, equalBytes, type Logger, present, type Timers } from "@strongroom/runtime";
+import { type Cancel, equalBytes, present, type RuntimeParts } from "@strongroom/runtime";
 import { CEREMONY_TTL_MS, CeremonyRefusedError, decodeSealRecord, type RekeyChange } from "@strongroom/seal";
 import { EPOCH_KEY, KEYRING_KEY, OutcomeUnknownError, runTransaction, SEAL_RECORD_KEY } from "@strongroom/storage";
 
 const ATTEMPT_MS = 10_000;
 const ATTEMPTS = 3;
 
-export interface RekeyHostParts {
+export interface RekeyHostParts extends RuntimeParts {
   readonly store: WorkerStore;
   readonly barrier: Barrier;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 export class RekeyHost {

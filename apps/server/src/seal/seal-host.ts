@@ -15,6 +15,7 @@ import {
   type ClusterClient,
   caFingerprint,
   type NodeIdentity,
+  type NodeRecord,
   type ProvenState,
   type ServedCaller,
   type StateProver,
@@ -27,14 +28,12 @@ import {
   assert,
   ByteReader,
   ByteWriter,
-  type Clock,
   type Entropy,
   fromUtf8,
-  type Logger,
+  type RuntimeParts,
   StrongroomError,
   silentLogger,
   sleep,
-  type Timers,
   toUuid,
   utf8,
 } from "@strongroom/runtime";
@@ -68,9 +67,10 @@ import { callServed } from "./call-served.ts";
 import { encodeOwnReply, openOwnGiven } from "./operation-messages.ts";
 import { RekeyHost } from "./rekey-host.ts";
 import { foundRestoredCluster, hasForeignCa } from "./restored-cluster.ts";
+import { storedSealRecord } from "./stored-seal-record.ts";
 import type { WorkerTurnover } from "./worker-turnover.ts";
 
-export interface SealHostParts {
+export interface SealHostParts extends RuntimeParts {
   readonly store: WorkerStore;
   readonly cluster: ClusterClient;
   readonly barrier: Barrier;
@@ -80,12 +80,7 @@ export interface SealHostParts {
   readonly keyServices: KeyServices;
   /** The reason why key services have not unsealed this node yet. */
   readonly problem: () => string | undefined;
-  readonly self: {
-    readonly name: string;
-    readonly clusterAddress: string;
-    readonly apiAddress: string;
-    readonly grpcAddress: string;
-  };
+  readonly self: NodeRecord;
   /** The identity was just certified, so the cluster port can be opened. */
   readonly onCertified: () => void;
   /** Removes the keys from all threads of this node. */
@@ -94,10 +89,7 @@ export interface SealHostParts {
   readonly recordStep: (step: CeremonyStep) => void;
   /** While it is in progress, this worker and its successor take part in no ceremony. */
   readonly turnover: WorkerTurnover;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 /** Methods that only the node's own workers can call. */
@@ -244,16 +236,14 @@ export class SealHost {
   }
 
   #ceremonyParts(): ConstructorParameters<typeof CeremonyService>[0] {
-    const { store, cluster, barrier, identity, nodes, keyServices, clock, timers, entropy, logger } = this.#parts;
+    const { store, barrier, identity, nodes, clock, entropy } = this.#parts;
     return {
+      ...this.#parts,
       nodeId: store.nodeId,
       bootCounter: store.incarnation,
       peers: {
         call: (to, method, payload) =>
-          callServed(
-            { cluster, clock, timers },
-            { to, method, payload, timeoutMs: limitMs(CALL_LIMIT, store.timings) },
-          ),
+          callServed(this.#parts, { to, method, payload, timeoutMs: limitMs(CALL_LIMIT, store.timings) }),
       },
       collector: () => (store.leaderId === 0 ? undefined : store.leaderId),
       members: () => nodes.nodes,
@@ -265,28 +255,21 @@ export class SealHost {
       commitRekey: (change) => this.#rekey.commit(change),
       createRootToken: () => generateRootToken({ store, barrier, clock, entropy }),
       custodianLabels: () => {
-        const record = readValue(store, SEAL_RECORD_KEY);
+        const record = storedSealRecord(store);
         if (record === undefined) return [];
-        return decodeCustodians(readValue(store, CUSTODIANS_KEY), decodeSealRecord(record)).map(({ label }) => label);
+        return decodeCustodians(readValue(store, CUSTODIANS_KEY), record).map(({ label }) => label);
       },
-      recordStep: this.#parts.recordStep,
       sign: (message) => identity.sign(message),
       keyWrap: createKeyWrap({ entropy }),
-      keyServices,
-      clock,
-      timers,
-      entropy,
-      logger,
     };
   }
 
   /** The only node of a restored cluster creates a new CA; if that fails, the node is sealed again. */
   async #found(proven: ProvenState): Promise<void> {
-    const { barrier, identity, sealNode, logger } = this.#parts;
-    const self = { ...this.#parts.self, identityPublicKey: identity.publicKeySpki };
+    const { barrier, sealNode, logger } = this.#parts;
     try {
       await this.#publishKeys(proven);
-      await foundRestoredCluster({ ...this.#parts, self });
+      await foundRestoredCluster(this.#parts);
       await this.#publishKeys();
       assert(!hasForeignCa(barrier), "what was committed is in force here");
       logger.info("this cluster was restored from a snapshot and now has a new cluster CA");
@@ -412,8 +395,7 @@ export class SealHost {
     try {
       this.#rekey.refresh(keyringRecord);
     } catch (error) {
-      const value = readValue(store, SEAL_RECORD_KEY);
-      const record = value === undefined ? undefined : decodeSealRecord(value);
+      const record = storedSealRecord(store);
       if (!(error instanceof IntegrityError) || record?.type !== "auto") throw error;
       try {
         const { unsealKey, rootKey } = await keyServices.open(record);

@@ -4,15 +4,9 @@ import { dirname, join, resolve } from "node:path";
 import { roomOf } from "@strongroom/storage";
 import type { ServerConfig } from "../config/index.ts";
 
-export interface AuditStreamSettings {
+export interface AuditStreamSettings extends Omit<ServerConfig["audit"], "path"> {
   readonly directory: string;
-  readonly fsync: boolean;
-  readonly segmentBytes: number;
-  readonly segmentAgeMs: number;
   readonly retentionBytes: number;
-  readonly retentionAgeMs: number;
-  /** Directories that audit devices may write to; empty: any except the system's and the node's own. */
-  readonly fileDirectories: readonly string[];
 }
 
 const RETENTION_BYTES = 4 * 1024 ** 3;

@@ -7,15 +7,7 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { formatHostPort } from "@strongroom/cluster/node";
 import { coversHost, dateProblem, lostNames, renewalProblem } from "@strongroom/network/listener-tls";
-import {
-  asError,
-  type Cancel,
-  type Clock,
-  type Logger,
-  type Metrics,
-  type NodeCondition,
-  type Timers,
-} from "@strongroom/runtime";
+import { asError, type Cancel, type Metrics, type NodeCondition, type RuntimeParts } from "@strongroom/runtime";
 import type { ListenerConfig } from "../config/index.ts";
 import type { ReadTls, TlsSettings } from "./listener-tls.ts";
 import { CERTIFICATE_NAME_LOST, CERTIFICATE_REFUSED } from "./reload-conditions.ts";
@@ -28,7 +20,7 @@ export interface ListenerCertificates {
   readonly grpcListeners: readonly (TlsSettings | undefined)[];
 }
 
-export interface CertificateReloaderParts {
+export interface CertificateReloaderParts extends RuntimeParts {
   readonly config: { readonly listeners: readonly ListenerConfig[]; readonly grpcListeners: readonly ListenerConfig[] };
   readonly apiAddress: string;
   readonly dataDirectory: string;
@@ -36,10 +28,7 @@ export interface CertificateReloaderParts {
   readonly read: ReadTls;
   /** Gets all certificates whenever one of them has changed. */
   readonly apply: (certificates: ListenerCertificates) => void;
-  readonly clock: Clock;
   readonly metrics: Metrics;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 interface Watched {

@@ -5,16 +5,11 @@
  */
 import { once } from "node:events";
 import { createServer } from "node:net";
-import { formatHostPort } from "@strongroom/cluster/node";
+import { formatHostPort, type HostPort } from "@strongroom/cluster/node";
 import { SettingsError } from "./settings-error.ts";
 
-interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** Throws `SettingsError` for an address that another program uses, and Node's error for one that cannot be used. */
-export async function requireFreeAddresses(addresses: readonly Address[]): Promise<void> {
+export async function requireFreeAddresses(addresses: readonly HostPort[]): Promise<void> {
   for (const { host, port } of addresses) {
     const probe = createServer().listen({ host, port });
     try {

@@ -32,13 +32,16 @@ interface World {
 export function tlsReader(config: ServerConfig, world: World): ReadTls {
   return ({ tls, disableClientCerts }) => {
     if (tls === "disabled") return undefined;
-    return { ...(tls === "generated" ? generatedTls(config, world).tls : readTlsFiles(tls)), disableClientCerts };
+    return {
+      ...(tls === "generated" ? generatedTlsSettings(generatedCertificate(config, world)) : readTlsFiles(tls)),
+      disableClientCerts,
+    };
   };
 }
 
 /** SHA-256 of the CA of generated certificates; undefined if no listener uses them. */
 export function generatedCaFingerprint(config: ServerConfig, world: World): string | undefined {
-  return usesGenerated(config) ? generatedTls(config, world).fingerprint : undefined;
+  return usesGenerated(config) ? generatedCertificate(config, world).fingerprint : undefined;
 }
 
 /**
@@ -62,19 +65,18 @@ function usesGenerated({ listeners, grpcListeners }: ServerConfig): boolean {
 }
 
 /** The node's certificate in the data directory. */
-function generatedTls(config: ServerConfig, world: World): { readonly tls: TlsSettings; readonly fingerprint: string } {
-  const directory = config.storage.path;
-  const { certPem, keyPem, fingerprint } = readNodeCertificate({ directory, hosts: listenerHosts(config) }, world);
+function generatedCertificate(config: ServerConfig, world: World): ReturnType<typeof readNodeCertificate> {
+  return readNodeCertificate({ directory: config.storage.path, hosts: listenerHosts(config) }, world);
+}
+
+export function generatedTlsSettings({ certPem, keyPem }: Pick<TlsSettings, "certPem" | "keyPem">): TlsSettings {
   return {
-    tls: {
-      certPem,
-      keyPem,
-      minVersion: "TLSv1.2",
-      maxVersion: "TLSv1.3",
-      clientCaPem: undefined,
-      requireClientCert: false,
-    },
-    fingerprint,
+    certPem,
+    keyPem,
+    minVersion: "TLSv1.2",
+    maxVersion: "TLSv1.3",
+    clientCaPem: undefined,
+    requireClientCert: false,
   };
 }
 

@@ -116,7 +116,7 @@ try {
   });
   trimIdleHeap(nodeTimers, workerHeap());
   freeDeadBuffers({ clock: nodeClock, timers: nodeTimers, port: replicaPort });
-  tell({ type: "ready", addresses: host.addresses });
+  tell({ type: "ready" });
 } catch (error) {
   logger.error("a worker cannot start", { error: asError(error) });
   onFatal(asError(error));

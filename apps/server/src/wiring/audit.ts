@@ -13,21 +13,18 @@ import {
 } from "@strongroom/audit";
 import type { Barrier } from "@strongroom/barrier";
 import { type AuditDevicesView, AuditHeadWriter, type Core } from "@strongroom/core";
-import { asError, type Clock, type Entropy, type Logger, type Metrics, type Timers } from "@strongroom/runtime";
+import { asError, type Entropy, type Metrics, type RuntimeParts } from "@strongroom/runtime";
 import { nodeRandom } from "@strongroom/runtime/node";
 import type { ReplicatedStore } from "@strongroom/storage";
 import type { NodeSettings } from "../settings/settings.ts";
 import { storedStatuses } from "./audit-directory.ts";
 
-interface WorkerAuditParts {
+interface WorkerAuditParts extends RuntimeParts {
   readonly settings: NodeSettings;
   readonly index: number;
   readonly barrier: Barrier;
   readonly store: ReplicatedStore & { readonly nodeId: number };
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics: Metrics;
 }
 
@@ -84,13 +81,10 @@ export function openAudit(parts: WorkerAuditParts): WorkerAudit {
     },
     startDevices: ({ core, store }) => {
       const running = new AuditDevices(deviceOptions(settings, own), {
+        ...parts,
         random: nodeRandom,
         disk,
         salt,
-        clock,
-        timers,
-        logger,
-        metrics,
         stdout: writeOut,
         record: (event) => log.control(event),
         keys: barrier,

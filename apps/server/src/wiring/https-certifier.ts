@@ -25,19 +25,17 @@ import {
 import { readHttpsAuthority, writeHttpsAuthority } from "@strongroom/core";
 import {
   asError,
-  type Clock,
   type Entropy,
   fromUtf8,
-  type Logger,
   PeriodicDuty,
+  type RuntimeParts,
   StrongroomError,
-  type Timers,
   utf8,
 } from "@strongroom/runtime";
 import { runTransaction } from "@strongroom/storage";
 import type { KnownNode, NodeDirectory } from "./node-directory.ts";
 
-export interface HttpsCertifierParts {
+export interface HttpsCertifierParts extends RuntimeParts {
   readonly directory: string;
   /** The names that the certificate must cover. */
   readonly hosts: readonly string[];
@@ -47,10 +45,7 @@ export interface HttpsCertifierParts {
   readonly nodes: Pick<NodeDirectory, "nodes">;
   /** The files have changed. */
   readonly onCertificate: () => void;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 class NotCertifiedError extends StrongroomError {

@@ -11,8 +11,8 @@ class InitialValueError extends StrongroomError {
 export interface ValueWorld {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** Earlier requests and responses, by `block.name`. */
-  readonly requests: ReadonlyMap<string, InitialValue>;
-  readonly responses: ReadonlyMap<string, InitialValue>;
+  readonly requests: Map<string, InitialValue>;
+  readonly responses: Map<string, InitialValue>;
 }
 
 /**

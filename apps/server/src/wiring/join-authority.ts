@@ -17,6 +17,7 @@ import {
   CLUSTER_VERSION_KEY,
   type CommandDraft,
   decodeClusterVersion,
+  localRow,
   runTransaction,
   type Transaction,
 } from "@strongroom/storage";
@@ -48,14 +49,7 @@ export function joinAuthority(parts: JoinAuthorityParts): JoinAuthority {
       return barrier.sealed;
     },
     logTimeMs: () => store.logTimeMs(),
-    clusterVersion() {
-      const snapshot = store.localSnapshot();
-      try {
-        return decodeClusterVersion(snapshot.get(CLUSTER_VERSION_KEY)?.value);
-      } finally {
-        snapshot.release();
-      }
-    },
+    clusterVersion: () => decodeClusterVersion(localRow(store, CLUSTER_VERSION_KEY)?.value),
     hashToken: (idAndSecret) => barrier.hashTokenId(idAndSecret),
     async readTokenRow(key) {
       const read = (tx: Transaction) => {

@@ -19,7 +19,8 @@ it.each([
   };
   mkdirSync(dirname(file), { recursive: true });
   if (!isNew) writeFileSync(file, "key");
-  watchRecoveryKey({ dataDirectory, initialRequests: isNew ? [{}] : [] }, { metrics, clock: time, timers: time });
+  const request = { block: "a", name: "b", operation: "read", path: "sys/mounts", allowFailure: false } as const;
+  watchRecoveryKey({ dataDirectory, initialRequests: isNew ? [request] : [] }, { metrics, clock: time, timers: time });
   writeFileSync(file, "key");
   expect(subjects()).toMatchObject([{ name: file }]);
   rmSync(file);

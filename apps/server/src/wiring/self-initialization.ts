@@ -13,26 +13,24 @@ import {
   type Clock,
   type Entropy,
   fromUtf8,
-  type Logger,
   type Metrics,
+  type RuntimeParts,
   StrongroomError,
   sleep,
   type Timers,
   utf8,
 } from "@strongroom/runtime";
 import type { InitialRequest, InitialValue } from "../config/index.ts";
+import type { NodeSettings } from "../settings/settings.ts";
 import { evaluate, requireSources, textOf, type ValueWorld } from "./initial-value.ts";
 import { RECOVERY_KEY_UNCOLLECTED } from "./self-initialization-conditions.ts";
 
-export interface SelfInitializationParts {
+export interface SelfInitializationParts extends RuntimeParts {
   readonly core: Pick<Core, "handle">;
   readonly requests: readonly InitialRequest[];
   readonly dataDirectory: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 class SelfInitializationError extends StrongroomError {
@@ -49,10 +47,7 @@ const KEY_POLL_MS = 2000;
 
 /** Raises a condition while the key's file exists, also where a recovery has set it aside. Returns the function that ends this. */
 export function watchRecoveryKey(
-  {
-    dataDirectory: cwd,
-    initialRequests,
-  }: { readonly dataDirectory: string; readonly initialRequests?: readonly unknown[] | undefined },
+  { dataDirectory: cwd, initialRequests }: Pick<NodeSettings, "dataDirectory" | "initialRequests">,
   { metrics, clock, timers }: { readonly metrics: Metrics; readonly clock: Clock; readonly timers: Timers },
 ): () => void {
   const files = [RECOVERY_KEY, ...globSync(`*/${RECOVERY_KEY}`, { cwd })].map((name) => join(cwd, name));
@@ -105,16 +100,7 @@ export async function initializeItself(parts: SelfInitializationParts): Promise<
 async function run(
   parts: SelfInitializationParts,
   request: InitialRequest,
-  {
-    token,
-    world,
-  }: {
-    readonly token: string;
-    readonly world: ValueWorld & {
-      readonly requests: Map<string, InitialValue>;
-      readonly responses: Map<string, InitialValue>;
-    };
-  },
+  { token, world }: { readonly token: string; readonly world: ValueWorld },
 ): Promise<void> {
   const name = `${request.block}.${request.name}`;
   try {

@@ -25,15 +25,7 @@ import {
   methodName,
   serialize,
 } from "@strongroom/proto";
-import {
-  asError,
-  type Clock,
-  type Logger,
-  type Metrics,
-  MetricsRegistry,
-  present,
-  type Timers,
-} from "@strongroom/runtime";
+import { asError, type Metrics, MetricsRegistry, present, type RuntimeParts } from "@strongroom/runtime";
 import { type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import { GRPC_RESPONSE_BYTES } from "../http/limits.ts";
@@ -70,12 +62,9 @@ type Run<Result> = (request: unknown, call: Call) => Result;
 type UnaryCall = ServerUnaryCall<unknown, unknown>;
 type StreamCall = ServerWritableStream<unknown, unknown> | ServerDuplexStream<unknown, unknown>;
 
-export interface DispatcherParts {
+export interface DispatcherParts extends RuntimeParts {
   readonly core: Pick<Core, "checkToken" | "giveWay">;
   readonly bodies: BodyMemory;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   readonly metrics?: Metrics;
 }
 
@@ -119,10 +108,9 @@ export class Dispatcher {
       const run = present((handlers as Record<string, Run<never>>)[method.localName], "each method has a handler");
       this.#server.addService(
         { method: { ...methodDefinition(method), path: `/${name}/${method.name}` } },
-        { method: this.#handler(method, run.bind(handlers)) },
+        { method: this.#handler(method, run) },
       );
-      if (method.methodKind === "unary")
-        this.#unaryMethods.set(methodName(method), { method, run: run.bind(handlers) });
+      if (method.methodKind === "unary") this.#unaryMethods.set(methodName(method), { method, run });
     }
   }
 

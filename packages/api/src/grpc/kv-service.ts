@@ -3,29 +3,13 @@ import type { CoreResult } from "@strongroom/core";
 import { DEFAULT_JSON_LIMITS, type JsonValue, LogicalError, parseJson, RawJson } from "@strongroom/logical";
 import {
   create,
-  type DeleteRequest,
-  type DeleteResponse,
-  DeleteResponseSchema,
   type GetError,
   GetErrorSchema,
-  type GetManyRequest,
-  type GetManyResponse,
-  GetManyResponseSchema,
-  type GetMetadataRequest,
-  type GetMetadataResponse,
-  GetMetadataResponseSchema,
-  type GetRequest,
   type GetResponse,
   GetResponseSchema,
-  type ListRequest,
-  type ListResponse,
-  ListResponseSchema,
+  type KvService,
   type PutManyRequest,
-  type PutManyResponse,
-  PutManyResponseSchema,
   type PutRequest,
-  type PutResponse,
-  PutResponseSchema,
   type Version,
   VersionSchema,
 } from "@strongroom/proto";
@@ -33,6 +17,7 @@ import { assert, concatBytes, utf8 } from "@strongroom/runtime";
 import { BadTargetError } from "../http/request-target.ts";
 import { statusOfCode } from "../status.ts";
 import type { Call, CoreCaller, RequestParts } from "./core-caller.ts";
+import type { Handlers } from "./dispatcher.ts";
 import { GrpcRefusal } from "./errors.ts";
 import {
   dataOf,
@@ -50,112 +35,92 @@ import {
 } from "./members.ts";
 import { mountedPath, mountPathOf, secretPath } from "./paths.ts";
 
-export class KvHandlers {
-  readonly #core: CoreCaller;
-
-  constructor(core: CoreCaller) {
-    this.#core = core;
-  }
-
-  async get(request: GetRequest, call: Call): Promise<GetResponse> {
-    const path = secretPath(request.mount, "data", request.path);
-    const query = request.version === undefined ? undefined : new Map([["version", [String(request.version)]]]);
-    const result = await this.#call(call, request, {
-      operation: "read",
-      path,
-      ...(query === undefined ? undefined : { query }),
-    });
-    return secretOf(found(result));
-  }
-
-  async getMany(request: GetManyRequest, call: Call): Promise<GetManyResponse> {
-    const mountPath = mountPathOf(request.mount);
-    const body = utf8(JSON.stringify({ paths: request.paths.map((path) => `${mountPath}data/${path}`) }));
-    const batch = await this.#call(call, request, { operation: "update", path: "sys/batch-read", body });
-    const results = listMember(dataOf(batch), "results").map(({ data, error }, index) => ({
-      path: request.paths[index] ?? "",
-      ...(isMembers(data) && { secret: secretOf(data) }),
-      ...(isMembers(error) && { error: errorOf(error) }),
-    }));
-    return create(GetManyResponseSchema, { results });
-  }
-
-  async put(request: PutRequest, call: Call): Promise<PutResponse> {
-    const path = secretPath(request.mount, "data", request.path);
-    const { requestId: idempotencyKey } = request;
-    const result = await this.#call(call, request, {
-      operation: "update",
-      path,
-      body: putBody(request),
-      idempotencyKey,
-    });
-    return create(PutResponseSchema, { version: versionOf(found(result)) });
-  }
-
-  async putMany(request: PutManyRequest, call: Call): Promise<PutManyResponse> {
-    const { mount, writes, requestId: idempotencyKey } = request;
-    if (new Set(writes.map(({ path }) => path)).size < writes.length) {
-      throw new LogicalError("invalid_request", "a path occurs twice in writes");
-    }
-    const members = writes.flatMap((write, index) => memberOf(mount, write, index));
-    const body = concatBytes([utf8('{"writes":{'), ...members, utf8("}}")]);
-    const batch = await this.#call(call, request, {
-      operation: "update",
-      path: "sys/batch-write",
-      body,
-      idempotencyKey,
-    });
-    const versions = listMember(dataOf(batch), "results").map((result) => {
-      const written = objectMember(result, "data");
-      return version(numberMember(written, "version"), written, {});
-    });
-    return create(PutManyResponseSchema, { versions });
-  }
-
-  async list(request: ListRequest, call: Call): Promise<ListResponse> {
-    const directory = request.path === "" || request.path.endsWith("/") ? request.path : `${request.path}/`;
-    const path = mountedPath(request.mount, "metadata", directory);
-    const result = await this.#call(call, request, { operation: "list", path });
-    if (result.kind === "not-found") return create(ListResponseSchema, {});
-    return create(ListResponseSchema, { keys: textList(found(result), "keys") });
-  }
-
-  async delete(request: DeleteRequest, call: Call): Promise<DeleteResponse> {
-    const { requestId: idempotencyKey, versions } = request;
-    if (versions.length === 0) {
-      const path = secretPath(request.mount, "data", request.path);
-      await this.#call(call, request, { operation: "delete", path, idempotencyKey });
-    } else {
-      const path = secretPath(request.mount, "delete", request.path);
-      const body = utf8(`{"versions":[${versions.join(",")}]}`);
-      await this.#call(call, request, { operation: "update", path, body, idempotencyKey });
-    }
-    return create(DeleteResponseSchema, {});
-  }
-
-  async getMetadata(request: GetMetadataRequest, call: Call): Promise<GetMetadataResponse> {
-    const path = secretPath(request.mount, "metadata", request.path);
-    const answer = found(await this.#call(call, request, { operation: "read", path }));
-    return create(GetMetadataResponseSchema, {
-      currentVersion: BigInt(numberMember(answer, "current_version")),
-      oldestVersion: BigInt(numberMember(answer, "oldest_version")),
-      createdTime: timeMember(answer, "created_time"),
-      updatedTime: timeMember(answer, "updated_time"),
-      maxVersions: BigInt(numberMember(answer, "max_versions")),
-      casRequired: flagMember(answer, "cas_required"),
-      deleteVersionAfter: textMember(answer, "delete_version_after"),
-      customMetadata: textMap(answer, "custom_metadata"),
-      versions: entriesOf(answer, "versions")
-        .map(([number, version]) => listedVersion(Number(number), version))
-        .sort((a, b) => Number(a.number - b.number)),
-    });
-  }
-
+export function kvHandlers(core: CoreCaller): Handlers<typeof KvService> {
   /** Only a versioned KV engine returns the data that these messages need. */
-  #call(call: Call, { mount }: { readonly mount: string }, request: RequestParts): Promise<CoreResult> {
-    const mountPath = mountPathOf(mount);
-    return this.#core.call(call, { ...request, engine: { mountPath, type: "kv", version: "2" } });
-  }
+  const send = (call: Call, { mount }: { readonly mount: string }, request: RequestParts): Promise<CoreResult> =>
+    core.call(call, { ...request, engine: { mountPath: mountPathOf(mount), type: "kv", version: "2" } });
+
+  return {
+    async get(request, call) {
+      const path = secretPath(request.mount, "data", request.path);
+      const query = request.version === undefined ? undefined : new Map([["version", [String(request.version)]]]);
+      const result = await send(call, request, { operation: "read", path, ...(query && { query }) });
+      return secretOf(found(result));
+    },
+
+    async getMany(request, call) {
+      const mountPath = mountPathOf(request.mount);
+      const body = utf8(JSON.stringify({ paths: request.paths.map((path) => `${mountPath}data/${path}`) }));
+      const batch = await send(call, request, { operation: "update", path: "sys/batch-read", body });
+      const results = listMember(dataOf(batch), "results").map(({ data, error }, index) => ({
+        path: request.paths[index] ?? "",
+        ...(isMembers(data) && { secret: secretOf(data) }),
+        ...(isMembers(error) && { error: errorOf(error) }),
+      }));
+      return { results };
+    },
+
+    async put(request, call) {
+      const path = secretPath(request.mount, "data", request.path);
+      const { requestId: idempotencyKey } = request;
+      const result = await send(call, request, { operation: "update", path, body: putBody(request), idempotencyKey });
+      return { version: versionOf(found(result)) };
+    },
+
+    async putMany(request, call) {
+      const { mount, writes, requestId: idempotencyKey } = request;
+      if (new Set(writes.map(({ path }) => path)).size < writes.length) {
+        throw new LogicalError("invalid_request", "a path occurs twice in writes");
+      }
+      const members = writes.flatMap((write, index) => memberOf(mount, write, index));
+      const body = concatBytes([utf8('{"writes":{'), ...members, utf8("}}")]);
+      const batch = await send(call, request, { operation: "update", path: "sys/batch-write", body, idempotencyKey });
+      const versions = listMember(dataOf(batch), "results").map((result) => {
+        const written = objectMember(result, "data");
+        return version(numberMember(written, "version"), written, {});
+      });
+      return { versions };
+    },
+
+    async list(request, call) {
+      const directory = request.path === "" || request.path.endsWith("/") ? request.path : `${request.path}/`;
+      const path = mountedPath(request.mount, "metadata", directory);
+      const result = await send(call, request, { operation: "list", path });
+      if (result.kind === "not-found") return {};
+      return { keys: textList(found(result), "keys") };
+    },
+
+    async delete(request, call) {
+      const { requestId: idempotencyKey, versions } = request;
+      if (versions.length === 0) {
+        const path = secretPath(request.mount, "data", request.path);
+        await send(call, request, { operation: "delete", path, idempotencyKey });
+      } else {
+        const path = secretPath(request.mount, "delete", request.path);
+        const body = utf8(`{"versions":[${versions.join(",")}]}`);
+        await send(call, request, { operation: "update", path, body, idempotencyKey });
+      }
+      return {};
+    },
+
+    async getMetadata(request, call) {
+      const path = secretPath(request.mount, "metadata", request.path);
+      const answer = found(await send(call, request, { operation: "read", path }));
+      return {
+        currentVersion: BigInt(numberMember(answer, "current_version")),
+        oldestVersion: BigInt(numberMember(answer, "oldest_version")),
+        createdTime: timeMember(answer, "created_time"),
+        updatedTime: timeMember(answer, "updated_time"),
+        maxVersions: BigInt(numberMember(answer, "max_versions")),
+        casRequired: flagMember(answer, "cas_required"),
+        deleteVersionAfter: textMember(answer, "delete_version_after"),
+        customMetadata: textMap(answer, "custom_metadata"),
+        versions: entriesOf(answer, "versions")
+          .map(([number, version]) => listedVersion(Number(number), version))
+          .sort((a, b) => Number(a.number - b.number)),
+      };
+    },
+  };
 }
 
 /** Builds one member of a batch's `writes`. Its errors name the write, as those of the core do. */

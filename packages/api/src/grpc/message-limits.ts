@@ -12,20 +12,17 @@ import {
 } from "@grpc/grpc-js";
 import { type Core, randomUuid } from "@strongroom/core";
 import { BATCH_REQUEST_BYTES, BatchService, methodName } from "@strongroom/proto";
-import { asError, type Cancel, type Clock, type Entropy, type Logger, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel, type Entropy, type RuntimeParts } from "@strongroom/runtime";
 import { type BodyHold, type BodyMemory, bodiesFull } from "../body-memory.ts";
 import { SMALL_BODY_BYTES } from "../http/limits.ts";
 import { tokenOf, uncheckedTokenOf } from "./call-metadata.ts";
 import { GrpcRefusal } from "./errors.ts";
 import { refusalStatus } from "./refusal.ts";
 
-export interface MessageLimitParts {
+export interface MessageLimitParts extends RuntimeParts {
   readonly core: Pick<Core, "checkToken" | "refused">;
   readonly bodies: BodyMemory;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }
 
 /** A client that sends nothing for this time in the middle of a message has disconnected or is blocking memory. */

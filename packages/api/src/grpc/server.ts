@@ -8,12 +8,12 @@ import { Server, ServerCredentials, type ServerOptions } from "@grpc/grpc-js";
 import type { Core } from "@strongroom/core";
 import type { Logger, Metrics, Timers } from "@strongroom/runtime";
 import type { BodyMemory } from "../body-memory.ts";
-import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
+import { ForwardedFor } from "../forwarded-for.ts";
 import { HandshakeQueue } from "../handshake-queue.ts";
 import { GRPC_REQUEST_BYTES, GRPC_RESPONSE_BYTES } from "../http/limits.ts";
-import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
+import { DEFAULT_GRACE_MS, Listener, type ListenerOptions, type ListeningServer } from "../listener.ts";
 import { PeerCertificates } from "../peer-certificates.ts";
-import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
+import { ProxyProtocol } from "../proxy-protocol.ts";
 import { responseCounter } from "../response-metrics.ts";
 import { clientCertificates, type HttpTlsOptions, secureContext, tlsReplacer } from "../tls-options.ts";
 import { CoreCaller, type CoreCallerParts } from "./core-caller.ts";
@@ -21,24 +21,7 @@ import { Dispatcher } from "./dispatcher.ts";
 import { limitMessages } from "./message-limits.ts";
 import { addServices } from "./services.ts";
 
-export interface GrpcServerOptions {
-  readonly host: string;
-  /** 0 for any free port. */
-  readonly port: number;
-  /** Allows several workers to listen on one port; the kernel distributes the connections. */
-  readonly reusePort?: boolean;
-  /**
-   * The TLS settings. Without it the server uses unencrypted HTTP/2. The minimum is TLS 1.3 unless `minVersion` allows
-   * older versions.
-   */
-  readonly tls?: HttpTlsOptions;
-  readonly maxRequestDurationMs?: number;
-  readonly maxConnections?: number;
-  /** Proxies whose `x-forwarded-for` metadata contains the client's address. */
-  readonly forwardedFor?: ForwardedForOptions;
-  /** Load balancers that send the client's address before a connection's first byte. */
-  readonly proxyProtocol?: ProxyProtocolOptions;
-}
+export type GrpcServerOptions = ListenerOptions;
 
 export interface GrpcServerParts extends CoreCallerParts {
   readonly core: CoreCallerParts["core"] & Pick<Core, "checkToken" | "giveWay">;
@@ -48,21 +31,7 @@ export interface GrpcServerParts extends CoreCallerParts {
   readonly metrics?: Metrics;
 }
 
-export interface GrpcServer {
-  readonly address: ListenerAddress;
-  /**
-   * Uses other certificates for new handshakes; only for a server that was started with TLS. Throws if they are
-   * unusable. Clients whose CA is gone lose their connections.
-   */
-  setTls(tls: HttpTlsOptions): void;
-  /** Accepts no new connections; existing calls continue. Idempotent. */
-  stopListening(): Promise<void>;
-  /**
-   * Accepts no new connections or calls, ends streams, completes the other calls, and closes the remaining
-   * connections after `graceMs`. Idempotent.
-   */
-  close(graceMs?: number): Promise<void>;
-}
+export type GrpcServer = ListeningServer;
 
 const HANDSHAKE_TIMEOUT_MS = 10_000;
 const HOUR_MS = 3_600_000;

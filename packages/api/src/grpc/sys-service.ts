@@ -3,27 +3,15 @@ import type { CoreResult } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
 import {
   type CeremonySchema,
-  create,
   type MessageInitShape,
-  type SealState,
-  SealStateSchema,
-  type SealStatusRequest,
-  type SealStatusResponse,
-  SealStatusResponseSchema,
-  type StatusRequest,
-  type StatusResponse,
-  StatusResponseSchema,
+  type SealStateSchema,
+  type SysService,
   timestampFromMs,
-  type UnsealRequest,
-  type UnsealResponse,
-  UnsealResponseSchema,
-  type WatchCeremonyRequest,
-  type WatchCeremonyResponse,
-  WatchCeremonyResponseSchema,
 } from "@strongroom/proto";
 import { assert, utf8 } from "@strongroom/runtime";
 import { type CeremonyViewsParts, ceremonyViews } from "../ceremony-views.ts";
 import type { Call, CoreCaller } from "./core-caller.ts";
+import type { Handlers } from "./dispatcher.ts";
 import { GrpcRefusal } from "./errors.ts";
 import {
   flagMember,
@@ -39,67 +27,60 @@ import {
 const SHARE_BYTES_MAX = 256;
 const HEX_DIGITS = utf8("0123456789abcdef");
 
-export class SysHandlers {
-  readonly #core: CoreCaller;
-  readonly #parts: CeremonyViewsParts;
+export function sysHandlers(core: CoreCaller, parts: CeremonyViewsParts): Handlers<typeof SysService> {
+  const read = async (call: Call, path: string): Promise<Members> =>
+    plainBody(await core.callWithoutToken(call, { operation: "read", path }));
 
-  constructor(core: CoreCaller, parts: CeremonyViewsParts) {
-    this.#core = core;
-    this.#parts = parts;
-  }
+  return {
+    async status(_request, call) {
+      const [health, leader] = await Promise.all([read(call, "sys/health"), read(call, "sys/leader")]);
+      return {
+        initialized: flagMember(health, "initialized"),
+        sealed: flagMember(health, "sealed"),
+        leader: flagMember(leader, "is_self"),
+        leaderApiAddress: textMember(leader, "leader_address"),
+        leaderClusterAddress: textMember(leader, "leader_cluster_address"),
+        raftCommittedIndex: BigInt(numberMember(leader, "raft_committed_index")),
+        raftAppliedIndex: BigInt(numberMember(leader, "raft_applied_index")),
+        version: textMember(health, "strongroom_version"),
+        clusterName: optionalText(health, "cluster_name"),
+        clusterId: optionalText(health, "cluster_id"),
+      };
+    },
 
-  async status(_request: StatusRequest, call: Call): Promise<StatusResponse> {
-    const [health, leader] = await Promise.all([this.#read(call, "sys/health"), this.#read(call, "sys/leader")]);
-    return create(StatusResponseSchema, {
-      initialized: flagMember(health, "initialized"),
-      sealed: flagMember(health, "sealed"),
-      leader: flagMember(leader, "is_self"),
-      leaderApiAddress: textMember(leader, "leader_address"),
-      leaderClusterAddress: textMember(leader, "leader_cluster_address"),
-      raftCommittedIndex: BigInt(numberMember(leader, "raft_committed_index")),
-      raftAppliedIndex: BigInt(numberMember(leader, "raft_applied_index")),
-      version: textMember(health, "strongroom_version"),
-      clusterName: optionalText(health, "cluster_name"),
-      clusterId: optionalText(health, "cluster_id"),
-    });
-  }
+    async sealStatus(_request, call) {
+      return { state: sealState(await read(call, "sys/seal-status")) };
+    },
 
-  async sealStatus(_request: SealStatusRequest, call: Call): Promise<SealStatusResponse> {
-    return create(SealStatusResponseSchema, { state: sealState(await this.#read(call, "sys/seal-status")) });
-  }
+    async unseal(request, call) {
+      const { share, reset } = request;
+      if (reset === share.length > 0) {
+        throw new LogicalError("invalid_request", "give either a share or reset");
+      }
+      if (share.length > SHARE_BYTES_MAX) throw new LogicalError("invalid_request", "the key share is too long");
+      const body = reset ? utf8('{"reset":true}') : shareBody(share);
+      share.fill(0);
+      try {
+        const result = await core.callWithoutToken(call, { operation: "update", path: "sys/unseal", body });
+        return { state: sealState(plainBody(result)) };
+      } finally {
+        body.fill(0);
+      }
+    },
 
-  async unseal(request: UnsealRequest, call: Call): Promise<UnsealResponse> {
-    const { share, reset } = request;
-    if (reset === share.length > 0) {
-      throw new LogicalError("invalid_request", "give either a share or reset");
-    }
-    if (share.length > SHARE_BYTES_MAX) throw new LogicalError("invalid_request", "the key share is too long");
-    const body = reset ? utf8('{"reset":true}') : shareBody(share);
-    share.fill(0);
-    try {
-      const result = await this.#core.callWithoutToken(call, { operation: "update", path: "sys/unseal", body });
-      return create(UnsealResponseSchema, { state: sealState(plainBody(result)) });
-    } finally {
-      body.fill(0);
-    }
-  }
-
-  async *watchCeremony({ id }: WatchCeremonyRequest, call: Call): AsyncGenerator<WatchCeremonyResponse, void> {
-    const { metadata, remoteAddress, signal } = call;
-    const header = (name: string): string[] => metadata.get(name).map(String);
-    call.forwarded = true;
-    let found = false;
-    for await (const body of ceremonyViews(this.#parts, { remoteAddress, namespace: "", header }, { id, signal })) {
-      found = true;
-      yield create(WatchCeremonyResponseSchema, { ceremony: ceremonyOf(body) });
-    }
-    if (!found && !signal.aborted)
-      throw new GrpcRefusal("not_found", "there is no such ceremony, or it ended a while ago");
-  }
-
-  async #read(call: Call, path: string): Promise<Members> {
-    return plainBody(await this.#core.callWithoutToken(call, { operation: "read", path }));
-  }
+    async *watchCeremony({ id }, call) {
+      const { metadata, remoteAddress, signal } = call;
+      const header = (name: string): string[] => metadata.get(name).map(String);
+      call.forwarded = true;
+      let found = false;
+      for await (const body of ceremonyViews(parts, { remoteAddress, namespace: "", header }, { id, signal })) {
+        found = true;
+        yield { ceremony: ceremonyOf(body) };
+      }
+      if (!found && !signal.aborted)
+        throw new GrpcRefusal("not_found", "there is no such ceremony, or it ended a while ago");
+    },
+  };
 }
 
 /** Builds `{"key":"<hexadecimal>"}` from bytes: a key share never becomes a string, which could not be wiped. */
@@ -121,8 +102,8 @@ function plainBody(result: CoreResult): Members {
   return result.body;
 }
 
-function sealState(body: Members): SealState {
-  return create(SealStateSchema, {
+function sealState(body: Members): MessageInitShape<typeof SealStateSchema> {
+  return {
     type: textMember(body, "type"),
     initialized: flagMember(body, "initialized"),
     sealed: flagMember(body, "sealed"),
@@ -133,7 +114,7 @@ function sealState(body: Members): SealState {
     version: textMember(body, "strongroom_version"),
     clusterName: optionalText(body, "cluster_name"),
     clusterId: optionalText(body, "cluster_id"),
-  });
+  };
 }
 
 function ceremonyOf(body: Members): MessageInitShape<typeof CeremonySchema> {

@@ -8,16 +8,7 @@ import type { Socket } from "node:net";
 import { pipeline } from "node:stream/promises";
 import { type Core, type CoreRequest, LiveStream, randomUuid, releaseAll } from "@strongroom/core";
 import { LogicalError } from "@strongroom/logical";
-import {
-  asError,
-  type Clock,
-  Cohort,
-  type Entropy,
-  type Logger,
-  latin1,
-  type Metrics,
-  type Timers,
-} from "@strongroom/runtime";
+import { asError, Cohort, type Entropy, latin1, type Metrics, type RuntimeParts } from "@strongroom/runtime";
 import type { BodyHold, BodyMemory } from "../body-memory.ts";
 import { clientAddress } from "../client-address.ts";
 import type { ForwardedFor } from "../forwarded-for.ts";
@@ -66,13 +57,10 @@ export interface HandlerOptions {
   readonly keepAliveTimeoutMs: number;
 }
 
-export interface HandlerParts {
+export interface HandlerParts extends RuntimeParts {
   readonly core: Pick<Core, "handle" | "admitBody" | "bodyRule" | "openMetrics" | "refused" | "browserSettings">;
   readonly bodies: BodyMemory;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   readonly metrics?: Metrics;
 }
 
@@ -89,12 +77,7 @@ const STRICT_TRANSPORT_SECURITY = "max-age=31536000; includeSubDomains";
 export class HttpHandler {
   readonly #options: HandlerOptions;
   readonly #keepAlive: string | undefined;
-  readonly #core: HandlerParts["core"];
-  readonly #bodies: BodyMemory;
-  readonly #clock: Clock;
-  readonly #timers: Timers;
-  readonly #entropy: Entropy;
-  readonly #logger: Logger;
+  readonly #parts: HandlerParts;
   readonly #cohort: Cohort;
   readonly #count: CountResponse;
   #closing = false;
@@ -103,12 +86,7 @@ export class HttpHandler {
     this.#options = options;
     const { keepAliveTimeoutMs } = options;
     this.#keepAlive = keepAliveTimeoutMs === 0 ? undefined : `timeout=${Math.floor(keepAliveTimeoutMs / 1000)}`;
-    this.#core = parts.core;
-    this.#bodies = parts.bodies;
-    this.#clock = parts.clock;
-    this.#timers = parts.timers;
-    this.#entropy = parts.entropy;
-    this.#logger = parts.logger;
+    this.#parts = parts;
     this.#cohort = new Cohort(parts.timers);
     this.#count = responseCounter("http", parts.metrics);
   }
@@ -120,7 +98,7 @@ export class HttpHandler {
 
   /** Handles a request; never rejects. `method` is what the client sent, before the method shim. */
   async handle(request: IncomingMessage, response: ServerResponse, method: string): Promise<void> {
-    const id = randomUuid(this.#entropy);
+    const id = randomUuid(this.#parts.entropy);
     const incoming = incomingOf(id, request);
     await this.#cohort.join();
     let headers: RequestHeaders | undefined;
@@ -134,7 +112,7 @@ export class HttpHandler {
       }
       this.#identifyClient(request, incoming);
       const { origin, host } = headers;
-      if (origin !== undefined) cors = corsHeaders(this.#core.browserSettings()?.cors, { method, origin, host });
+      if (origin !== undefined) cors = corsHeaders(this.#parts.core.browserSettings()?.cors, { method, origin, host });
       if (cors !== undefined && method === "OPTIONS") reply = PREFLIGHT;
       else {
         const page = request.url?.startsWith(API_PREFIX) ? undefined : await this.#page(request, method, host);
@@ -147,7 +125,7 @@ export class HttpHandler {
       }
       malformed = thrown instanceof BadTargetError || thrown instanceof BadHeaderError;
       // The core has already recorded requests that it received.
-      reply = this.#refusal(incoming.forwarded ? thrown : await this.#core.refused(incoming, thrown), id);
+      reply = this.#refusal(incoming.forwarded ? thrown : await this.#parts.core.refused(incoming, thrown), id);
     }
     reply = withHeaders(withHeaders(reply, incoming.answerHeaders), cors);
     if (!request.complete && headers !== undefined && isDropped(method, headers)) await this.#drop(request);
@@ -164,7 +142,7 @@ export class HttpHandler {
 
   /** Hands a connection over to another protocol, or sends the reason why not. Never rejects. */
   async upgrade(request: IncomingMessage, socket: Socket, upgrades: Upgrades): Promise<void> {
-    const id = randomUuid(this.#entropy);
+    const id = randomUuid(this.#parts.entropy);
     const incoming = incomingOf(id, request);
     let reply: Reply | undefined;
     try {
@@ -175,7 +153,7 @@ export class HttpHandler {
       incoming.forwarded = true;
       reply = await upgrades.upgrade(request, socket, core);
     } catch (thrown) {
-      reply = this.#refusal(incoming.forwarded ? thrown : await this.#core.refused(incoming, thrown), id);
+      reply = this.#refusal(incoming.forwarded ? thrown : await this.#parts.core.refused(incoming, thrown), id);
     }
     this.#count(String(reply?.status ?? 101));
     if (reply !== undefined) sendRaw(socket, reply, `${REQUEST_ID_HEADER}: ${id}`);
@@ -188,7 +166,7 @@ export class HttpHandler {
     const page =
       oidcLoginPage(method, url) ?? (await consolePage(this.#options.console, url, headers["accept-encoding"]));
     if (page === undefined) return undefined;
-    const added = this.#core.browserSettings()?.pageHeaders ?? [];
+    const added = this.#parts.core.browserSettings()?.pageHeaders ?? [];
     return withHeaders(page, new Map(added.map(({ name, values }) => [name, values.join(", ")])));
   }
 
@@ -215,8 +193,8 @@ export class HttpHandler {
 
   /** Sends 400 for a request that must not reach the core, and closes the connection. Never rejects. */
   async refuse(request: IncomingMessage, response: ServerResponse, text: string): Promise<void> {
-    const incoming = incomingOf(randomUuid(this.#entropy), request);
-    const error = await this.#core.refused(incoming, new ListenerRefusalError(400, [text]));
+    const incoming = incomingOf(randomUuid(this.#parts.entropy), request);
+    const error = await this.#parts.core.refused(incoming, new ListenerRefusalError(400, [text]));
     const reply = this.#refusal(error, incoming.id);
     this.#count(String(reply.status));
     this.#send(response, reply, incoming.id, true, undefined);
@@ -226,9 +204,9 @@ export class HttpHandler {
   recordUnparsed(socket: Socket, text: string): string {
     const { remotePort = 0 } = socket;
     const remoteAddress = clientAddress(socket.remoteAddress);
-    const id = randomUuid(this.#entropy);
+    const id = randomUuid(this.#parts.entropy);
     const incoming = { id, operation: "", path: "", namespace: "", remoteAddress, remotePort } as const;
-    void this.#core.refused(incoming, new ListenerRefusalError(400, [text]));
+    void this.#parts.core.refused(incoming, new ListenerRefusalError(400, [text]));
     return id;
   }
 
@@ -242,7 +220,7 @@ export class HttpHandler {
     const coreRequest = this.#coreRequest(request, method, headers, incoming);
     const { operation, path } = coreRequest;
     if (this.#options.openMetrics && path === "sys/metrics" && operation === "read") {
-      return resultReply(await this.#core.openMetrics(coreRequest), incoming.id);
+      return resultReply(await this.#parts.core.openMetrics(coreRequest), incoming.id);
     }
     if (method === "HEAD" && isNoncePath(path)) return nonceHeadReply(await this.#forward(coreRequest, incoming));
     if (operation !== "update" && operation !== "patch") return this.#forward(coreRequest, incoming);
@@ -250,7 +228,7 @@ export class HttpHandler {
     if (coreRequest.token !== undefined) incoming.token = coreRequest.token;
     // A batch may wait long for its turn, and changes nothing.
     if (path.endsWith("sys/batch-read")) coreRequest.signal = endOf(response);
-    const hold = this.#bodies.hold(coreRequest.token);
+    const hold = this.#parts.bodies.hold(coreRequest.token);
     try {
       const body = await this.#body(request, response, headers, { coreRequest, incoming, hold });
       coreRequest.body = isForm(headers.contentType, body) ? formToJson(body) : body;
@@ -293,7 +271,7 @@ export class HttpHandler {
       path,
       query,
       namespace: headers.namespace,
-      deadlineMs: this.#clock.monotonicMs() + this.#options.maxRequestDurationMs,
+      deadlineMs: this.#parts.clock.monotonicMs() + this.#options.maxRequestDurationMs,
     };
     if (headers.token !== undefined) coreRequest.token = latin1(headers.token);
     if (this.#options.openCeremonies !== undefined) coreRequest.openCeremonies = this.#options.openCeremonies;
@@ -307,7 +285,7 @@ export class HttpHandler {
     incoming.forwarded = true;
     coreRequest.holds = incoming.holds;
     coreRequest.mayWait = true;
-    return resultReply(await this.#core.handle(coreRequest), incoming.id);
+    return resultReply(await this.#parts.core.handle(coreRequest), incoming.id);
   }
 
   /**
@@ -321,11 +299,11 @@ export class HttpHandler {
     { coreRequest, incoming, hold }: { coreRequest: MutableCoreRequest; incoming: Incoming; hold: BodyHold },
   ): Promise<Uint8Array> {
     if (!hasBody(headers)) return NO_BODY;
-    const rule = this.#core.bodyRule(coreRequest.path);
+    const rule = this.#parts.core.bodyRule(coreRequest.path);
     if (rule === "streamed") {
       coreRequest.upload = uploadOf(request, {
         response: headers.expectContinue ? response : undefined,
-        timers: this.#timers,
+        timers: this.#parts.timers,
       });
     }
     if (rule === "ignored" || rule === "streamed") return NO_BODY;
@@ -339,13 +317,13 @@ export class HttpHandler {
       checkBodyHeaders(headers, await maxBytes());
     }
     if (headers.expectContinue) response.writeContinue();
-    return await readBody(request, { length: headers.contentLength, maxBytes, hold, timers: this.#timers });
+    return await readBody(request, { length: headers.contentLength, maxBytes, hold, timers: this.#parts.timers });
   }
 
   /** Returns the maximum length of the body. Rejects if the request is refused regardless of its body. */
   async #admit(coreRequest: CoreRequest, incoming: Incoming, hold: BodyHold): Promise<number> {
     incoming.forwarded = true;
-    const admission = await this.#core.admitBody(coreRequest);
+    const admission = await this.#parts.core.admitBody(coreRequest);
     incoming.forwarded = false;
     if (admission === "login") return SMALL_BODY_BYTES;
     hold.chargeTo(admission.tenant);
@@ -355,7 +333,7 @@ export class HttpHandler {
   /** Discards the rest of a body if it arrives soon, so that the connection can be reused. */
   #drop(request: IncomingMessage): Promise<void> {
     return new Promise((resolve) => {
-      const cancel = this.#timers.after(LINGER_MS, resolve);
+      const cancel = this.#parts.timers.after(LINGER_MS, resolve);
       const done = (): void => {
         cancel();
         resolve();
@@ -369,7 +347,7 @@ export class HttpHandler {
     const status = wireStatus(error);
     // Temporary failures of the cluster concern only the client; internal errors are logged for the operator as well.
     if ((status.http === 500 || status.code === "external_error") && !TOLD_ELSEWHERE.has(status.code)) {
-      this.#logger.error("a request failed", { request: id, code: status.code, error: asError(error) });
+      this.#parts.logger.error("a request failed", { request: id, code: status.code, error: asError(error) });
     }
     const exactText = error instanceof LogicalError ? error.exactText : undefined;
     const texts = exactText === undefined ? [status.text] : [exactText, status.text];
@@ -394,12 +372,11 @@ export class HttpHandler {
     if (close) headers.push("Connection", "close");
     else if (this.#keepAlive !== undefined && response.shouldKeepAlive) headers.push("Keep-Alive", this.#keepAlive);
     response.writeHead(reply.status, headers);
-    if (reply.stream instanceof LiveStream)
-      void deliver(reply.stream, liveResponse(response), { timers: this.#timers, logger: this.#logger });
+    if (reply.stream instanceof LiveStream) void deliver(reply.stream, liveResponse(response), this.#parts);
     else if (reply.stream !== undefined) this.#stream(response, reply.stream);
     else if (close && !response.req.complete) this.#answerEarly(response, reply.body);
     else if (reply.body === undefined) response.end();
-    else if (reply.body.length > MAX_JOINED_BYTES) endInPieces(response, reply.body, this.#timers);
+    else if (reply.body.length > MAX_JOINED_BYTES) endInPieces(response, reply.body, this.#parts.timers);
     // Node sends a string together with the headers; a buffer would be a second write.
     else response.end(reply.body.toString("latin1"), "latin1");
   }
@@ -413,7 +390,7 @@ export class HttpHandler {
     response.req.socket.pause();
     if (body === undefined) response.flushHeaders();
     else response.write(body);
-    const cancel = this.#timers.after(LINGER_MS, () => response.destroy());
+    const cancel = this.#parts.timers.after(LINGER_MS, () => response.destroy());
     response.once("close", cancel);
   }
 
@@ -423,7 +400,7 @@ export class HttpHandler {
    */
   #stream(response: ServerResponse, stream: AsyncIterable<Uint8Array>): void {
     pipeline(stream, response).catch((error: unknown) => {
-      this.#logger.warn("a response ended early", { error: asError(error) });
+      this.#parts.logger.warn("a response ended early", { error: asError(error) });
       response.destroy();
     });
   }

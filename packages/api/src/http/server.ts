@@ -9,12 +9,12 @@ import type { Socket } from "node:net";
 import { MethodShim } from "@strongroom/network/method-shim";
 import { present } from "@strongroom/runtime";
 import { clientAddress } from "../client-address.ts";
-import { ForwardedFor, type ForwardedForOptions } from "../forwarded-for.ts";
+import { ForwardedFor } from "../forwarded-for.ts";
 import { HandshakeQueue } from "../handshake-queue.ts";
-import { DEFAULT_GRACE_MS, Listener, type ListenerAddress } from "../listener.ts";
+import { DEFAULT_GRACE_MS, Listener, type ListenerOptions, type ListeningServer } from "../listener.ts";
 import { PeerCertificates } from "../peer-certificates.ts";
-import { ProxyProtocol, type ProxyProtocolOptions } from "../proxy-protocol.ts";
-import { clientCertificates, type HttpTlsOptions, secureContext, tlsReplacer } from "../tls-options.ts";
+import { ProxyProtocol } from "../proxy-protocol.ts";
+import { clientCertificates, secureContext, tlsReplacer } from "../tls-options.ts";
 import { CloseQueue } from "./close-queue.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { type HandlerOptions, type HandlerParts, HttpHandler, REQUEST_ID_HEADER } from "./handler.ts";
@@ -26,22 +26,13 @@ import { errorReply } from "./response-body.ts";
 import { isUploading } from "./snapshot-requests.ts";
 import type { Upgrades } from "./upgrades.ts";
 
-export interface HttpServerOptions {
-  readonly host: string;
-  /** 0 for any free port. */
-  readonly port: number;
-  /** Allows several workers to listen on one port; the kernel distributes the connections. */
-  readonly reusePort?: boolean;
-  /** The TLS settings. Without it the server uses plain HTTP. */
-  readonly tls?: HttpTlsOptions;
+export interface HttpServerOptions extends ListenerOptions {
   readonly maxRequestBytes?: number;
-  readonly maxRequestDurationMs?: number;
   readonly headersTimeoutMs?: number;
   /** Time from a request's first byte to its last. */
   readonly requestTimeoutMs?: number;
   /** An idle connection stays open for this time, and up to a sixth longer. 0: without a limit. */
   readonly keepAliveTimeoutMs?: number;
-  readonly maxConnections?: number;
   /** Limit for each client address on this listener. */
   readonly maxConnectionsPerAddress?: number;
   readonly loopbackHostsOnly?: boolean;
@@ -49,10 +40,6 @@ export interface HttpServerOptions {
   readonly openCeremonies?: HandlerOptions["openCeremonies"];
   /** The files of the web console; undefined if it is off. */
   readonly console?: HandlerOptions["console"];
-  /** Proxies whose `X-Forwarded-For` contains the client's address. */
-  readonly forwardedFor?: ForwardedForOptions;
-  /** Load balancers that send the client's address before a connection's first byte. */
-  readonly proxyProtocol?: ProxyProtocolOptions;
 }
 
 export interface HttpServerParts extends HandlerParts {
@@ -60,20 +47,7 @@ export interface HttpServerParts extends HandlerParts {
   readonly upgrades?: Upgrades;
 }
 
-export interface HttpServer {
-  readonly address: ListenerAddress;
-  /**
-   * Uses other certificates for new handshakes; only for a server that was started with TLS. Throws if they are
-   * unusable. Clients whose CA is gone lose their connections.
-   */
-  setTls(tls: HttpTlsOptions): void;
-  /** Accepts no new connections and closes each existing one after its next response. Idempotent. */
-  stopListening(): Promise<void>;
-  /**
-   * Stops listening, completes the current requests, and closes the remaining connections after `graceMs`. Idempotent.
-   */
-  close(graceMs?: number): Promise<void>;
-}
+export type HttpServer = ListeningServer;
 
 const CHECKING_INTERVAL_MS = 5_000;
 /** Checks of a connection before it is closed as idle. */

@@ -3,7 +3,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import { create, type DescMethod, KvService, LogicalService, TokenService, WatchService } from "@strongroom/proto";
 import { asError, present, silentLogger } from "@strongroom/runtime";
 import { type Call, CoreCaller, type CoreCallerParts } from "../grpc/core-caller.ts";
-import { KvHandlers } from "../grpc/kv-service.ts";
+import { kvHandlers } from "../grpc/kv-service.ts";
 import { logicalHandlers } from "../grpc/logical-service.ts";
 import { refusalStatus } from "../grpc/refusal.ts";
 import { tokenHandlers } from "../grpc/token-service.ts";
@@ -28,7 +28,7 @@ export class DirectGrpc {
     const core = new CoreCaller(parts, DURATION_MS, new PeerCertificates());
     this.#core = core;
     this.#services = new Map<unknown, object>([
-      [KvService, new KvHandlers(core)],
+      [KvService, kvHandlers(core)],
       [LogicalService, logicalHandlers(core)],
       [TokenService, tokenHandlers(core)],
       [WatchService, watchHandlers(core)],
@@ -54,19 +54,16 @@ export class DirectGrpc {
 
   #run<Result>(method: DescMethod, request: Message, sender: Sender): Result {
     const service = this.#services.get(method.parent) as Record<string, (request: unknown, call: Call) => Result>;
-    return present(service[method.localName], "each method has a handler").call(
-      service,
-      create(method.input, request),
-      {
-        ...sender,
-        id: this.#core.newId(),
-        remoteAddress: "127.0.0.1",
-        remotePort: 0,
-        method: method.name,
-        forwarded: false,
-        deadlineMs: this.#core.deadlineFrom(Number.POSITIVE_INFINITY),
-      },
-    );
+    const handler = present(service[method.localName], "each method has a handler");
+    return handler(create(method.input, request), {
+      ...sender,
+      id: this.#core.newId(),
+      remoteAddress: "127.0.0.1",
+      remotePort: 0,
+      method: method.name,
+      forwarded: false,
+      deadlineMs: this.#core.deadlineFrom(Number.POSITIVE_INFINITY),
+    });
   }
 }
 

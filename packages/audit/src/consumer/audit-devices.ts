@@ -2,17 +2,7 @@
  * The audit devices of one node: a consumer for each device in the cluster's table, and the retention of the node's own
  * streams. It runs in one worker; a file shares the devices' status with the others.
  */
-import {
-  asError,
-  type Cancel,
-  type Clock,
-  type Logger,
-  type Metrics,
-  type Random,
-  Slots,
-  type Timers,
-  utf8,
-} from "@strongroom/runtime";
+import { asError, type Cancel, type Metrics, type Random, type RuntimeParts, Slots, utf8 } from "@strongroom/runtime";
 import { type AuditDeviceMetrics, auditDeviceMetrics } from "../audit-metrics.ts";
 import type { DeviceConfig } from "../devices/device.ts";
 import { type DeviceWorld, openDevice } from "../devices/open-device.ts";
@@ -36,13 +26,10 @@ export interface AuditDevicesOptions extends RetentionOptions {
   readonly retentionIntervalMs?: number;
 }
 
-export interface AuditDevicesParts {
+export interface AuditDevicesParts extends RuntimeParts {
   readonly disk: AuditDisk;
   readonly salt: AuditSalt;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
-  readonly logger: Logger;
   readonly metrics: Metrics;
   readonly stdout: (bytes: Uint8Array) => Promise<void>;
   /** Adds a record to this worker's own stream. */
@@ -87,18 +74,8 @@ export class AuditDevices {
   constructor(options: AuditDevicesOptions, parts: AuditDevicesParts) {
     this.#options = options;
     this.#parts = parts;
-    const { metrics, clock, timers, stdout } = parts;
-    const { fileDirectories, ownDirectories, minFreeBytes } = options;
-    this.#world = {
-      clock,
-      timers,
-      stdout,
-      fileDirectories,
-      ownDirectories,
-      minFreeBytes,
-      slots: new Slots(FILE_SLOTS),
-    };
-    this.#metrics = auditDeviceMetrics(metrics);
+    this.#world = { ...options, ...parts, slots: new Slots(FILE_SLOTS) };
+    this.#metrics = auditDeviceMetrics(parts.metrics);
     this.#room = new RecordRoom(parts);
   }
 
@@ -166,22 +143,12 @@ export class AuditDevices {
   }
 
   #open(config: DeviceConfig): Running {
-    const { disk, salt, clock, timers, logger } = this.#parts;
+    const { salt, logger } = this.#parts;
     try {
       const { target, hmacAccessor, elideListResponses } = parseDevice(config.type, config.options);
       const device = openDevice(target, this.#world);
       const rewriter = new Rewriter({ hmacAccessor, elideListResponses, maxLineBytes: device.maxLineBytes }, salt);
-      const consumer = new DeviceConsumer({
-        config,
-        device,
-        rewriter,
-        disk,
-        clock,
-        timers,
-        random: this.#parts.random,
-        logger,
-        onTried: () => this.#report(),
-      });
+      const consumer = new DeviceConsumer({ ...this.#parts, config, device, rewriter, onTried: () => this.#report() });
       consumer.start();
       const converts = elideListResponses || !hmacAccessor || Number.isFinite(device.maxLineBytes);
       return { config, consumer, error: "", converts };

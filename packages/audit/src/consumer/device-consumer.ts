@@ -3,15 +3,7 @@
  * stores its position, so a device that fails, hangs or is away for a day loses nothing and delays no other device.
  * Records that may have been lost in transit are delivered again.
  */
-import {
-  asError,
-  backoffMs,
-  type Cancel,
-  type Clock,
-  type Logger,
-  type Random,
-  type Timers,
-} from "@strongroom/runtime";
+import { asError, backoffMs, type Cancel, type Random, type RuntimeParts } from "@strongroom/runtime";
 import type { AuditDevice, DeviceConfig } from "../devices/device.ts";
 import { DevicePausedError } from "../errors.ts";
 import type { DeviceMark, RecordMark } from "../signing/heads.ts";
@@ -36,15 +28,12 @@ export interface DeviceStatus {
   readonly sharedFile?: string | undefined;
 }
 
-export interface DeviceConsumerParts {
+export interface DeviceConsumerParts extends RuntimeParts {
   readonly config: DeviceConfig;
   readonly device: AuditDevice;
   readonly rewriter: Rewriter;
   readonly disk: AuditDisk;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
-  readonly logger: Logger;
   /** Is called when `isTried` becomes true. */
   readonly onTried?: () => void;
 }

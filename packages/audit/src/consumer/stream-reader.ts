@@ -65,14 +65,8 @@ export class StreamReader {
   }
 
   async #list(): Promise<string[]> {
-    const segments = new Map<string, SegmentName[]>();
-    for (const segment of segmentsOf(await this.#disk.listAside())) {
-      const known = segments.get(segment.stream);
-      if (known === undefined) segments.set(segment.stream, [segment]);
-      else known.push(segment);
-    }
-    this.#segments = segments;
-    return [...segments.keys()];
+    this.#segments = Map.groupBy(segmentsOf(await this.#disk.listAside()), ({ stream }) => stream);
+    return [...this.#segments.keys()];
   }
 
   #nextOf(stream: string, from: Position | undefined): Batch | undefined {

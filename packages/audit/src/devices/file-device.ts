@@ -112,16 +112,9 @@ export class FileDevice implements AuditDevice {
     this.#parts.check(join(directory, basename(this.#path)));
     const handle = await open(this.#path, FLAGS, this.#mode ?? 0o600);
     try {
-      const {
-        dev: device,
-        ino: inode,
-        size,
-        mode,
-        uid,
-      } = await handle.stat().then((found) => {
-        if (!found.isFile()) throw new DeviceFailedError(`${this.#path} is not a regular file`);
-        return found;
-      });
+      const found = await handle.stat();
+      if (!found.isFile()) throw new DeviceFailedError(`${this.#path} is not a regular file`);
+      const { dev: device, ino: inode, size, mode, uid } = found;
       if (uid !== process.getuid?.()) throw new DeviceFailedError(`${this.#path} belongs to another user`);
       if (size > 0) {
         const { bytesRead, buffer } = await handle.read(Buffer.alloc(FIRST_BYTES.length), 0, FIRST_BYTES.length, 0);

@@ -11,53 +11,29 @@ export const SETTLE_MS = 5_000;
 type SocketTarget = Extract<DeviceTarget, { readonly type: "socket" }>;
 
 export function socketDevice(target: SocketTarget, timers: Timers): AuditDevice {
-  return target.socketType === "udp" ? new UdpDevice(target, timers) : new StreamDevice(target, timers);
+  const { socketType, address, writeTimeoutMs: timeoutMs } = target;
+  if (socketType === "unix") return streamDevice(new Connection({ kind: "unix", path: address }, timeoutMs, timers));
+  const peer = splitHostPort(address);
+  if (socketType === "udp") return udpDevice(new Datagrams(peer, { timeoutMs, timers }));
+  return streamDevice(new Connection({ kind: "tcp", ...peer }, timeoutMs, timers));
 }
 
-class StreamDevice implements AuditDevice {
-  readonly maxLineBytes: number = Number.POSITIVE_INFINITY;
-  readonly settleMs: number = SETTLE_MS;
-  readonly #connection: Connection;
-
-  constructor({ socketType, address, writeTimeoutMs }: SocketTarget, timers: Timers) {
-    const target =
-      socketType === "unix"
-        ? ({ kind: "unix", path: address } as const)
-        : ({ kind: "tcp", ...splitHostPort(address) } as const);
-    this.#connection = new Connection(target, writeTimeoutMs, timers);
-  }
-
-  write(lines: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
-    return this.#connection.write(Buffer.concat(lines), signal);
-  }
-
-  reopen(): void {
-    this.#connection.drop();
-  }
-
-  async close(): Promise<void> {
-    this.#connection.drop();
-  }
+function streamDevice(connection: Connection): AuditDevice {
+  return {
+    maxLineBytes: Number.POSITIVE_INFINITY,
+    settleMs: SETTLE_MS,
+    write: (lines, signal) => connection.write(Buffer.concat(lines), signal),
+    reopen: () => connection.drop(),
+    close: async () => connection.drop(),
+  };
 }
 
-class UdpDevice implements AuditDevice {
-  readonly maxLineBytes: number = MAX_DATAGRAM_BYTES;
-  readonly settleMs = 0;
-  readonly #datagrams: Datagrams;
-
-  constructor({ address, writeTimeoutMs: timeoutMs }: SocketTarget, timers: Timers) {
-    this.#datagrams = new Datagrams(splitHostPort(address), { timeoutMs, timers });
-  }
-
-  write(lines: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
-    return this.#datagrams.send(lines, signal);
-  }
-
-  reopen(): void {
-    this.#datagrams.drop();
-  }
-
-  async close(): Promise<void> {
-    this.#datagrams.drop();
-  }
+function udpDevice(datagrams: Datagrams): AuditDevice {
+  return {
+    maxLineBytes: MAX_DATAGRAM_BYTES,
+    settleMs: 0,
+    write: (lines, signal) => datagrams.send(lines, signal),
+    reopen: () => datagrams.drop(),
+    close: async () => datagrams.drop(),
+  };
 }

@@ -18,18 +18,8 @@ export interface RecoveredStream {
 
 /** Ends all streams that have no end. No worker may be writing. Throws the disk's error. */
 export function recoverStreams(disk: AuditDisk, clock: Clock): readonly RecoveredStream[] {
-  const byStream = new Map<string, SegmentName[]>();
-  for (const segment of segmentsOf(disk.list())) {
-    const segments = byStream.get(segment.stream) ?? [];
-    segments.push(segment);
-    byStream.set(segment.stream, segments);
-  }
-  const recovered: RecoveredStream[] = [];
-  for (const segments of byStream.values()) {
-    const one = recoverStream(disk, segments, clock);
-    if (one !== undefined) recovered.push(one);
-  }
-  return recovered;
+  const byStream = Map.groupBy(segmentsOf(disk.list()), ({ stream }) => stream);
+  return [...byStream.values()].flatMap((segments) => recoverStream(disk, segments, clock) ?? []);
 }
 
 function recoverStream(disk: AuditDisk, segments: readonly SegmentName[], clock: Clock): RecoveredStream | undefined {

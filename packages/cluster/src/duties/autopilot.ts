@@ -3,7 +3,7 @@
  * that has been online and caught up for a while, unless an operator demoted it, and removes a member that has been
  * silent for very long, if the operator allows it and enough voters remain.
  */
-import { type Clock, type Logger, PeriodicDuty, type Timers } from "@strongroom/runtime";
+import { PeriodicDuty, type RuntimeParts } from "@strongroom/runtime";
 import { isCaughtUp, type MembershipManager } from "../membership/manager.ts";
 import type { ClusterClient } from "../port/cluster-client.ts";
 import type { ClusterMember, ClusterStatus } from "../port/cluster-status.ts";
@@ -29,7 +29,7 @@ export interface AutopilotConfig {
 
 export const DEFAULT_AUTOPILOT: AutopilotOptions = { intervalMs: 1_000 };
 
-export interface AutopilotParts {
+export interface AutopilotParts extends RuntimeParts {
   readonly client: Pick<ClusterClient, "status">;
   /** False spares the request for the status. */
   readonly mayLead?: () => boolean;
@@ -38,9 +38,6 @@ export interface AutopilotParts {
   readonly config: () => AutopilotConfig;
   /** True if an operator demoted the node. */
   readonly isDemoted: (nodeId: number) => boolean;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 const CHANGE_TIMEOUT_MS = 5_000;

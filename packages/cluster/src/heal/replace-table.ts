@@ -6,7 +6,7 @@
 import { renameSync, rmSync } from "node:fs";
 import type { Readable } from "node:stream";
 import { NO_NODE, type NodeId, type SnapshotMetadata } from "@strongroom/raft";
-import { asError, type Clock, type Logger, sleep, type Timers, utf8 } from "@strongroom/runtime";
+import { asError, type RuntimeParts, sleep, utf8 } from "@strongroom/runtime";
 import { syncDirectory } from "@strongroom/storage";
 import { SnapshotRefusedError } from "../snapshot/errors.ts";
 import { SnapshotSink } from "../snapshot/sink.ts";
@@ -22,15 +22,12 @@ import type { InstalledSnapshot, WalContents } from "../wal/types.ts";
 import type { WalDisk } from "../wal/wal-disk.ts";
 import { requestState } from "./state-request.ts";
 
-export interface FetchParts {
+export interface FetchParts extends RuntimeParts {
   readonly wal: WalContents;
   readonly clusterId: string;
   readonly generations: GenerationStore;
   /** Must have no listener. It serves only this purpose. */
   readonly transport: PeerTransport;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
 }
 
 const PAUSE_MS = 250;

@@ -9,7 +9,7 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { type Clock, type Entropy, present } from "@strongroom/runtime";
 import { readTextIfPresent, writeFileDurably } from "../disk/durable-file.ts";
-import { caFingerprint, type HttpsCa, parseCertificate } from "./certificates.ts";
+import { caFingerprint, type HttpsCa, parseCertificate, type ServerCertificates } from "./certificates.ts";
 import { createServerCertificates, FILES, isUsable } from "./certificates-files.ts";
 
 /** The key of a CA that the cluster has not taken over yet. */
@@ -21,14 +21,7 @@ const FOUNDING_KEY = "https-ca.founding.key";
  */
 export type CertificateSource = "own" | "founding" | "cluster";
 
-export interface NodeCertificate {
-  readonly certPem: string;
-  /** Secret. */
-  readonly keyPem: string;
-  readonly caPem: string;
-  /** The CA's. */
-  readonly fingerprint: string;
-}
+export type NodeCertificate = Omit<ServerCertificates, "caKeyPem">;
 
 interface Hosts {
   readonly directory: string;

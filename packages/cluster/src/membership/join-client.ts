@@ -10,18 +10,11 @@ import {
   JoinResponseSchema,
   toBinary,
 } from "@strongroom/proto";
-import {
-  backoffMs,
-  type Clock,
-  type Logger,
-  type Random,
-  StrongroomError,
-  sleep,
-  type Timers,
-} from "@strongroom/runtime";
+import { backoffMs, type Random, type RuntimeParts, StrongroomError, sleep } from "@strongroom/runtime";
 import { limitMs, type TimeLimit } from "@strongroom/storage";
 import { caFingerprint } from "../identity/certificates.ts";
 import type { NodeIdentity, NodeMembership } from "../identity/identity.ts";
+import type { NodeContact } from "../state/node-record.ts";
 import { JOIN_METHOD, PeerCallError, type PeerTransport } from "../transport/transport.ts";
 import {
   type JoinedMember,
@@ -45,14 +38,10 @@ export class JoinFailedError extends StrongroomError {
   }
 }
 
-export interface JoinOptions {
+export interface JoinOptions extends NodeContact {
   /** The operator's token. */
   readonly token: string;
   readonly identity: NodeIdentity;
-  readonly name: string;
-  readonly clusterAddress: string;
-  readonly apiAddress: string;
-  readonly grpcAddress: string;
   /** The node follows the cluster, and autopilot never makes it a voter. */
   readonly nonVoter?: boolean | undefined;
   /** How long to keep trying nodes that are sealed or unreachable. */
@@ -61,13 +50,10 @@ export interface JoinOptions {
   readonly roundTripMs?: number;
 }
 
-export interface JoinDependencies {
+export interface JoinDependencies extends RuntimeParts {
   /** Works with a transport that is not started. */
   readonly transport: Pick<PeerTransport, "call">;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 export interface JoinResult {

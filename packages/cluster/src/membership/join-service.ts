@@ -19,7 +19,7 @@ import { concatBytes, equalBytes, StrongroomError, toHex, utf8 } from "@strongro
 import type { CommandDraft, Revision } from "@strongroom/storage";
 import { drawNodeId, verifyIdentitySignature } from "../identity/identity.ts";
 import { VERSION_OF } from "../state/cluster-version.ts";
-import { demotedNodeKey, type NodeRecord } from "../state/node-record.ts";
+import { demotedNodeKey, type NodeContact, type NodeRecord } from "../state/node-record.ts";
 import { AddressError, parseHostPort } from "../transport/address.ts";
 import type { Caller } from "../transport/transport.ts";
 import {
@@ -42,12 +42,8 @@ export class JoinRefusedError extends StrongroomError {
 }
 
 /** A member in the response to a joining node. */
-export interface JoinedMember {
+export interface JoinedMember extends NodeContact {
   readonly nodeId: number;
-  readonly name: string;
-  readonly clusterAddress: string;
-  readonly apiAddress: string;
-  readonly grpcAddress: string;
 }
 
 /** What the service needs from the server to admit nodes: the store, barrier and membership of an unsealed worker. */

@@ -1,14 +1,11 @@
 /** A node's view of its cluster at one moment, for operators and the listeners. */
+import type { NodeContact } from "../state/node-record.ts";
 
-export interface ClusterMember {
+export interface ClusterMember extends NodeContact {
   readonly nodeId: number;
-  readonly name: string;
   readonly voter: boolean;
   /** True if the member joined as a non-voter or was demoted, so that autopilot does not promote it. */
   readonly permanentNonVoter?: boolean;
-  readonly clusterAddress: string;
-  readonly apiAddress: string;
-  readonly grpcAddress: string;
   /** The highest index known to be in the member's log; only the leader knows it. */
   readonly match?: number;
   readonly leader: boolean;

@@ -5,7 +5,7 @@
  */
 
 import type { ConfChangeV2 } from "@strongroom/raft";
-import { type Clock, copyBytes, type Logger, type Timers } from "@strongroom/runtime";
+import { type Clock, copyBytes, type RuntimeParts, type Timers } from "@strongroom/runtime";
 import {
   attachMac,
   type ClusterTimings,
@@ -41,12 +41,9 @@ import { WorkerReads } from "./worker-reads.ts";
 import { WorkerRegistration } from "./worker-registration.ts";
 import { WorkerTime } from "./worker-time.ts";
 
-export interface WorkerStoreParts {
+export interface WorkerStoreParts extends RuntimeParts {
   readonly port: WorkerPort;
   readonly signer: CommandSigner;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   /** Opens the table of a generation in this thread. */
   readonly openTable: (generation: string) => Promise<Table>;
   /** The state could not be opened after a snapshot was installed: this worker cannot serve any more. */

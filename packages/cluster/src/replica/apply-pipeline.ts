@@ -33,6 +33,7 @@ export class ApplyPipeline {
   #waiting: HandOut[] = [];
   readonly #batches: { readonly token: number; readonly finished: FinishedBatch }[] = [];
   #nextToken = 1;
+  /** Index of the keyring entry whose keys are awaited; undefined if not paused. */
   #pausedAt: number | undefined;
   #heldAt: number | undefined;
 
@@ -43,11 +44,6 @@ export class ApplyPipeline {
 
   enqueue(message: MsgStorageApply): void {
     this.#waiting.push({ entries: message.entries, responses: message.responses });
-  }
-
-  /** Index of the keyring entry whose keys are awaited; undefined if not paused. */
-  get pausedAt(): number | undefined {
-    return this.#pausedAt;
   }
 
   get isIdle(): boolean {

@@ -6,19 +6,10 @@
  * `ControlServer`, this file, and the worker with the handler. Requests to the replica itself go to `control.ts`.
  */
 import type { NodeId } from "@strongroom/raft";
-import { asError, StrongroomError } from "@strongroom/runtime";
+import { asError } from "@strongroom/runtime";
+import { ClusterRequestError } from "../port/cluster-client.ts";
 import type { CallOutcome, ReplicaToWorker, WorkerToReplica } from "../port/messages.ts";
 import { type Caller, PeerCallError, type PeerTransport } from "../transport/transport.ts";
-
-/** Sent to another node if no worker here can answer. */
-class ServedCallError extends StrongroomError {
-  readonly code: string;
-
-  constructor(code: string, message: string) {
-    super(message);
-    this.code = code;
-  }
-}
 
 type Post = (worker: number, message: ReplicaToWorker) => void;
 
@@ -72,7 +63,7 @@ export class ControlPlane {
     const served = this.#pending.get(id);
     this.#pending.delete(id);
     if (outcome.ok) served?.resolve(outcome.payload);
-    else served?.reject(new ServedCallError(outcome.code, outcome.message));
+    else served?.reject(new ClusterRequestError(outcome.code, outcome.message));
   }
 
   /** Removes a worker; its unanswered calls fail. */
@@ -85,7 +76,7 @@ export class ControlPlane {
     for (const [id, served] of this.#pending) {
       if (served.worker !== worker) continue;
       this.#pending.delete(id);
-      served.reject(new ServedCallError("unavailable", "the worker that served the call has stopped; try again"));
+      served.reject(new ClusterRequestError("unavailable", "the worker that served the call has stopped; try again"));
     }
   }
 
@@ -93,7 +84,7 @@ export class ControlPlane {
     const worker = this.#servers.get(method)?.at(-1);
     if (worker === undefined) {
       return Promise.reject(
-        new ServedCallError("unserved", `no worker of this node serves ${method} at the moment; try again`),
+        new ClusterRequestError("unserved", `no worker of this node serves ${method} at the moment; try again`),
       );
     }
     const id = this.#nextId++;
@@ -112,7 +103,7 @@ export class ControlPlane {
 }
 
 function failure(thrown: unknown): CallOutcome {
-  if (thrown instanceof ServedCallError) return { ok: false, code: thrown.code, message: thrown.message };
+  if (thrown instanceof ClusterRequestError) return { ok: false, code: thrown.code, message: thrown.message };
   if (thrown instanceof PeerCallError)
     return { ok: false, code: thrown.remoteCode ?? thrown.code, message: thrown.message };
   return { ok: false, code: "unavailable", message: asError(thrown).message };

@@ -1,5 +1,5 @@
 /** The parts of a replica with real disk, network and time. */
-import type { Clock, Logger, Metrics, Random, Timers } from "@strongroom/runtime";
+import type { Metrics, Random, RuntimeParts } from "@strongroom/runtime";
 import type { DiskKeeperOptions } from "../disk/disk-keeper.ts";
 import type { DiskSpace } from "../disk/disk-space.ts";
 import type { IncarnationSource } from "../disk/incarnations.ts";
@@ -21,11 +21,8 @@ export interface ReplicaShellOptions extends ReplicaOptions {
   readonly disk: DiskKeeperOptions;
 }
 
-export interface ReplicaShellParts {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface ReplicaShellParts extends RuntimeParts {
   readonly random: Random;
-  readonly logger: Logger;
   readonly metrics: Metrics;
   readonly wal: WalContents;
   readonly openWal: (wal: WalContents, events: WalEvents) => WalHandle;

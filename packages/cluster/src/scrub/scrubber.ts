@@ -3,7 +3,7 @@
  * slices of a fraction of a millisecond, so that it never holds up the replica's loop. The table's image exists as long
  * as a pass, and so does the disk space of rows deleted meanwhile.
  */
-import { asError, type Cancel, type Clock, type Timers } from "@strongroom/runtime";
+import { asError, type Cancel, type Clock, sleep, type Timers } from "@strongroom/runtime";
 import { type Table, TableOpenError } from "@strongroom/storage";
 import type { KeyScan } from "../state/key-filter.ts";
 import { type ScrubResult, scrubPass } from "./scrub-pass.ts";
@@ -41,8 +41,7 @@ export interface ScrubberParts {
 class Stopped extends Error {}
 
 interface Pass {
-  stopped: boolean;
-  wake: () => void;
+  readonly stop: AbortController;
   readonly ended: Promise<void>;
 }
 
@@ -74,8 +73,7 @@ export class Scrubber {
     this.#cancel();
     const pass = this.#pass;
     if (pass === undefined) return;
-    pass.stopped = true;
-    pass.wake();
+    pass.stop.abort();
     await pass.ended;
   }
 
@@ -86,25 +84,25 @@ export class Scrubber {
 
   #begin(): void {
     const ended = Promise.withResolvers<void>();
-    const pass: Pass = { stopped: false, wake: () => {}, ended: ended.promise };
+    const pass: Pass = { stop: new AbortController(), ended: ended.promise };
     this.#pass = pass;
     const { delayMs, intervalMs } = this.#options;
     void this.#run(pass).then((looked) => {
       this.#pass = undefined;
       this.#lastEndMs = this.#parts.clock.monotonicMs();
       ended.resolve();
-      if (!pass.stopped) this.#plan(looked ? intervalMs : delayMs);
+      if (!pass.stop.signal.aborted) this.#plan(looked ? intervalMs : delayMs);
     });
   }
 
   /** True if the pass was complete. Never rejects. */
   async #run(pass: Pass): Promise<boolean> {
-    const { clock, table, onResult, onPutOff, onError } = this.#parts;
+    const { clock, timers, table, onResult, onPutOff, onError } = this.#parts;
     let sliceAtMs = clock.monotonicMs();
     const pause = async () => {
       const spentMs = clock.monotonicMs() - sliceAtMs;
-      await this.#sleep(pass, Math.max(1, spentMs * (1 / this.#options.share - 1)));
-      if (pass.stopped) throw new Stopped();
+      await sleep(timers, Math.max(1, spentMs * (1 / this.#options.share - 1)), pass.stop.signal);
+      if (pass.stop.signal.aborted) throw new Stopped();
       sliceAtMs = clock.monotonicMs();
     };
     try {
@@ -126,15 +124,5 @@ export class Scrubber {
       if (!(error instanceof Stopped)) onError(asError(error));
       return true;
     }
-  }
-
-  #sleep(pass: Pass, ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#parts.timers.after(ms, resolve);
-      pass.wake = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 }

@@ -1,9 +1,8 @@
 /** Header and trailer of a snapshot, and the input of its MAC. Readers throw `ShortInputError`. */
 import { toIndex, toNodeId, toTerm } from "@strongroom/raft";
 import { ByteReader, ByteWriter, ShortInputError, utf8 } from "@strongroom/runtime";
-import { MAC_BYTES } from "@strongroom/storage";
 import { readConfState, writeConfState } from "../state/conf-state.ts";
-import type { SnapshotTrailer } from "../state/origin.ts";
+import { readTrailer, type SnapshotTrailer } from "../state/origin.ts";
 import { HASH_BYTES } from "../state/row-digest.ts";
 import type { SnapshotHeader } from "./types.ts";
 
@@ -35,14 +34,9 @@ export function encodeTrailer(trailer: SnapshotTrailer): Uint8Array {
 
 export function decodeTrailer(payload: Uint8Array): SnapshotTrailer {
   const reader = new ByteReader(payload);
-  const rows = reader.u64();
-  const contentBytes = reader.u64();
-  const contentHash = Uint8Array.from(reader.raw(HASH_BYTES));
-  const keyId = reader.u32();
-  const mac = Uint8Array.from(reader.bytes());
-  if (mac.length !== (keyId === 0 ? 0 : MAC_BYTES)) throw new ShortInputError("a MAC has 32 bytes and a key id");
+  const trailer = readTrailer(reader);
   end(reader);
-  return { rows, contentBytes, contentHash, keyId, mac };
+  return trailer;
 }
 
 const MAC_CONTEXT = utf8("strongroom snapshot 1\0");

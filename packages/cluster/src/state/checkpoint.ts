@@ -6,7 +6,7 @@
 import { toIndex } from "@strongroom/raft";
 import { ByteReader, ByteWriter, equalBytes, ShortInputError, utf8 } from "@strongroom/runtime";
 import { type Command, KEY_KIND, MAC_BYTES, makeKey } from "@strongroom/storage";
-import { HASH_BYTES } from "./row-digest.ts";
+import { readHash } from "./milestones.ts";
 import type { Milestone } from "./types.ts";
 
 export const CHECKPOINT_KEY: Uint8Array = makeKey(KEY_KIND.checkpoint);
@@ -74,8 +74,4 @@ export function refuseCheckpoint(
     if (!known.milestones.some(({ index }) => index === named.index)) return "it names no milestone that is kept";
   }
   return undefined;
-}
-
-function readHash(reader: ByteReader): Uint8Array {
-  return Uint8Array.from(reader.raw(HASH_BYTES));
 }

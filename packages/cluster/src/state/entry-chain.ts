@@ -1,7 +1,7 @@
 /** The hash chain over all entries since the cluster's beginning: two replicas with the same link have one history. */
 import { createHash, hash } from "node:crypto";
 import type { Entry, EntryType } from "@strongroom/raft";
-import { ByteWriter } from "@strongroom/runtime";
+import { ByteWriter, plainBytes } from "@strongroom/runtime";
 import { HASH_BYTES } from "./row-digest.ts";
 
 export const CHAIN_START: Uint8Array = new Uint8Array(HASH_BYTES);
@@ -20,11 +20,6 @@ export function nextLink(previous: Uint8Array, entry: Entry): Uint8Array {
   const writer = new ByteWriter(scratch);
   writer.raw(previous).u64(entry.index).u64(entry.term).u8(TYPE_NUMBERS[entry.type]);
   // One call over one buffer costs half as much as three calls; long entries are not copied for it.
-  if (short) return plain(hash("sha256", writer.raw(entry.data).view(), "buffer"));
-  return plain(createHash("sha256").update(writer.view()).update(entry.data).digest());
-}
-
-/** Avoids a `Buffer`, whose `slice` would be a view. */
-function plain(bytes: Buffer): Uint8Array {
-  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length);
+  if (short) return plainBytes(hash("sha256", writer.raw(entry.data).view(), "buffer"));
+  return plainBytes(createHash("sha256").update(writer.view()).update(entry.data).digest());
 }

@@ -4,8 +4,8 @@
  * of the replica.
  */
 import { toIndex } from "@strongroom/raft";
-import { ByteReader, ByteWriter, ShortInputError } from "@strongroom/runtime";
-import { REPLACE_NODE, ReplicaFatalError } from "./errors.ts";
+import { type ByteReader, ByteWriter } from "@strongroom/runtime";
+import { decodePrivateRow } from "./private-row.ts";
 import { HASH_BYTES } from "./row-digest.ts";
 import type { Milestone } from "./types.ts";
 
@@ -14,6 +14,7 @@ export const MILESTONE_EVERY = 1024;
 const MILESTONES_KEPT = 16;
 
 const VERSION = 1;
+const FORMAT = { version: VERSION, subject: "The row with the state's digests" };
 
 /** The latest milestones, and that of the newest checkpoint, without which the checkpoint would prove nothing. */
 export function keepMilestones(milestones: readonly Milestone[], checkpointIndex: number): readonly Milestone[] {
@@ -32,28 +33,17 @@ export function encodeMilestones(milestones: readonly Milestone[]): Uint8Array {
 
 /** Decodes the row of milestones. Throws `ReplicaFatalError` if it is unreadable. */
 export function decodeMilestones(bytes: Uint8Array): readonly Milestone[] {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) throw new ShortInputError("it is of an unknown version");
+  return decodePrivateRow(bytes, FORMAT, (reader) => {
     const milestones: Milestone[] = [];
     for (let left = reader.u16(); left > 0; left--) {
       const index = toIndex(reader.u64());
       const [chain, digest, proposersHash] = [readHash(reader), readHash(reader), readHash(reader)];
       milestones.push({ index, chain, digest, proposersHash });
     }
-    if (reader.remaining !== 0) throw new ShortInputError("bytes follow its end");
     return milestones;
-  } catch (cause) {
-    if (!(cause instanceof ShortInputError)) throw cause;
-    throw new ReplicaFatalError(
-      `The row with the state's digests is damaged, or a newer server wrote it. ${REPLACE_NODE}`,
-      {
-        cause,
-      },
-    );
-  }
+  });
 }
 
-function readHash(reader: ByteReader): Uint8Array {
+export function readHash(reader: ByteReader): Uint8Array {
   return Uint8Array.from(reader.raw(HASH_BYTES));
 }

@@ -6,13 +6,17 @@
 import { ByteReader, ByteWriter, fromUtf8, ShortInputError, utf8 } from "@strongroom/runtime";
 import { KEY_KIND } from "@strongroom/storage";
 
-export interface NodeRecord {
+/** The name that operators see, and the addresses of a node. */
+export interface NodeContact {
   readonly name: string;
   /** Address for peers (port 8201). */
   readonly clusterAddress: string;
   /** Address of its HTTPS listener for clients, with scheme. */
   readonly apiAddress: string;
   readonly grpcAddress: string;
+}
+
+export interface NodeRecord extends NodeContact {
   /** SubjectPublicKeyInfo of its identity key. */
   readonly identityPublicKey: Uint8Array;
 }

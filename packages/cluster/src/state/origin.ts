@@ -4,9 +4,9 @@
  * `docs/formats/snapshot.md` has every byte.
  */
 import { type Index, toIndex } from "@strongroom/raft";
-import { ByteReader, ByteWriter, ShortInputError } from "@strongroom/runtime";
+import { type ByteReader, ByteWriter, ShortInputError } from "@strongroom/runtime";
 import { KEY_KIND, MAC_BYTES } from "@strongroom/storage";
-import { REPLACE_NODE, ReplicaFatalError } from "./errors.ts";
+import { decodePrivateRow } from "./private-row.ts";
 import { HASH_BYTES } from "./row-digest.ts";
 
 /** Rows from here to the end of the replica's kind are private: they differ between nodes and never leave theirs. */
@@ -38,6 +38,7 @@ export interface Origin {
 }
 
 const VERSION = 1;
+const FORMAT = { version: VERSION, subject: "The row with the origin of this node's state" };
 
 export function encodeOrigin({ index, chain, trailer }: Origin): Uint8Array {
   const writer = new ByteWriter(160)
@@ -52,24 +53,15 @@ export function encodeOrigin({ index, chain, trailer }: Origin): Uint8Array {
 
 /** Decodes the row of the origin. Throws `ReplicaFatalError` if it is unreadable. */
 export function decodeOrigin(bytes: Uint8Array): Origin {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) throw new ShortInputError("it is of an unknown version");
+  return decodePrivateRow(bytes, FORMAT, (reader) => {
     const index = toIndex(reader.u64());
     const chain = Uint8Array.from(reader.raw(HASH_BYTES));
     const trailer = reader.u8() === 0 ? undefined : readTrailer(reader);
-    if (reader.remaining !== 0) throw new ShortInputError("bytes follow its end");
     return { index, chain, trailer };
-  } catch (cause) {
-    if (!(cause instanceof ShortInputError)) throw cause;
-    throw new ReplicaFatalError(
-      `The row with the origin of this node's state is damaged, or a newer server wrote it. ${REPLACE_NODE}`,
-      { cause },
-    );
-  }
+  });
 }
 
-function readTrailer(reader: ByteReader): SnapshotTrailer {
+export function readTrailer(reader: ByteReader): SnapshotTrailer {
   const rows = reader.u64();
   const contentBytes = reader.u64();
   const contentHash = Uint8Array.from(reader.raw(HASH_BYTES));

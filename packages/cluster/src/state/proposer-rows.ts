@@ -1,9 +1,10 @@
 /** Encodes the proposer table: a row for each proposer, and one that lists them. Format: `docs/formats/snapshot.md`. */
-import { ByteReader, ByteWriter, fromUtf8, ShortInputError, utf8 } from "@strongroom/runtime";
+import { type ByteReader, ByteWriter, fromUtf8, ShortInputError, utf8 } from "@strongroom/runtime";
 import type { Verdict } from "@strongroom/storage";
-import { REPLACE_NODE, ReplicaFatalError } from "./errors.ts";
+import { decodePrivateRow } from "./private-row.ts";
 
 const VERSION = 1;
+const FORMAT = { version: VERSION, subject: "A row of the proposer table" };
 const OUTCOME = { applied: 1, conflict: 2, rejected: 3 } as const;
 const MAX_REASON_BYTES = 255;
 
@@ -36,7 +37,7 @@ export function decodeProposerRow(bytes: Uint8Array): {
   readonly floor: number;
   readonly verdicts: Map<number, Verdict>;
 } {
-  return decode(bytes, (reader) => {
+  return decodePrivateRow(bytes, FORMAT, (reader) => {
     const floor = reader.u48();
     const count = reader.u16();
     const verdicts = new Map<number, Verdict>();
@@ -56,7 +57,7 @@ export function encodeProposerIndex(nodes: readonly NodeProposers[]): Uint8Array
 
 /** Decodes the index of proposers. Throws `ReplicaFatalError` if it is unreadable. */
 export function decodeProposerIndex(bytes: Uint8Array): readonly NodeProposers[] {
-  return decode(bytes, (reader) => {
+  return decodePrivateRow(bytes, FORMAT, (reader) => {
     const nodes: NodeProposers[] = [];
     for (let left = reader.u16(); left > 0; left--) {
       const node = reader.u64();
@@ -96,20 +97,5 @@ function readVerdict(reader: ByteReader): Verdict {
       return { outcome: "rejected", reason: fromUtf8(reader.raw(reader.u8())) };
     default:
       throw new ShortInputError("a verdict is of an unknown kind");
-  }
-}
-
-function decode<T>(bytes: Uint8Array, read: (reader: ByteReader) => T): T {
-  try {
-    const reader = new ByteReader(bytes);
-    if (reader.u8() !== VERSION) throw new ShortInputError("it is of an unknown version");
-    const value = read(reader);
-    if (reader.remaining !== 0) throw new ShortInputError("bytes follow its end");
-    return value;
-  } catch (error) {
-    if (!(error instanceof ShortInputError) && !(error instanceof TypeError)) throw error;
-    throw new ReplicaFatalError(`A row of the proposer table is damaged, or a newer server wrote it. ${REPLACE_NODE}`, {
-      cause: error,
-    });
   }
 }

@@ -29,7 +29,7 @@ import {
   StrongroomError,
   utf8,
 } from "@strongroom/runtime";
-import type { DropReason, NodeStatusMessage, PeerMessage, ProposalId } from "./message.ts";
+import type { DriverMessage, DropReason, NodeStatusMessage, PeerMessage, ProposalId } from "./message.ts";
 
 /** Bytes from a peer that are not a valid message. Its connection can no longer be trusted. */
 export class PeerCodecError extends StrongroomError {
@@ -144,7 +144,6 @@ export function decodeMessage(reader: ByteReader, route: Route): PeerMessage {
   }
 }
 
-type DriverMessage = Exclude<PeerMessage, Message>;
 type WireRaftMessage = Extract<Message, { readonly type: WireType }>;
 
 function isDriverMessage(message: PeerMessage): message is DriverMessage {

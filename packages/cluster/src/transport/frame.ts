@@ -29,16 +29,7 @@ const KIND_CODE: Readonly<Record<FrameKind, number>> = {
   pong: 6,
   removed: 7,
 };
-const KIND_OF_CODE: readonly (FrameKind | undefined)[] = [
-  undefined,
-  "hello",
-  "batch",
-  "first-part",
-  "next-part",
-  "ping",
-  "pong",
-  "removed",
-];
+const KIND_OF_CODE = new Map(Object.entries(KIND_CODE).map(([kind, code]) => [code, kind as FrameKind]));
 
 export interface Frame {
   readonly kind: FrameKind;
@@ -137,7 +128,7 @@ function parseFrame(bytes: Uint8Array): Frame {
   const reader = new ByteReader(bytes, 4);
   const version = reader.u8();
   if (version !== FRAME_VERSION) throw new FrameError(`a frame of the unknown version ${version}`);
-  const kind = KIND_OF_CODE[reader.u8()];
+  const kind = KIND_OF_CODE.get(reader.u8());
   if (kind === undefined) throw new FrameError("a frame of an unknown kind");
   return { kind, wallMs: reader.u48(), payload: reader.raw(reader.remaining) };
 }

@@ -1,7 +1,7 @@
 /** The connection on which one peer sends to this node. This node only answers pings on it. */
 import type { TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, Clock, Logger, Timers } from "@strongroom/runtime";
+import type { Cancel, RuntimeParts } from "@strongroom/runtime";
 import { asError } from "@strongroom/runtime";
 import { PeerCodecError } from "./codec.ts";
 import { encodeFrame, FrameError, FrameReader } from "./frame.ts";
@@ -10,11 +10,8 @@ import type { PeerMessage } from "./message.ts";
 import { STAMP_BYTES } from "./round-trips.ts";
 import type { TlsIdentity } from "./tls-identity.ts";
 
-export interface InboundPeerContext {
+export interface InboundPeerContext extends RuntimeParts {
   readonly identity: TlsIdentity;
-  readonly clock: Clock;
-  readonly timers: Timers;
-  readonly logger: Logger;
   /** A connection is closed after this long without any data, pings included. */
   readonly silenceMs: number;
   readonly onMessages: (from: NodeId, senderWallMs: number, messages: readonly PeerMessage[]) => void;

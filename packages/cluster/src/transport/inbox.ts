@@ -24,10 +24,6 @@ export class Inbox {
     this.#context = context;
   }
 
-  get greeted(): boolean {
-    return this.#greeted;
-  }
-
   /** Throws `FrameError` or `PeerCodecError`, after which the connection must be closed. */
   take(frame: Frame): void {
     if (!this.#greeted) {

@@ -3,6 +3,8 @@
  * and, by ALPN, the purpose of the connection; this file decides whether it is allowed, and passes it on. Clients
  * without a certificate can only call Join, in small numbers and for a short time.
  */
+
+import { once } from "node:events";
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
@@ -92,13 +94,7 @@ export class ClusterListener {
   static async open(listen: HostPort, context: ListenerContext): Promise<ClusterListener> {
     const listener = new ClusterListener(context);
     const server = listener.#server;
-    await new Promise<void>((resolve, reject) => {
-      server.once("error", reject);
-      server.listen({ host: listen.host, port: listen.port }, () => {
-        server.off("error", reject);
-        resolve();
-      });
-    });
+    await once(server.listen({ host: listen.host, port: listen.port }), "listening");
     server.on("error", (error) => context.logger.error("the cluster port's listener failed", { error }));
     return listener;
   }

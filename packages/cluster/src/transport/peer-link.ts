@@ -6,7 +6,7 @@
 
 import { connect, type TLSSocket } from "node:tls";
 import type { NodeId } from "@strongroom/raft";
-import type { Cancel, Clock, Logger, Random, Timers } from "@strongroom/runtime";
+import type { Cancel, Random, RuntimeParts } from "@strongroom/runtime";
 import { asError, backoffMs } from "@strongroom/runtime";
 import { type HostPort, parseHostPort } from "./address.ts";
 import { encodeHello, FRAME_VERSION, FrameError, FrameReader } from "./frame.ts";
@@ -29,13 +29,10 @@ export interface PeerLinkTiming {
   readonly maxBackoffMs: number;
 }
 
-export interface PeerLinkContext {
+export interface PeerLinkContext extends RuntimeParts {
   readonly identity: TlsIdentity;
   readonly lookup: PeerLookup;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly random: Random;
-  readonly logger: Logger;
   readonly timing: PeerLinkTiming;
   readonly limits: OutboxLimits;
   readonly onUp: (id: NodeId) => void;

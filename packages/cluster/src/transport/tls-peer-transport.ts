@@ -5,7 +5,7 @@
  */
 import type { Writable } from "node:stream";
 import type { NodeId } from "@strongroom/raft";
-import type { Clock, Logger, Random, Timers } from "@strongroom/runtime";
+import type { Random, RuntimeParts } from "@strongroom/runtime";
 import { assert } from "@strongroom/runtime";
 import type { NodeIdentity } from "../identity/identity.ts";
 import type { HostPort } from "./address.ts";
@@ -37,11 +37,8 @@ export interface TlsPeerTransportOptions {
   readonly limits?: Partial<ListenerLimits & OutboxLimits>;
 }
 
-export interface TlsPeerTransportDependencies {
-  readonly clock: Clock;
-  readonly timers: Timers;
+export interface TlsPeerTransportDependencies extends RuntimeParts {
   readonly random: Random;
-  readonly logger: Logger;
 }
 
 const TIMING: PeerLinkTiming = {
@@ -180,15 +177,13 @@ export class TlsPeerTransport implements PeerTransport {
   }
 
   openSnapshotStream(to: NodeId): Writable {
-    const { clock, timers } = this.#dependencies;
     const identity = this.#running?.identity;
     assert(identity !== undefined, "a transport that was not started has no peers");
     const { handshakeTimeoutMs } = this.#timing;
     return openSnapshotStream(this.#links.get(to)?.peer, {
+      ...this.#dependencies,
       identity,
       lookup: this.#lookup,
-      clock,
-      timers,
       handshakeTimeoutMs,
       stallMs: SNAPSHOT_STALL_MS,
     });
@@ -224,7 +219,7 @@ export class TlsPeerTransport implements PeerTransport {
   }
 
   #accepted(identity: TlsIdentity, { socket, nodeId, protocol }: Accepted): void {
-    const { timers, clock, logger } = this.#dependencies;
+    const { timers } = this.#dependencies;
     if (nodeId === undefined || protocol === ALPN.control) {
       const remoteAddress = remoteAddressOf(socket);
       this.#controlServer.attach(socket, nodeId === undefined ? { remoteAddress } : { nodeId, remoteAddress });
@@ -238,10 +233,8 @@ export class TlsPeerTransport implements PeerTransport {
       return;
     }
     readInboundPeer(socket, nodeId, {
+      ...this.#dependencies,
       identity,
-      clock,
-      timers,
-      logger,
       // Twice as long as the sender waits, since the sender is the side that reconnects.
       silenceMs: 2 * pingIntervalMs * missedPongs,
       onMessages: (from, senderWallMs, messages) => {

@@ -10,6 +10,7 @@ import {
 } from "@strongroom/raft";
 import { ByteReader, ByteWriter, fromUtf8, present, ShortInputError, utf8 } from "@strongroom/runtime";
 import { readConfState, writeConfState } from "../state/conf-state.ts";
+import { setUint53 } from "./record.ts";
 import type { InstalledSnapshot, WalBase, WalIdentity } from "./types.ts";
 
 /** The first record of a segment: everything needed to continue without the earlier segments. */
@@ -38,7 +39,6 @@ const ENTRY_TYPES: readonly EntryType[] = ["EntryNormal", "EntryConfChange", "En
 const ENTRY_TYPE_NUMBERS: ReadonlyMap<EntryType, number> = new Map(ENTRY_TYPES.map((type, number) => [type, number]));
 const ENTRIES_HEADER_BYTES = 44;
 const ENTRY_HEADER_BYTES = 13;
-const U32 = 2 ** 32;
 
 export function encodeHead(head: HeadPayload): Uint8Array {
   const writer = new ByteWriter(256).u64(head.identity.nodeId).bytes(head.identity.clusterId);
@@ -157,9 +157,4 @@ function readInstalled(reader: ByteReader): InstalledSnapshot {
   const term = toTerm(reader.u64());
   const metadata: SnapshotMetadata = { index, term, confState: readConfState(reader) };
   return { metadata, generation: fromUtf8(reader.bytes()) };
-}
-
-function setUint53(view: DataView, at: number, value: number): void {
-  view.setUint32(at, Math.floor(value / U32));
-  view.setUint32(at + 4, value % U32);
 }

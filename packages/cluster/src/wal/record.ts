@@ -93,7 +93,7 @@ export function readRecord(bytes: Uint8Array, offset: number): RecordFrame | und
   };
 }
 
-function setUint53(view: DataView, at: number, value: number): void {
+export function setUint53(view: DataView, at: number, value: number): void {
   view.setUint32(at, Math.floor(value / U32));
   view.setUint32(at + 4, value % U32);
 }

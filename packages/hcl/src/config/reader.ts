@@ -15,22 +15,18 @@ export interface Block {
 export class ObjectReader {
   /** The block's name in messages: `listener "tcp"`. */
   readonly where: string;
-  readonly #entries = new Map<string, HclEntry[]>();
+  readonly #entries: Map<string, HclEntry[]>;
   readonly #warnings: string[];
 
   /** Warnings are added to `warnings`. */
   constructor(object: HclObject, where: string, warnings: string[]) {
     this.where = where;
     this.#warnings = warnings;
-    for (const entry of object.entries) {
-      const same = this.#entries.get(entry.key);
-      if (same === undefined) this.#entries.set(entry.key, [entry]);
-      else same.push(entry);
-    }
+    this.#entries = Map.groupBy(object.entries, ({ key }) => key);
   }
 
   string(key: string): string | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     if (node.kind === "number") return String(node.value);
     if (node.kind !== "string") throw new ConfigError(`${key} must be a string`, node.at);
@@ -38,7 +34,7 @@ export class ObjectReader {
   }
 
   boolean(key: string): boolean | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     if (node.kind === "boolean") return node.value;
     const text = node.kind === "string" || node.kind === "number" ? String(node.value) : "";
@@ -49,7 +45,7 @@ export class ObjectReader {
 
   /** An integer from `min` to `max`, or its decimal string. */
   integer(key: string, min: number, max: number): number | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     const value =
       node.kind === "number"
@@ -67,7 +63,7 @@ export class ObjectReader {
    * Reads a duration in milliseconds. Accepts a number of seconds, or a Go duration such as "90s", "1h30m" or "30d".
    */
   durationMs(key: string): number | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     const value =
       node.kind === "number" ? node.value * 1000 : node.kind === "string" ? parseDurationMs(node.value) : undefined;
@@ -79,7 +75,7 @@ export class ObjectReader {
 
   /** A list of strings. */
   strings(key: string): readonly string[] | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     if (node.kind !== "list") throw new ConfigError(`${key} must be a list of strings`, node.at);
     return node.items.map((item) => {
@@ -115,7 +111,10 @@ export class ObjectReader {
 
   /** Any value, for keys whose contents the caller interprets by itself. */
   node(key: string): HclNode | undefined {
-    return this.#scalar(key);
+    const entries = this.#take(key);
+    const [, second] = entries;
+    if (second !== undefined) throw new ConfigError(`${key} is given twice`, second.at);
+    return entries[0]?.value;
   }
 
   /** `key "label" { … }`, in the order of the file. */
@@ -141,7 +140,7 @@ export class ObjectReader {
 
   /** One of `choices`; case-insensitive. An empty text, as templates leave it, counts as not set. */
   choice<const T extends string>(key: string, choices: readonly T[]): T | undefined {
-    const node = this.#scalar(key);
+    const node = this.node(key);
     if (node === undefined) return undefined;
     const text = node.kind === "string" ? node.value.toLowerCase() : undefined;
     if (text === "") return undefined;
@@ -185,13 +184,6 @@ export class ObjectReader {
     for (const [key, [entry]] of this.#entries) {
       throw new ConfigError(`${this.where} has no key ${JSON.stringify(key)}`, entry?.at);
     }
-  }
-
-  #scalar(key: string): HclNode | undefined {
-    const entries = this.#take(key);
-    const [, second] = entries;
-    if (second !== undefined) throw new ConfigError(`${key} is given twice`, second.at);
-    return entries[0]?.value;
   }
 
   #take(key: string): readonly HclEntry[] {

@@ -9,12 +9,14 @@ import type { OpenedShares } from "../open-seal.ts";
 import { SealMigration } from "../seal-migration.ts";
 import { decodeSealRecord, type SealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers, type GivenShare } from "./ceremony-members.ts";
+import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
 import {
   type CeremonyCounts,
   type CeremonyReply,
+  type GivenShare,
   type Refusal,
   refusalOf,
+  refused,
   type SubmittedShare,
 } from "./ceremony-messages.ts";
 import type { CeremonyParts } from "./ceremony-parts.ts";
@@ -211,13 +213,13 @@ export class CeremonyCollector {
     const rootKey = keyOfShares ?? (await this.#rootKeyOf(current.ceremony.record));
     try {
       let refusal = await this.#openOwn(rootKey);
-      if (refusal === "unseal-failed") return { type: "refused", reason: refusal };
+      if (refusal === "unseal-failed") return refused(refusal);
       const { given: opened, failed } = await this.#members.distribute(current, rootKey.expose(), "deliver");
       // A member that is unsealed by now may attest what this node could not prove by itself.
       if (refusal === "state-unproven" && opened.length > 0) refusal = await this.#openOwn(rootKey);
       const { nodeId } = this.#parts;
       if (refusal === undefined) return { opened: [nodeId, ...opened], failed };
-      if (opened.length === 0) return { type: "refused", reason: refusal };
+      if (opened.length === 0) return refused(refusal);
       return { opened, failed: [nodeId, ...failed] };
     } finally {
       rootKey.wipe();
@@ -322,8 +324,4 @@ function unnamedClientOf(member: number): string {
 
 function countsOf({ progress, record }: UnsealCeremony): CeremonyCounts {
   return { progress, threshold: record.threshold, shares: record.shares };
-}
-
-function refused(reason: Refusal): CeremonyReply {
-  return { type: "refused", reason };
 }

@@ -6,7 +6,7 @@ import type { Cancel } from "@strongroom/runtime";
 import { equalBytes, toHex } from "@strongroom/runtime";
 import { SealedMessageError } from "../errors.ts";
 import { BARRIER_ID_BYTES, decodeSealRecord } from "../seal-record.ts";
-import { type CeremonyReply, refusalOf } from "./ceremony-messages.ts";
+import { type CeremonyReply, refusalOf, refused } from "./ceremony-messages.ts";
 import type { CeremonyParts } from "./ceremony-parts.ts";
 import { deliveryContext, type MemberProof, proofMessage } from "./member-proof.ts";
 import { createEphemeralKey, type EphemeralKey, openSealed } from "./sealed-message.ts";
@@ -54,7 +54,7 @@ export class CeremonyAttendant {
    */
   async receive(nonce: Uint8Array, sealedRootKey: Uint8Array, as: "deliver" | "stage"): Promise<CeremonyReply> {
     const attended = this.#attended.get(toHex(nonce));
-    if (attended === undefined) return { type: "refused", reason: "no-such-ceremony" };
+    if (attended === undefined) return refused("no-such-ceremony");
     const { nodeId, bootCounter, logger } = this.#parts;
     const context = deliveryContext({ barrierId: attended.barrierId, nonce, nodeId, bootCounter }, as);
     let rootKey: Uint8Array | undefined;
@@ -69,7 +69,7 @@ export class CeremonyAttendant {
       return { type: "done" };
     } catch (cause) {
       logger.warn("this node could not be unsealed with the root key from another member", { cause: String(cause) });
-      return { type: "refused", reason: refusalOf(cause) };
+      return refused(refusalOf(cause));
     } finally {
       rootKey?.fill(0);
     }
@@ -87,7 +87,7 @@ export class CeremonyAttendant {
       return { type: "done" };
     } catch (cause) {
       logger.warn("this node cannot use the seal that is to replace the present one", { cause: String(cause) });
-      return { type: "refused", reason: refusalOf(cause) };
+      return refused(refusalOf(cause));
     }
   }
 

@@ -4,7 +4,13 @@
  */
 
 import { SealedMessageError, SecondHolderError } from "../errors.ts";
-import type { CeremonyReply, CeremonyRequest, Refusal } from "./ceremony-messages.ts";
+import {
+  type CeremonyReply,
+  type CeremonyRequest,
+  type GivenShare,
+  type Refusal,
+  refused,
+} from "./ceremony-messages.ts";
 import { CEREMONY_METHOD, type CeremonyParts } from "./ceremony-parts.ts";
 import { decodeReply } from "./ceremony-replies.ts";
 import { encodeRequest } from "./ceremony-requests.ts";
@@ -28,13 +34,6 @@ export interface Ceremony {
   readonly holders: Map<number, MemberProof>;
 }
 
-/** A share that another member passes on. */
-export interface GivenShare {
-  readonly nonce: Uint8Array;
-  readonly proof: MemberProof;
-  readonly sealedShare: Uint8Array;
-}
-
 export class CeremonyMembers {
   readonly #parts: CeremonyParts;
 
@@ -55,14 +54,14 @@ export class CeremonyMembers {
     take: (share: Uint8Array) => Promise<T>,
   ): Promise<T | { readonly type: "refused"; readonly reason: Refusal }> {
     const refusal = await this.admit(ceremony, caller, proof);
-    if (refusal !== undefined) return { type: "refused", reason: refusal };
+    if (refusal !== undefined) return refused(refusal);
     const context = shareContext({ barrierId: ceremony.barrierId, nonce: ceremony.nonce, nodeId: caller });
     let share: Uint8Array | undefined;
     try {
       share = openSealed({ recipient: ceremony.key, context, sealed: sealedShare });
       return await take(share);
     } catch (error) {
-      if (error instanceof SealedMessageError) return { type: "refused", reason: "malformed" };
+      if (error instanceof SealedMessageError) return refused("malformed");
       throw error;
     } finally {
       share?.fill(0);

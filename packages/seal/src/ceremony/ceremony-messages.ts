@@ -39,13 +39,7 @@ export type CeremonyRequest =
   /** To the collector: request the key that shares of the running rekey are encrypted to. */
   | { readonly type: "rekey-key" }
   /** To the collector: a share of the present seal, or one of the new seal to prove that it was received. */
-  | {
-      readonly type: "rekey-share";
-      readonly phase: RekeyPhase;
-      readonly nonce: Uint8Array;
-      readonly proof: MemberProof;
-      readonly sealedShare: Uint8Array;
-    }
+  | (ShareMessage<"rekey-share"> & { readonly phase: RekeyPhase })
   /** To the collector, like the next: generate a root token. The sender has checked a token, or a share, that allows it. */
   | { readonly type: "root-begin"; readonly encoding: TokenEncoding }
   | { readonly type: "root-cancel" }
@@ -63,10 +57,7 @@ export type CeremonyRequest =
   | { readonly type: "running" };
 
 /** Requests that contain a share. */
-export type GivenShareRequest = Extract<
-  CeremonyRequest,
-  { type: "share" | "client-share" | "migration-share" | "rekey-share" | "root-share" }
->;
+export type GivenShareRequest = Extract<CeremonyRequest, GivenShare>;
 
 /** Requests without secrets that the collector answers. */
 export type CollectorQuestion = Exclude<
@@ -74,12 +65,14 @@ export type CollectorQuestion = Exclude<
   GivenShareRequest | { type: "prove" | "deliver" | "stage" | "try-seal" }
 >;
 
-interface ShareMessage<Type extends string> {
-  readonly type: Type;
+/** A share that another member passes on. */
+export interface GivenShare {
   readonly nonce: Uint8Array;
   readonly proof: MemberProof;
   readonly sealedShare: Uint8Array;
 }
+
+type ShareMessage<Type extends string> = GivenShare & { readonly type: Type };
 
 /** A share and where it came from. */
 export interface SubmittedShare {
@@ -203,6 +196,10 @@ export const REFUSALS = [
 ] as const;
 
 export type Refusal = (typeof REFUSALS)[number];
+
+export function refused(reason: Refusal): Extract<CeremonyReply, { type: "refused" }> {
+  return { type: "refused", reason };
+}
 
 /** The reason why a correct root key did not unseal a node, from the error. */
 export function refusalOf(error: unknown): Refusal {

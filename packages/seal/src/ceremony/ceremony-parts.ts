@@ -1,5 +1,5 @@
 /** What a ceremony needs from its node. */
-import type { Clock, Entropy, Logger, SecretBytes, Timers } from "@strongroom/runtime";
+import type { Entropy, RuntimeParts, SecretBytes } from "@strongroom/runtime";
 import type { KeyServices } from "../key-services/key-services.ts";
 import type { KeyWrap } from "../seal-record.ts";
 import type { CeremonyStep } from "./ceremony-journal.ts";
@@ -31,7 +31,7 @@ export interface KeyBackup {
   readonly keys: readonly { readonly fingerprint: string; readonly message: Uint8Array }[];
 }
 
-export interface CeremonyParts {
+export interface CeremonyParts extends RuntimeParts {
   readonly nodeId: number;
   /** Incremented and synced at each start of the node. */
   readonly bootCounter: number;
@@ -70,8 +70,5 @@ export interface CeremonyParts {
   readonly keyWrap: KeyWrap;
   /** The key services of this node's configuration. */
   readonly keyServices: KeyServices;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
 }

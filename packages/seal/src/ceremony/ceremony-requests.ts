@@ -3,7 +3,7 @@ import { type ByteReader, type ByteWriter, utf8 } from "@strongroom/runtime";
 import { SealedMessageError } from "../errors.ts";
 import type { PgpKey } from "../pgp.ts";
 import type { CeremonySelector } from "./ceremony-journal.ts";
-import type { CeremonyRequest, RekeyOptions, TokenEncoding } from "./ceremony-messages.ts";
+import type { CeremonyRequest, GivenShare, RekeyOptions, TokenEncoding } from "./ceremony-messages.ts";
 import type { CeremonyKind } from "./ceremony-view.ts";
 import { readProof, writeProof } from "./member-proof.ts";
 import { copy, decodeMessage, oneOf, readText, startMessage } from "./message-codec.ts";
@@ -163,7 +163,7 @@ function readRequest(kind: number, reader: ByteReader): CeremonyRequest {
   }
 }
 
-function readShare(reader: ByteReader): Omit<Extract<CeremonyRequest, { type: "share" }>, "type"> {
+function readShare(reader: ByteReader): GivenShare {
   return { nonce: copy(reader), proof: readProof(reader), sealedShare: copy(reader) };
 }
 

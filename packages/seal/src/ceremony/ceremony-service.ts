@@ -10,14 +10,15 @@ import { refusalError } from "../refusal-error.ts";
 import { CeremonyCollector } from "./ceremony-collector.ts";
 import { CeremonyJournal } from "./ceremony-journal.ts";
 import { CeremonyAttendant } from "./ceremony-member.ts";
-import type {
-  CeremonyCounts,
-  CeremonyReply,
-  CeremonyRequest,
-  CollectorQuestion,
-  GivenShareRequest,
-  Refusal,
-  SubmittedShare,
+import {
+  type CeremonyCounts,
+  type CeremonyReply,
+  type CeremonyRequest,
+  type CollectorQuestion,
+  type GivenShareRequest,
+  type Refusal,
+  refused,
+  type SubmittedShare,
 } from "./ceremony-messages.ts";
 import { type OperationPhase, type OperationReply, Operations, type OperationsHost } from "./ceremony-operations.ts";
 import { CEREMONY_METHOD, type CeremonyParts } from "./ceremony-parts.ts";
@@ -153,7 +154,7 @@ export class CeremonyService implements OperationsHost {
     try {
       return encodeReply(await this.#answer(decodeRequest(payload), caller));
     } catch (error) {
-      if (error instanceof SealedMessageError) return encodeReply({ type: "refused", reason: "malformed" });
+      if (error instanceof SealedMessageError) return encodeReply(refused("malformed"));
       throw error;
     }
   }
@@ -174,10 +175,9 @@ export class CeremonyService implements OperationsHost {
     if (request.type === "deliver" || request.type === "stage") {
       return this.#attendant.receive(request.nonce, request.sealedRootKey, request.type);
     }
-    if (!this.#parts.members().some(({ nodeId }) => nodeId === caller))
-      return { type: "refused", reason: "not-a-member" };
+    if (!this.#parts.members().some(({ nodeId }) => nodeId === caller)) return refused("not-a-member");
     if (request.type === "try-seal") return this.#attendant.trySeal(request.record);
-    if (this.#parts.collector() !== this.#parts.nodeId) return { type: "refused", reason: "not-collector" };
+    if (this.#parts.collector() !== this.#parts.nodeId) return refused("not-collector");
     if (request.type === "share" || request.type === "client-share" || request.type === "migration-share")
       return this.#collector.takeFrom(caller, request);
     if (request.type === "cancel") return this.#collector.cancel(caller);
@@ -270,7 +270,7 @@ export class CeremonyService implements OperationsHost {
   }
 
   async #ask(collector: number, request: CollectorQuestion | GivenShareRequest): Promise<CeremonyReply> {
-    if (collector === this.#parts.nodeId && !isShare(request)) return this.#collectorAnswer(request);
+    if (collector === this.#parts.nodeId && !("sealedShare" in request)) return this.#collectorAnswer(request);
     try {
       return decodeReply(await this.#parts.peers.call(collector, CEREMONY_METHOD, encodeRequest(request)));
     } catch (cause) {
@@ -290,16 +290,6 @@ export class CeremonyService implements OperationsHost {
     }
     throw refusalError(reason, this.#parts.nodeId);
   }
-}
-
-function isShare(request: CollectorQuestion | GivenShareRequest): request is GivenShareRequest {
-  return (
-    request.type === "share" ||
-    request.type === "client-share" ||
-    request.type === "migration-share" ||
-    request.type === "rekey-share" ||
-    request.type === "root-share"
-  );
 }
 
 /** Splits and wipes `joined`, which has `count` shares of one length. */

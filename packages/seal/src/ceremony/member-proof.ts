@@ -34,6 +34,9 @@ export interface ProofStatement {
   readonly publicKey: Uint8Array;
 }
 
+/** A node in one ceremony. */
+type Participant = Pick<ProofStatement, "barrierId" | "nonce" | "nodeId">;
+
 /** The message that the identity key signs: Ed25519, or ECDSA with SHA-256 as DER. */
 export function proofMessage({ barrierId, nonce, nodeId, bootCounter, publicKey }: ProofStatement): Uint8Array {
   return encodeFields([
@@ -59,24 +62,12 @@ export function deliveryContext(
 }
 
 /** The context of a share encrypted to the collector. */
-export function shareContext({
-  barrierId,
-  nonce,
-  nodeId,
-}: {
-  barrierId: Uint8Array;
-  nonce: Uint8Array;
-  nodeId: number;
-}): Uint8Array {
+export function shareContext({ barrierId, nonce, nodeId }: Participant): Uint8Array {
   return encodeFields(["strongroom share v1", barrierId, nonce, u64Bytes(nodeId)]);
 }
 
 /** The context of a new seal's shares on their way from the collector to the member that received the request. */
-export function newSharesContext({
-  barrierId,
-  nonce,
-  nodeId,
-}: Pick<ProofStatement, "barrierId" | "nonce" | "nodeId">): Uint8Array {
+export function newSharesContext({ barrierId, nonce, nodeId }: Participant): Uint8Array {
   return encodeFields(["strongroom new shares v1", barrierId, nonce, u64Bytes(nodeId)]);
 }
 

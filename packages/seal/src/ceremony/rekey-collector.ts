@@ -10,14 +10,16 @@ import { createSeal, type NewSeal } from "../create-seal.ts";
 import { encryptShares } from "../pgp.ts";
 import { decodeSealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers, type GivenShare } from "./ceremony-members.ts";
-import type {
-  CeremonyReply,
-  Refusal,
-  RekeyOptions,
-  RekeyOutcome,
-  RekeyPhase,
-  RekeyStatus,
+import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
+import {
+  type CeremonyReply,
+  type GivenShare,
+  type Refusal,
+  type RekeyOptions,
+  type RekeyOutcome,
+  type RekeyPhase,
+  type RekeyStatus,
+  refused,
 } from "./ceremony-messages.ts";
 import type { CeremonyParts, KeyBackup } from "./ceremony-parts.ts";
 import { newSharesContext } from "./member-proof.ts";
@@ -87,10 +89,10 @@ export class RekeyCollector {
 
   begin(options: RekeyOptions): CeremonyReply {
     const { entropy, clock } = this.#parts;
-    if (this.#live() !== undefined) return { type: "refused", reason: "rekey-under-way" };
-    if (!this.#parts.isOpen()) return { type: "refused", reason: "sealed" };
+    if (this.#live() !== undefined) return refused("rekey-under-way");
+    if (!this.#parts.isOpen()) return refused("sealed");
     const current = this.#parts.sealRecord();
-    if (current === undefined) return { type: "refused", reason: "not-initialized" };
+    if (current === undefined) return refused("not-initialized");
     const recordBytes = copyBytes(current);
     const record = decodeSealRecord(recordBytes);
     const approval = UnsealCeremony.begin({ record, entropy, nowMs: clock.monotonicMs() });
@@ -118,7 +120,7 @@ export class RekeyCollector {
 
   cancel(): CeremonyReply {
     const current = this.#live();
-    if (current === undefined || current.busy) return { type: "refused", reason: "no-such-ceremony" };
+    if (current === undefined || current.busy) return refused("no-such-ceremony");
     current.entry.end("cancelled");
     this.close();
     this.#parts.logger.info("the rekey was cancelled; the current key shares stay valid");
@@ -145,7 +147,7 @@ export class RekeyCollector {
 
   shareKey(): CeremonyReply {
     const current = this.#live();
-    if (current === undefined) return { type: "refused", reason: "no-such-ceremony" };
+    if (current === undefined) return refused("no-such-ceremony");
     const { nonce, barrierId, key } = current;
     return { type: "begun", nonce, barrierId, publicKey: key.publicKey };
   }
@@ -386,8 +388,4 @@ function wipe({ approval, next }: OpenRekey): void {
   approval.close();
   next?.verification.close();
   next?.rootKey.wipe();
-}
-
-function refused(reason: Refusal): { readonly type: "refused"; readonly reason: Refusal } {
-  return { type: "refused", reason };
 }

@@ -6,8 +6,8 @@ import { type Cancel, copyBytes, equalBytes, type SecretBytes, trimEnd } from "@
 import { encryptToPgpKey } from "../pgp.ts";
 import { decodeSealRecord } from "../seal-record.ts";
 import type { CeremonyJournal, JournalEntry } from "./ceremony-journal.ts";
-import { type Ceremony, CeremonyMembers, type GivenShare } from "./ceremony-members.ts";
-import type { CeremonyReply, Refusal, TokenEncoding } from "./ceremony-messages.ts";
+import { type Ceremony, CeremonyMembers } from "./ceremony-members.ts";
+import { type CeremonyReply, type GivenShare, refused, type TokenEncoding } from "./ceremony-messages.ts";
 import type { CeremonyParts } from "./ceremony-parts.ts";
 import { createEphemeralKey } from "./sealed-message.ts";
 import { CEREMONY_TTL_MS, UnsealCeremony } from "./unseal-ceremony.ts";
@@ -171,8 +171,4 @@ async function encodeToken(token: SecretBytes, encoding: TokenEncoding): Promise
 
 function wipe(encoding: TokenEncoding): void {
   if (encoding.type === "otp") encoding.otp.fill(0);
-}
-
-function refused(reason: Refusal): CeremonyReply {
-  return { type: "refused", reason };
 }

@@ -4,7 +4,7 @@
  */
 import type { ChildProcess } from "node:child_process";
 import type { KeyServiceSettings, SettingSources } from "@strongroom/cloud/key-service";
-import type { Clock, Entropy, Logger, Timers } from "@strongroom/runtime";
+import type { Entropy, RuntimeParts } from "@strongroom/runtime";
 import type { SealedUnsealKey } from "../seal-record.ts";
 
 export type EncryptedBytes = Pick<SealedUnsealKey, "keyId" | "ciphertext">;
@@ -37,12 +37,9 @@ export interface KeyService {
   close(): void;
 }
 
-export interface KeyServiceParts {
+export interface KeyServiceParts extends RuntimeParts {
   readonly settings: KeyServiceSettings;
-  readonly clock: Clock;
-  readonly timers: Timers;
   readonly entropy: Entropy;
-  readonly logger: Logger;
   /** Starts a process that runs `servePkcs11` and exchanges messages with this one. */
   readonly startPkcs11Process: () => ChildProcess;
 }
