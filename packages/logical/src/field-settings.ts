@@ -35,7 +35,7 @@ export function defaultSettings<S extends FieldSchemas>(schemas: S): SettingsOf<
 /** The values of the request; for omitted fields those of `before`, else the defaults. */
 export function updatedSettings<S extends FieldSchemas>(
   schemas: S,
-  before: NoInfer<SettingsOf<S>> | undefined,
+  before: NoInfer<Partial<SettingsOf<S>>> | undefined,
   fields: NoInfer<{ has(name: keyof S & string): boolean; get(name: keyof S & string): unknown }>,
 ): SettingsOf<S> {
   const entries = Object.entries(schemas).map(([name, field]) => [

@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { RawJson } from "@strongroom/runtime/json";
 import type { PathDefinition } from "./backend.ts";
+import { hasClusterVersion } from "./cluster-version.ts";
 import type { FieldSchemas, Fields } from "./field.ts";
 import { defaultSettings, updatedSettings } from "./field-settings.ts";
 import type { Internal } from "./grant.ts";
@@ -56,8 +57,7 @@ export function withReadBack(call: ReadBackCall, context: RequestContext, respon
   const values = valuesAfter(call, schemas, stored);
   if (isDeepStrictEqual(values, stored)) return shown(response, schemas, values);
   if (Object.keys(values).length === 0) context.storage.delete(path);
-  else if ((context.clusterVersion?.() ?? SUPPORTED_FROM) >= SUPPORTED_FROM)
-    ROW.write(context.storage, path, { values });
+  else if (hasClusterVersion(context, SUPPORTED_FROM)) ROW.write(context.storage, path, { values });
   else {
     const warning = `These parameters are not stored until all members are upgraded: ${nameList(Object.keys(values))}`;
     return withWarnings(shown(response, schemas, stored), [warning]);

@@ -17,13 +17,16 @@ export type LogicalResponse =
   | RefusalResponse
   | StreamResponse;
 
-export interface DataResponse {
+interface Warned {
+  readonly warnings?: readonly string[];
+}
+
+export interface DataResponse extends Warned {
   readonly kind: "data";
   /** 200 by default. A 404 with data is the response for a deleted version: the whole envelope with that status. */
   readonly status?: number;
   /** Members, or one stored object that is passed on unchanged. */
   readonly data: { readonly [key: string]: JsonValue } | RawJson;
-  readonly warnings?: readonly string[];
   /** Creates a lease, in the same command, that ends what is returned. */
   readonly lease?: LeaseGrant;
   /** The lifetime if there is no lease, shown as `lease_duration`. */
@@ -35,29 +38,26 @@ export interface DataResponse {
 }
 
 /** A successful login. The core creates the token and its lease in the same command. */
-export interface AuthResponse {
+export interface AuthResponse extends Warned {
   readonly kind: "auth";
   readonly grant: TokenGrant;
-  readonly warnings?: readonly string[];
 }
 
 /** Status 204, or 200 and an envelope without data if there are warnings. */
-export interface EmptyResponse {
+export interface EmptyResponse extends Warned {
   readonly kind: "empty";
   /** The status with warnings: 200 by default, or for example 202 for work that has only begun. */
   readonly status?: number;
-  readonly warnings?: readonly string[];
 }
 
 /** A change to another system, which is made once, after the handler's transaction has been committed. */
-export interface EffectResponse {
+export interface EffectResponse extends Warned {
   readonly kind: "effect";
   /**
    * Undoes the effect. The core commits it before `run` starts and gives it to the client after `run` has returned. If
    * `run` throws or the node dies in between, the leader calls the engine's `revoke` with it.
    */
   readonly lease?: LeaseGrant;
-  readonly warnings?: readonly string[];
   /**
    * Must not change anything after `context.signal` is aborted. Throws `NoEffectError` if the effect failed without
    * leaving anything to undo.
@@ -69,16 +69,14 @@ export interface EffectResponse {
 export type EffectResult = Omit<DataResponse, "lease"> | EmptyResponse | RawResponse;
 
 /** Never empty: an empty list is `not-found`. */
-export interface ListResponse {
+export interface ListResponse extends Warned {
   readonly kind: "list";
   readonly keys: readonly string[];
-  readonly warnings?: readonly string[];
 }
 
 /** The handler cannot answer yet. Its writes are discarded, and it runs again once the core has met its need. */
-export interface NeedResponse {
+export interface NeedResponse extends Warned {
   readonly kind: "need";
-  readonly warnings?: readonly string[];
 }
 
 /**
@@ -88,13 +86,12 @@ export interface NeedResponse {
 export const NEEDS_PREPARE: NeedResponse = { kind: "need" };
 
 /** Status 404 with `{"errors":[]}`, or an envelope without data if there are warnings. */
-export interface NotFoundResponse {
+export interface NotFoundResponse extends Warned {
   readonly kind: "not-found";
-  readonly warnings?: readonly string[];
 }
 
 /** A message of another protocol, such as OCSP, without an envelope. The handler's writes are committed at any status. */
-export interface RawResponse {
+export interface RawResponse extends Warned {
   readonly kind: "raw";
   /** 200 by default. */
   readonly status?: number;
@@ -103,22 +100,19 @@ export interface RawResponse {
   readonly body: Uint8Array;
   /** Headers of that protocol. The client receives them without any tuning of the mount. */
   readonly headers?: ReadonlyMap<string, string>;
-  readonly warnings?: readonly string[];
 }
 
 /** A refusal whose writes are committed first, such as the count of wrong passwords. */
-export interface RefusalResponse {
+export interface RefusalResponse extends Warned {
   readonly kind: "refusal";
   readonly error: LogicalError;
-  readonly warnings?: readonly string[];
 }
 
 /** Bytes without an envelope. The listener reads them once, or ends them by `return`. */
-export interface StreamResponse {
+export interface StreamResponse extends Warned {
   readonly kind: "stream";
   readonly contentType: string;
   readonly body: AsyncIterable<Uint8Array>;
-  readonly warnings?: readonly string[];
 }
 
 /** Appends `more` to the warnings of `response`. */

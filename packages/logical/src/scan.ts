@@ -1,5 +1,6 @@
 /** OpenBao's SCAN: a list that includes all descendants. It needs the capability `scan` instead of `list`. */
-import { LogicalError } from "@strongroom/runtime";
+
+import { refused } from "./errors.ts";
 import type { LogicalRequest } from "./request.ts";
 
 /** The same as for a list. */
@@ -17,8 +18,7 @@ export async function scanNames(list: (folder: string) => Promise<readonly strin
     for (const name of await list(folder)) {
       if (name.endsWith("/")) await visit(folder + name);
       else if (found.push(folder + name) > MAX_SCANNED) {
-        const text = `a scan returns at most ${MAX_SCANNED} names; scan a folder further down`;
-        throw new LogicalError("invalid_request", text, { fromState: true });
+        throw refused(`a scan returns at most ${MAX_SCANNED} names; scan a folder further down`);
       }
     }
   };

@@ -7,7 +7,8 @@ import {
   awaitsCutOver,
   beforeCutOver,
   definePath,
-  LogicalError,
+  invalid,
+  type LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   NEEDS_PREPARE,
@@ -60,13 +61,13 @@ export const pathLogin: PathDefinition = definePath({
 });
 
 function login(context: RequestContext, request: LogicalRequest, roleId: string, secretId: string): LogicalResponse {
-  if (roleId === "") throw new LogicalError("invalid_request", "missing role_id");
+  if (roleId === "") throw invalid("missing role_id");
   const found = findRole(context.storage, roleId);
   // A client with correct credentials in the wrong network is not guessing, and must not lock the role for others.
   const outside = (): LogicalError => refused(unauthorized(request), "not_counted");
   if (found === undefined) {
     // The same work and response as for an existing role that requires a secret id.
-    if (secretId === "") throw missingSecretId();
+    if (secretId === "") throw invalid("missing secret_id");
     readSecretId(context.storage, NO_ROLE, hashSecretId(context.storage, NO_ROLE, secretId));
     const unknown = looksGenerated(secretId) ? undefined : new Lockout(context, roleId, false);
     unknown?.check();
@@ -75,7 +76,7 @@ function login(context: RequestContext, request: LogicalRequest, roleId: string,
   const { name, role } = found;
   if (!admits(role.secretIdBoundCidrs, request)) throw outside();
   if (!role.bindSecretId) return grant(request, { name, role, roleId, secret: undefined });
-  if (secretId === "") throw missingSecretId();
+  if (secretId === "") throw invalid("missing secret_id");
   const { hash, row } = locateSecretId(context.storage, role, secretId);
   const lockout = mayBeGuess(secretId, role, row) ? new Lockout(context, name, true) : undefined;
   lockout?.check();
@@ -104,11 +105,7 @@ function mayBeGuess(secretId: string, role: RoleRow, row: SecretIdRow | undefine
 function refusal({ storage }: RequestContext, lockout: Lockout | undefined): LogicalResponse {
   if (lockout === undefined) throw refused(INVALID, "not_counted");
   lockout.failed(storage);
-  return { kind: "refusal", error: new LogicalError("invalid_request", INVALID) };
-}
-
-function missingSecretId(): LogicalError {
-  return new LogicalError("invalid_request", "missing secret_id");
+  return { kind: "refusal", error: invalid(INVALID) };
 }
 
 /** The last use deletes the secret id. */

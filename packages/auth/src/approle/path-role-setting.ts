@@ -4,21 +4,13 @@
  */
 import {
   definePath,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
 } from "@strongroom/logical";
 import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
-import {
-  changedRole,
-  checkRole,
-  ROLE_FIELDS,
-  ROLE_NAME,
-  type RoleFieldSchemas,
-  roleBody,
-  roleName,
-} from "./role-fields.ts";
+import { changedRole, checkRole, ROLE_FIELDS, ROLE_NAME, roleBody, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow, writeRole } from "./role-row.ts";
 
 type SettingField = Exclude<keyof typeof ROLE_FIELDS, "role_name">;
@@ -85,7 +77,7 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
     pattern: `role/:role_name/${name}`,
     effect: { class: "access", partOf: "role/:role_name" },
     caseless: true,
-    fields: declared as RoleFieldSchemas,
+    fields: declared as typeof ROLE_FIELDS,
     operations: {
       read: ROLES.readOperation("Show the setting.", roleName, (role) => ({
         [field]: roleBody(role)[OLD_NAMES.get(field) ?? field] ?? null,
@@ -93,7 +85,7 @@ function settingPath({ name, field, oldField, reset }: Setting): PathDefinition 
       update: {
         summary: "Change the setting.",
         handler: (context, _request, fields) => {
-          if (!own.some((each) => fields.has(each))) throw new LogicalError("invalid_request", `missing ${field}`);
+          if (!own.some((each) => fields.has(each))) throw invalid(`missing ${field}`);
           return change(context, roleName(fields), (role) => changedRole(role, fields));
         },
       },

@@ -13,10 +13,10 @@ import { DEFAULT_TOKEN_SETTINGS } from "../common/token-settings.ts";
 import {
   changedRole,
   checkRole,
-  noRole,
   ROLE_FIELDS,
   ROLE_NAME,
   type RoleFields,
+  requireRole,
   roleBody,
   roleName,
 } from "./role-fields.ts";
@@ -70,8 +70,7 @@ export const pathRoleId: PathDefinition = definePath({
       effect: { class: "access", partOf: "role/:role_name" },
       handler: (context, _request, fields) => {
         const name = roleName(fields);
-        const before = ROLES.read(context.storage, name);
-        if (before === undefined) throw noRole(name);
+        const before = requireRole(context, name);
         const role = { ...before, roleId: fields.get("role_id") ?? "" };
         checkRole(role);
         store(context, name, role, before);
@@ -86,12 +85,8 @@ export const pathRoleId: PathDefinition = definePath({
 function write(context: RequestContext, fields: RoleFields, source?: string): LogicalResponse {
   const name = roleName(fields);
   const before = ROLES.read(context.storage, name);
-  store(
-    context,
-    name,
-    changedRole(before ?? { ...newRole(context), ...importedFrom(context, source) }, fields),
-    before,
-  );
+  const role = changedRole(before ?? { ...newRole(context), ...importedFrom(context, source) }, fields);
+  store(context, name, role, before);
   return { kind: "empty" };
 }
 

@@ -3,9 +3,10 @@
 import {
   definePath,
   type FieldSchemas,
+  type Fields,
   formatTimestamp,
+  invalid,
   type JsonValue,
-  LogicalError,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
@@ -13,8 +14,8 @@ import {
 } from "@strongroom/logical";
 import { bridgeTo } from "@strongroom/logical/bridge";
 import { locateSecretId } from "./moved-secret-ids.ts";
-import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
-import { ROLES, type RoleRow } from "./role-row.ts";
+import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
+import type { RoleRow } from "./role-row.ts";
 import {
   deleteSecretId,
   findByAccessor,
@@ -68,14 +69,8 @@ export const secretIdPaths: readonly PathDefinition[] = [
     caseless: true,
     fields: BY_ID,
     operations: {
-      update: {
-        summary: "Destroy a secret ID.",
-        handler: (context, _request, fields) => endById(context, roleName(fields), fields.get("secret_id")),
-      },
-      delete: {
-        summary: "Destroy a secret ID.",
-        handler: (context, _request, fields) => endById(context, roleName(fields), fields.get("secret_id")),
-      },
+      update: { summary: "Destroy a secret ID.", handler: endById },
+      delete: { summary: "Destroy a secret ID.", handler: endById },
     },
     synopsis: "Destroy a secret ID.",
     description: "Tokens that were issued for it stay valid.",
@@ -114,7 +109,8 @@ export const secretIdPaths: readonly PathDefinition[] = [
   }),
 ];
 
-function endById(context: RequestContext, name: string, secretId: string): LogicalResponse {
+function endById(context: RequestContext, _request: unknown, fields: Fields<typeof BY_ID>): LogicalResponse {
+  const [name, secretId] = [roleName(fields), fields.get("secret_id")];
   const found = byId(context, name, secretId);
   if (found !== undefined) return end(context, found);
   const role = requireRole(context, name);
@@ -122,11 +118,8 @@ function endById(context: RequestContext, name: string, secretId: string): Logic
   return { kind: "empty" };
 }
 
-function endByAccessor(
-  context: RequestContext,
-  fields: { get(name: "role_name" | "secret_id_accessor"): string | undefined },
-): LogicalResponse {
-  const [name, accessor] = [roleName(fields), fields.get("secret_id_accessor") ?? ""];
+function endByAccessor(context: RequestContext, fields: Fields<typeof BY_ACCESSOR>): LogicalResponse {
+  const [name, accessor] = [roleName(fields), fields.get("secret_id_accessor")];
   const found = byAccessor(context, name, accessor);
   if (found !== undefined) return end(context, found);
   const role = requireRole(context, name);
@@ -145,13 +138,13 @@ function end({ storage, recordEnd }: RequestContext, found: Found): LogicalRespo
 }
 
 function byId(context: RequestContext, name: string, secretId: string): Found | undefined {
-  if (secretId === "") throw new LogicalError("invalid_request", "missing secret_id");
+  if (secretId === "") throw invalid("missing secret_id");
   const role = requireRole(context, name);
   return live(context, role, locateSecretId(context.storage, role, secretId));
 }
 
 function byAccessor(context: RequestContext, name: string, accessor: string): Found | undefined {
-  if (accessor === "") throw new LogicalError("invalid_request", "missing secret_id_accessor");
+  if (accessor === "") throw invalid("missing secret_id_accessor");
   const role = requireRole(context, name);
   const found = findByAccessor(context.storage, role, accessor);
   return found && live(context, role, found);
@@ -163,12 +156,6 @@ function live(
   { hash, row }: { readonly hash: string; readonly row: SecretIdRow | undefined },
 ): Found | undefined {
   return row === undefined || isExpired(row, nowMs) ? undefined : { role, hash, row };
-}
-
-function requireRole({ storage }: RequestContext, name: string): RoleRow {
-  const role = ROLES.read(storage, name);
-  if (role === undefined) throw noRole(name);
-  return role;
 }
 
 function secretIdBody(row: SecretIdRow): { readonly [key: string]: JsonValue } {

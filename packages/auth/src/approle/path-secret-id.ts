@@ -4,6 +4,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
+  hasClusterVersion,
   invalid,
   invalidField,
   type LogicalResponse,
@@ -17,7 +18,7 @@ import {
 import { Networks, utf8 } from "@strongroom/runtime";
 import { networks } from "../common/token-settings.ts";
 import { locateSecretId } from "./moved-secret-ids.ts";
-import { noRole, ROLE_NAME, roleName } from "./role-fields.ts";
+import { ROLE_NAME, requireRole, roleName } from "./role-fields.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 import { listAccessors, type SecretIdRow, writeSecretId } from "./secret-id-row.ts";
 import { settle } from "./settled-row.ts";
@@ -105,8 +106,7 @@ function create(
 ): LogicalResponse {
   const { storage, nowMs, entropy } = context;
   const name = roleName(fields);
-  const role = ROLES.read(storage, name);
-  if (role === undefined) throw noRole(name);
+  const role = requireRole(context, name);
   if (!role.bindSecretId) throw refused("bind_secret_id is not set on the role");
   const { hash, row: existing } = locateSecretId(storage, role, secretId);
   if (existing !== undefined) {
@@ -115,10 +115,7 @@ function create(
   const ttlSeconds = within(fields.get("ttl"), role.secretIdTtlSeconds, "ttl");
   const numUses = within(fields.get("num_uses"), role.secretIdNumUses, "num_uses");
   const creationMs = Math.floor(nowMs);
-  const isChosenUuid =
-    source === "chosen" &&
-    looksGenerated(secretId) &&
-    (context.clusterVersion?.() ?? MARKS_CHOSEN_FROM) >= MARKS_CHOSEN_FROM;
+  const isChosenUuid = source === "chosen" && looksGenerated(secretId) && hasClusterVersion(context, MARKS_CHOSEN_FROM);
   const row: SecretIdRow = {
     accessor: randomUuid(entropy),
     creationMs,

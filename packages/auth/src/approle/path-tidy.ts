@@ -43,12 +43,7 @@ export const pathTidy: PathDefinition = definePath({
 });
 
 async function findGarbage({ storage, nowMs }: PrepareContext): Promise<readonly Row[]> {
-  const numbers = new Set<string>();
-  for (const name of await storage.list(ROLES.folder)) {
-    const role = ROLES.read(storage, name);
-    if (role !== undefined) numbers.add(role.number);
-    await storage.pacer.step();
-  }
+  const numbers = new Set((await ROLES.all(storage)).map(([, role]) => role.number));
   const rows: Row[] = [];
   for (const directory of await storage.list("secret-id/")) {
     const owned = numbers.has(directory.slice(0, -1));

@@ -1,31 +1,20 @@
 /** The declaration, change and display of a role's settings. */
-import { type Fields, type JsonValue, LogicalError } from "@strongroom/logical";
-import { nameOf } from "../common/names.ts";
 import {
-  changedSettings,
-  type FieldOf,
-  networks,
-  settingsBody,
-  TOKEN_FIELDS,
-  type TokenFieldSchemas,
-} from "../common/token-settings.ts";
-import type { RoleRow } from "./role-row.ts";
+  type Fields,
+  invalid,
+  invalidField,
+  type JsonValue,
+  LogicalError,
+  type RequestContext,
+} from "@strongroom/logical";
+import { nameOf } from "../common/names.ts";
+import { changedSettings, networks, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { ROLES, type RoleRow } from "./role-row.ts";
 
 export const ROLE_NAME = { type: "string", description: "The role's name; case-insensitive." } as const;
 
-export type RoleFieldSchemas = TokenFieldSchemas & {
-  readonly role_name: FieldOf<"string">;
-  readonly role_id: FieldOf<"string">;
-  readonly bind_secret_id: FieldOf<"bool">;
-  readonly secret_id_bound_cidrs: FieldOf<"comma-string-slice">;
-  readonly bound_cidr_list: FieldOf<"comma-string-slice">;
-  readonly secret_id_num_uses: FieldOf<"int">;
-  readonly secret_id_ttl: FieldOf<"duration">;
-  readonly local_secret_ids: FieldOf<"bool">;
-};
-
-export const ROLE_FIELDS: RoleFieldSchemas = {
-  role_name: ROLE_NAME,
+const OWN_FIELDS = {
+  role_name: ROLE_NAME as typeof ROLE_NAME,
   role_id: { type: "string", secret: true, shownBy: false, description: "The role ID (default: random)." },
   bind_secret_id: { type: "bool", description: "Require a secret ID to log in." },
   secret_id_bound_cidrs: {
@@ -45,10 +34,11 @@ export const ROLE_FIELDS: RoleFieldSchemas = {
     lacking: "no-effect",
     description: "There is only one cluster.",
   },
-  ...TOKEN_FIELDS,
-};
+} as const;
 
-export type RoleFields = Fields<RoleFieldSchemas>;
+export const ROLE_FIELDS: typeof OWN_FIELDS & typeof TOKEN_FIELDS = { ...OWN_FIELDS, ...TOKEN_FIELDS };
+
+export type RoleFields = Fields<typeof ROLE_FIELDS>;
 
 export function roleName(fields: { get(name: "role_name"): string | undefined }): string {
   return nameOf(fields.get("role_name"), "role name");
@@ -71,18 +61,20 @@ export function changedRole(before: RoleRow, fields: RoleFields): RoleRow {
   return role;
 }
 
-/** The same 404 as for an unknown path. */
-export function noRole(name: string): LogicalError {
-  return new LogicalError("unsupported_path", `role ${JSON.stringify(name)} does not exist`, { fromState: true });
+/** Throws the same 404 as for an unknown path. */
+export function requireRole({ storage }: RequestContext, name: string): RoleRow {
+  const role = ROLES.read(storage, name);
+  if (role !== undefined) return role;
+  throw new LogicalError("unsupported_path", `role ${JSON.stringify(name)} does not exist`, { fromState: true });
 }
 
 /** Throws `LogicalError` for a role whose settings are invalid together. */
 export function checkRole(role: RoleRow): void {
-  if (role.roleId === "") throw new LogicalError("invalid_request", "missing role_id");
-  if (role.roleId.length > 4096) throw new LogicalError("invalid_field", "role_id has at most 4096 characters");
-  if (role.secretIdNumUses < 0) throw new LogicalError("invalid_field", "secret_id_num_uses cannot be negative");
+  if (role.roleId === "") throw invalid("missing role_id");
+  if (role.roleId.length > 4096) throw invalidField("role_id has at most 4096 characters");
+  if (role.secretIdNumUses < 0) throw invalidField("secret_id_num_uses cannot be negative");
   if (!role.bindSecretId && role.secretIdBoundCidrs.length === 0 && role.token.boundCidrs.length === 0) {
-    throw new LogicalError("invalid_request", "at least one constraint should be enabled on the role");
+    throw invalid("at least one constraint should be enabled on the role");
   }
 }
 

@@ -59,16 +59,13 @@ export const pathConfigClient: PathDefinition = definePath({
   operations: {
     create: write,
     update: write,
-    read: CLIENT.readOperation("Show the configuration, without the secret key.", (client) => {
-      const data = {
-        ...connectionBody(client.connection),
-        allowed_sts_header_values: client.allowedHeaders,
-        endpoint: client.ec2Endpoint ?? "",
-        iam_server_id_header_value: client.serverId,
-        use_sts_region_from_client: client.regionFromClient,
-      };
-      return data;
-    }),
+    read: CLIENT.readOperation("Show the configuration, without the secret key.", (client) => ({
+      ...connectionBody(client.connection),
+      allowed_sts_header_values: client.allowedHeaders,
+      endpoint: client.ec2Endpoint ?? "",
+      iam_server_id_header_value: client.serverId,
+      use_sts_region_from_client: client.regionFromClient,
+    })),
     delete: {
       summary: "Return to the defaults.",
       handler: ({ storage }) => {

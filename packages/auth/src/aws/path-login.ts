@@ -20,7 +20,7 @@ import {
 } from "@strongroom/logical";
 import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
-import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
+import { grantOf, hasPolicies, loginSettings } from "../common/token-settings.ts";
 import { dependsOnPath, isBound } from "./binding.ts";
 import { type Caller, identifyCaller } from "./caller-identity.ts";
 import { CLIENT, type ClientRow, DEFAULT_CLIENT } from "./client-row.ts";
@@ -61,11 +61,7 @@ export const pathLogin: PathDefinition = definePath({
         const { login, client } = prepared as Identified;
         if (!isDeepStrictEqual(client, CLIENT.read(storage))) return NEEDS_PREPARE;
         const role = admittingRole(storage, login);
-        const grant = grantFor(storage, role, login);
-        return {
-          kind: "auth",
-          grant: { ...grant, boundCidrs: boundCidrs(role.token, remoteAddress, grant.boundCidrs) },
-        };
+        return { kind: "auth", grant: grantFor(storage, role, login, remoteAddress) };
       },
     },
   },
@@ -144,7 +140,7 @@ function admittingRole(storage: PrepareContext["storage"], { roleName, caller, f
   return role;
 }
 
-function grantFor(storage: LogicalStorage, { roleId, token }: RoleRow, login: Login): TokenGrant {
+function grantFor(storage: LogicalStorage, { roleId, token }: RoleRow, login: Login, address?: string): TokenGrant {
   const { accountId, arn, canonicalArn, name, type, uniqueId } = login.caller;
   const { iam_alias: alias, iam_metadata: recorded } = readIdentity(storage);
   const aliases = { role_id: roleId, unique_id: uniqueId, canonical_arn: canonicalArn, full_arn: arn };
@@ -156,7 +152,7 @@ function grantFor(storage: LogicalStorage, { roleId, token }: RoleRow, login: Lo
     client_user_id: uniqueId,
   };
   const aliasMetadata = new Map(Object.entries(facts).filter(([fact]) => recorded.includes(fact)));
-  return grantOf(token, {
+  return grantOf(loginSettings(token, [], address), {
     displayName: type === "user" ? name : arn.slice(arn.indexOf("/") + 1),
     aliasName: aliases[alias],
     aliasMetadata,

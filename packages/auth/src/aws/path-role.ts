@@ -18,13 +18,7 @@ import {
 } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { nameOf } from "../common/names.ts";
-import {
-  changedSettings,
-  DEFAULT_TOKEN_SETTINGS,
-  DELETE_ROLE_SUMMARY,
-  settingsBody,
-  TOKEN_FIELDS,
-} from "../common/token-settings.ts";
+import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { lookUpPrincipal, type Principal, parsePrincipal } from "./principal.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
@@ -109,7 +103,7 @@ async function changeOf(context: PrepareContext, fields: RoleFields): Promise<Ch
   if ((fields.get("auth_type") || "iam") !== "iam")
     throw refusedField("auth_type must be iam: an EC2 instance logs in with the role of its profile");
   const before = ROLES.read(context.storage, roleName(fields));
-  const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+  const token = changedSettings(before?.token, fields);
   const arns = fields.get("bound_iam_principal_arn") ?? before?.arns ?? [];
   if (arns.length === 0) throw refusedField("the role admits no principal: give their ARNs in bound_iam_principal_arn");
   const resolvesIds = fields.get("resolve_aws_unique_ids") ?? before?.resolvesIds ?? true;

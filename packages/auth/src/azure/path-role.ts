@@ -1,20 +1,13 @@
 /** `role/NAME`: binds principals of Entra ID, and the resources that they run on, to policies. */
 import {
   definePath,
-  type Fields,
   type OperationDefinition,
   type PathDefinition,
   refusedField,
   updatedSettings,
 } from "@strongroom/logical";
-import { nameOf } from "../common/names.ts";
-import {
-  changedSettings,
-  DEFAULT_TOKEN_SETTINGS,
-  DELETE_ROLE_SUMMARY,
-  settingsBody,
-  TOKEN_FIELDS,
-} from "../common/token-settings.ts";
+import { roleName } from "../common/names.ts";
+import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { type AzureRole, BOUND_FIELDS, bindsResource, ROLES, restricts } from "./rows.ts";
 
 const FIELDS = {
@@ -27,7 +20,7 @@ const write: OperationDefinition<typeof FIELDS> = {
   summary: "Create or change a role; omitted settings are kept.",
   handler: ({ storage }, _request, fields) => {
     const before = ROLES.read(storage, roleName(fields));
-    const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+    const token = changedSettings(before?.token, fields);
     const role = { ...updatedSettings(BOUND_FIELDS, before, fields), token };
     checkBounds(role);
     ROLES.write(storage, roleName(fields), role);
@@ -64,10 +57,6 @@ export const pathRole: PathDefinition = definePath({
   synopsis: "Manage a role.",
   description: "A principal that meets all bounds gets a token with the role's settings.",
 });
-
-function roleName(fields: Fields<typeof FIELDS>): string {
-  return nameOf(fields.get("name"), "role name");
-}
 
 /** No role admits the whole tenant. */
 function checkBounds(role: AzureRole): void {

@@ -18,14 +18,12 @@ import { OcspClient } from "./ocsp-client.ts";
 import { pathCerts } from "./path-certs.ts";
 import { pathConfig, readConfig } from "./path-config.ts";
 import { pathCrls } from "./path-crls.ts";
-import { metadataOf, pathLogin } from "./path-login.ts";
+import { identityOf, pathLogin } from "./path-login.ts";
 import { ROLES, trustedCertificates } from "./role-row.ts";
 
 export const certFactory: BackendFactory = { type: "cert", category: "auth", create, authorities: trustedCertificates };
 
 const OTHER_CLIENT = "client identity during renewal not matching client identity used during login";
-/** A login that a move has brought has no fingerprint. Its metadata names the certificate. */
-const IDENTIFYING = ["authority_key_id", "common_name", "serial_number", "subject_key_id"];
 
 function create(): Backend {
   const ocsp = new OcspClient();
@@ -63,10 +61,10 @@ async function checkBinding(
   const presented = presentedChain(clientCertificates);
   const { name, fingerprint } = internal;
   if (fingerprint !== undefined && presented[0].x509.fingerprint256 !== fingerprint) throw refused(OTHER_CLIENT);
-  const admission = await admit(context, ocsp, presented, [name as string]);
+  await admit(context, ocsp, presented, [name as string]);
   if (fingerprint !== undefined) return;
-  const facts = metadataOf(admission);
-  if (IDENTIFYING.some((key) => facts.get(key) !== (metadata.get(key) ?? ""))) throw refused(OTHER_CLIENT);
+  // A login that a move has brought has no fingerprint. Its metadata names the certificate.
+  if (identityOf(presented[0]).some(([key, value]) => value !== (metadata.get(key) ?? ""))) throw refused(OTHER_CLIENT);
 }
 
 function renewLogin({ storage }: RequestContext, { displayName, policies, metadata, internal }: HeldLogin): TokenGrant {

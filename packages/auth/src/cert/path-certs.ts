@@ -1,7 +1,6 @@
 /** `certs/:name`: creates, shows and deletes roles. */
 import {
   definePath,
-  type Fields,
   noEffect,
   type PathDefinition,
   readBack,
@@ -12,7 +11,7 @@ import {
 } from "@strongroom/logical";
 import { parseHttpUrl } from "@strongroom/logical/http";
 import { plainPem, toPem } from "@strongroom/x509/pem";
-import { nameOf } from "../common/names.ts";
+import { roleName } from "../common/names.ts";
 import {
   changedSettings,
   DEFAULT_TOKEN_SETTINGS,
@@ -91,10 +90,6 @@ export const pathCerts: PathDefinition = definePath({
   synopsis: "Roles, each with the certificates that it trusts.",
   description: "A CA admits the certificates that it has issued. Any other certificate admits only itself.",
 });
-
-function roleName(fields: Fields<typeof FIELDS>): string {
-  return nameOf(fields.get("name"), "role name");
-}
 
 /** Decodes PEM or DER in base64, which Terraform's provider asks for. Undefined for any other text. */
 function pemInBase64(text: string): string | undefined {

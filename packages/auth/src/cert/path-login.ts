@@ -12,7 +12,7 @@ import {
 } from "@strongroom/logical";
 import { keyIdsOf, type PeerCertificate, withColons } from "@strongroom/x509";
 import { nameOf } from "../common/names.ts";
-import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { type Admission, admit, presentedChain } from "./admission.ts";
 import type { OcspClient } from "./ocsp-client.ts";
 import { readConfig } from "./path-config.ts";
@@ -51,7 +51,7 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
   const { name, role, certificate } = admission;
   if (!isDeepStrictEqual(ROLES.read(storage, name), role)) return NEEDS_PREPARE;
   const metadata = metadataOf(admission);
-  const grant = grantOf(role.token, {
+  const grant = grantOf(loginSettings(role.token, [], remoteAddress), {
     displayName: role.display_name,
     aliasName: certificate.commonName,
     ...(readConfig(storage).enable_identity_alias_metadata && { aliasMetadata: metadata }),
@@ -60,34 +60,29 @@ function login({ storage, prepared }: RequestContext, { remoteAddress }: Logical
     rolePath: `certs/${name}`,
     internal: { name, fingerprint: certificate.x509.fingerprint256 },
   });
-  return {
-    kind: "auth",
-    grant: { ...grant, boundCidrs: boundCidrs(role.token, remoteAddress, role.token.boundCidrs) },
-  };
+  return { kind: "auth", grant };
 }
 
-/** A stranger may have made up the certificate, so the values are cut short. */
-function described({ commonName, serialNumber, extensions }: PeerCertificate): string {
+/** Returns the metadata that identifies a certificate. */
+export function identityOf({ commonName, serialNumber, extensions }: PeerCertificate): [string, string][] {
   const { subjectKeyId, authorityKeyId } = keyIdsOf(extensions);
   return Object.entries({
     common_name: commonName,
     serial_number: serialNumber,
     subject_key_id: withColons(subjectKeyId),
     authority_key_id: withColons(authorityKeyId),
-  })
+  });
+}
+
+/** A stranger may have made up the certificate, so the values are cut short. */
+function described(certificate: PeerCertificate): string {
+  return identityOf(certificate)
     .map(([key, value]) => `${key}=${JSON.stringify(value.slice(0, MAX_DESCRIBED_LENGTH))}`)
     .join(" ");
 }
 
-export function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
-  const { subjectKeyId, authorityKeyId } = keyIdsOf(certificate.extensions);
-  const metadata = new Map([
-    ["cert_name", name],
-    ["common_name", certificate.commonName],
-    ["serial_number", certificate.serialNumber],
-    ["subject_key_id", withColons(subjectKeyId)],
-    ["authority_key_id", withColons(authorityKeyId)],
-  ]);
+function metadataOf({ name, role, certificate }: Admission): ReadonlyMap<string, string> {
+  const metadata = new Map([["cert_name", name], ...identityOf(certificate)]);
   for (const id of role.allowed_metadata_extensions) {
     const text = certificate.extensionText(id);
     // A dot would end the key in a policy's template.

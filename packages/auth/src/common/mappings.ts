@@ -68,25 +68,24 @@ export function writeMapping(
   else ROW.write(storage, path, mapping);
 }
 
+/** The settings of all tokens, and the policies of users without a mapping. */
+type MappedSettings = { readonly token: TokenSettings; readonly unregisteredPolicies?: readonly string[] };
+
 /** The roles of a method with mappings: its configuration, and each mapping. */
 interface MappedRoles {
   readonly users?: MappingKind;
   readonly groups?: MappingKind;
-  /** The API path of the configuration. */
-  readonly configPath: string;
-  /** Returns the settings of all tokens, and the policies of users without a mapping; undefined without a configuration. */
-  readonly settingsOf: (
-    storage: RowReader,
-  ) => { readonly token: TokenSettings; readonly unregisteredPolicies?: readonly string[] } | undefined;
+  /** The configuration, whose `path` is also its path in the API. */
+  readonly config: { readonly path: string; read(storage: RowReader): MappedSettings | undefined };
 }
 
 /** A user also has the policies of the groups that its mapping names. */
-export function mappedRoleHooks({ users, groups, configPath, settingsOf }: MappedRoles): RoleHooks {
+export function mappedRoleHooks({ users, groups, config }: MappedRoles): RoleHooks {
   const kinds = [groups ?? [], users ?? []].flat();
   const roleAt: RoleHooks["loginRole"] = (storage, path) => {
-    const settings = settingsOf(storage);
+    const settings = config.read(storage);
     if (settings === undefined) return undefined;
-    if (path === configPath) return loginRole(path, settings.token, settings.unregisteredPolicies);
+    if (path === config.path) return loginRole(path, settings.token, settings.unregisteredPolicies);
     const kind = kinds.find((each) => path.startsWith(folderOf(each)));
     const [mapping] = kind === undefined ? [] : readMappings(storage, kind, [path.slice(folderOf(kind).length)]);
     if (mapping === undefined) return undefined;
@@ -108,15 +107,15 @@ export function mappedRoleHooks({ users, groups, configPath, settingsOf }: Mappe
   return {
     loginRole: roleAt,
     async loginRoles(storage) {
-      return [roleAt(storage, configPath) ?? [], await rolesOf(storage, groups), await rolesOf(storage, users)].flat();
+      return [roleAt(storage, config.path) ?? [], await rolesOf(storage, groups), await rolesOf(storage, users)].flat();
     },
     // A token does not keep its groups, so each group counts that gives one of its other policies.
     async rolesOfLogin(storage, { metadata, policies }) {
       const own =
-        (users && roleAt(storage, `${folderOf(users)}${metadata.get("username")}`)) ?? roleAt(storage, configPath);
+        (users && roleAt(storage, `${folderOf(users)}${metadata.get("username")}`)) ?? roleAt(storage, config.path);
       const isFromGroup = (name: string): boolean => policies.includes(name) && own?.policies.includes(name) !== true;
       const giving = (await rolesOf(storage, groups)).filter((role) => role.policies.some(isFromGroup));
-      return [own?.path ?? configPath, ...giving.map(({ path }) => path)];
+      return [own?.path ?? config.path, ...giving.map(({ path }) => path)];
     },
   };
 }

@@ -14,3 +14,8 @@ export function nameOf(given: string | undefined, what: string): string {
   }
   return name;
 }
+
+/** Returns the checked name of the role in a path such as `role/:name`. */
+export function roleName(fields: { get(name: "name"): string | undefined }): string {
+  return nameOf(fields.get("name"), "role name");
+}

@@ -1,6 +1,6 @@
 /** `role/NAME/role-id`: gives a role the ID that it had at another server, so that its logins keep their entity. */
 import { definePath, invalidField, type NamedRows, type PathDefinition, refused } from "@strongroom/logical";
-import { nameOf } from "./names.ts";
+import { roleName } from "./names.ts";
 
 /** Other aliases of a mount, such as an ARN or an account's unique ID, never have this form. */
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
@@ -25,13 +25,13 @@ export function pathRoleId<Member extends string, Row extends Readonly<Record<Me
       update: {
         summary: "Set the ID of a role.",
         async prepare({ storage }, _request, fields) {
-          const [name, id] = [nameOf(fields.get("name"), "role name"), fields.get("role_id") ?? ""];
+          const [name, id] = [roleName(fields), fields.get("role_id") ?? ""];
           if (!UUID.test(id)) throw invalidField("role_id must be a UUID in lower case");
           if ((await roles.all(storage)).some(([other, role]) => other !== name && role[member] === id))
             throw refused("the role_id is already in use by another role");
         },
         handler: ({ storage }, _request, fields) => {
-          const name = nameOf(fields.get("name"), "role name");
+          const name = roleName(fields);
           roles.write(storage, name, { ...roles.require(storage, name), [member]: fields.get("role_id") });
           return { kind: "empty" };
         },

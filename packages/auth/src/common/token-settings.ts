@@ -6,11 +6,10 @@ import {
   canonicalPolicyName,
   type FieldSchema,
   type Fields,
-  type FieldType,
-  type Internal,
+  invalid,
+  invalidField,
   isChoice,
   type JsonValue,
-  LogicalError,
   metadataOf,
   type RowFormat,
   type TokenGrant,
@@ -60,30 +59,7 @@ export const DEFAULT_TOKEN_SETTINGS: TokenSettings = {
   noDefaultPolicy: false,
 };
 
-/** A field of that type, without a default. */
-export type FieldOf<T extends FieldType> = Omit<FieldSchema, "type" | "default"> & { readonly type: T };
-
-export type TokenFieldSchemas = {
-  readonly token_policies: FieldOf<"comma-string-slice">;
-  readonly token_ttl: FieldOf<"duration">;
-  readonly token_max_ttl: FieldOf<"duration">;
-  readonly token_explicit_max_ttl: FieldOf<"duration">;
-  readonly token_period: FieldOf<"duration">;
-  readonly token_num_uses: FieldOf<"int">;
-  readonly token_bound_cidrs: FieldOf<"comma-string-slice">;
-  readonly token_type: FieldOf<"string"> & { readonly choices: readonly string[] };
-  readonly token_no_default_policy: FieldOf<"bool">;
-  readonly token_strictly_bind_ip: FieldOf<"bool">;
-  readonly alias_metadata: FieldOf<"kv-pairs">;
-  readonly policies: FieldOf<"comma-string-slice">;
-  readonly ttl: FieldOf<"duration">;
-  readonly max_ttl: FieldOf<"duration">;
-  readonly period: FieldOf<"duration">;
-  readonly num_uses: FieldOf<"int">;
-  readonly bound_cidrs: FieldOf<"comma-string-slice">;
-};
-
-export const TOKEN_FIELDS: TokenFieldSchemas = {
+export const TOKEN_FIELDS = {
   token_policies: {
     type: "comma-string-slice",
     namesPolicies: true,
@@ -133,9 +109,9 @@ export const TOKEN_FIELDS: TokenFieldSchemas = {
   period: { type: "duration", description: "Older name of token_period." },
   num_uses: { type: "int", description: "Older name of token_num_uses." },
   bound_cidrs: { type: "comma-string-slice", description: "Older name of token_bound_cidrs." },
-};
+} as const;
 
-type TokenFields = Fields<TokenFieldSchemas>;
+type TokenFields = Fields<typeof TOKEN_FIELDS>;
 
 /**
  * The format of a row whose settings may have `strictlyBindIp`. Only such a row gets version 2, which a node of an earlier
@@ -151,8 +127,9 @@ export function strictIpFormat<T extends { readonly token: TokenSettings }>(): R
 
 export const DELETE_ROLE_SUMMARY = "Delete a role. Its tokens stay valid until they expire, and cannot be renewed.";
 
-/** `before` with the fields of the request. Throws `LogicalError`. */
-export function changedSettings(before: TokenSettings, fields: TokenFields): TokenSettings {
+/** Returns the stored settings, or else the defaults, with the fields of the request. Throws `LogicalError`. */
+export function changedSettings(stored: TokenSettings | undefined, fields: TokenFields): TokenSettings {
+  const before = stored ?? DEFAULT_TOKEN_SETTINGS;
   const strictlyBindIp = fields.get("token_strictly_bind_ip") ?? before.strictlyBindIp ?? false;
   const oldNames = changedOldNames(before, fields);
   const given = fields.get("alias_metadata");
@@ -180,7 +157,7 @@ export function changedSettings(before: TokenSettings, fields: TokenFields): Tok
 /** `before` with the policies of the request, if it names any. */
 export function changedPolicies(
   before: TokenSettings,
-  fields: Fields<Pick<TokenFieldSchemas, "token_policies" | "policies">>,
+  fields: Fields<Record<"token_policies" | "policies", FieldSchema & { readonly type: "comma-string-slice" }>>,
 ): TokenSettings | undefined {
   const policies = policyNames(fields.get(fields.nameUsed("token_policies", "policies")));
   if (policies === undefined) return undefined;
@@ -219,7 +196,7 @@ export function hasPolicies(held: readonly string[], settings: Pick<TokenSetting
 /** Validates a list of networks. Throws `LogicalError` for invalid networks. */
 export function networks(name: string, given: readonly string[] | undefined): readonly string[] | undefined {
   if (given !== undefined && Networks.parse(given) === undefined) {
-    throw new LogicalError("invalid_field", `${name} must be addresses or blocks in CIDR notation, at most 256`);
+    throw invalidField(`${name} must be addresses or blocks in CIDR notation, at most 256`);
   }
   return given;
 }
@@ -245,16 +222,7 @@ export function settingsBody(settings: TokenSettings): { readonly [key: string]:
 
 export function grantOf(
   settings: TokenSettings,
-  who: {
-    readonly role?: string;
-    readonly rolePath?: string;
-    readonly displayName: string;
-    readonly aliasName: string;
-    readonly aliasMetadata?: ReadonlyMap<string, string>;
-    readonly groupAliases?: readonly string[];
-    readonly metadata: ReadonlyMap<string, string>;
-    readonly internal: Internal;
-  },
+  who: Omit<TokenGrant, keyof TokenSettings | "tokenType" | "renewable">,
 ): TokenGrant {
   const { type, strictlyBindIp: _bound, oldNames: _shown, ...rest } = settings;
   return { ...rest, ...who, tokenType: type, renewable: true };
@@ -289,9 +257,9 @@ function tokenType(given: string | undefined): TokenType | undefined {
   if (given === undefined) return undefined;
   if (given === "") return "default";
   if (!isChoice(TOKEN_FIELDS.token_type, given)) {
-    throw new LogicalError("invalid_field", `invalid 'token_type' value ${JSON.stringify(given)}`);
+    throw invalidField(`invalid 'token_type' value ${JSON.stringify(given)}`);
   }
-  return given as TokenType;
+  return given;
 }
 
 const BATCH = "batch tokens cannot have";
@@ -299,20 +267,12 @@ const BATCH = "batch tokens cannot have";
 function checkSettings(settings: TokenSettings): void {
   const { numUses, ttlSeconds, maxTtlSeconds, type, periodSeconds, strictlyBindIp } = settings;
   if (strictlyBindIp === true && settings.boundCidrs.length > 0) {
-    const both = "'token_strictly_bind_ip' conflicts with 'token_bound_cidrs'; set only one";
-    throw new LogicalError("invalid_request", both);
+    throw invalid("'token_strictly_bind_ip' conflicts with 'token_bound_cidrs'; set only one");
   }
-  const wrong =
-    numUses < 0
-      ? "'token_num_uses' cannot be negative"
-      : maxTtlSeconds !== 0 && ttlSeconds > maxTtlSeconds
-        ? "'token_ttl' cannot be greater than 'token_max_ttl'"
-        : type !== "batch" && type !== "default-batch"
-          ? undefined
-          : periodSeconds !== 0
-            ? `${BATCH} a period: change token_type or clear token_period`
-            : numUses !== 0
-              ? `${BATCH} a limit of uses: change token_type or clear token_num_uses`
-              : undefined;
-  if (wrong !== undefined) throw new LogicalError("invalid_field", wrong);
+  if (numUses < 0) throw invalidField("'token_num_uses' cannot be negative");
+  if (maxTtlSeconds !== 0 && ttlSeconds > maxTtlSeconds)
+    throw invalidField("'token_ttl' cannot be greater than 'token_max_ttl'");
+  if (type !== "batch" && type !== "default-batch") return;
+  if (periodSeconds !== 0) throw invalidField(`${BATCH} a period: change token_type or clear token_period`);
+  if (numUses !== 0) throw invalidField(`${BATCH} a limit of uses: change token_type or clear token_num_uses`);
 }

@@ -47,7 +47,10 @@ export async function identify(google: Google, attempt: Attempt<GcpConfig, GcpRo
 
 function instanceOf(claims: Claims): Instance | null {
   const given = objectOf(objectOf(claims["google"])["compute_engine"]);
-  const text = (name: string): string => (typeof given[name] === "number" ? String(given[name]) : textOf(given[name]));
+  return instanceFrom((name) => (typeof given[name] === "number" ? String(given[name]) : textOf(given[name])));
+}
+
+function instanceFrom(text: (fact: keyof Instance) => string): Instance | null {
   if (text("instance_id") === "") return null;
   return {
     instance_creation_timestamp: text("instance_creation_timestamp"),
@@ -62,14 +65,6 @@ function instanceOf(claims: Claims): Instance | null {
 /** Returns undefined if the mount's `iam_metadata` or `gce_metadata` has left out what a renewal checks. */
 export function movedSubject(metadata: ReadonlyMap<string, string>): Subject | undefined {
   const fact = (name: string): string => metadata.get(name) ?? "";
-  const instance: Instance = {
-    instance_creation_timestamp: fact("instance_creation_timestamp"),
-    instance_id: fact("instance_id"),
-    instance_name: fact("instance_name"),
-    project_id: fact("project_id"),
-    project_number: fact("project_number"),
-    zone: fact("zone"),
-  };
   const account = fact("service_account_id");
-  return ACCOUNT.test(account) ? { account, instance: instance.instance_id === "" ? null : instance } : undefined;
+  return ACCOUNT.test(account) ? { account, instance: instanceFrom(fact) } : undefined;
 }

@@ -1,7 +1,6 @@
 /** `role/NAME`, and the endpoints that edit its service accounts and labels. */
 import {
   definePath,
-  type Fields,
   invalidField,
   isChoice,
   type LogicalResponse,
@@ -13,15 +12,9 @@ import {
   withWarnings,
 } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
-import { nameOf } from "../common/names.ts";
+import { roleName } from "../common/names.ts";
 import { pathRoleId } from "../common/path-role-id.ts";
-import {
-  changedSettings,
-  DEFAULT_TOKEN_SETTINGS,
-  DELETE_ROLE_SUMMARY,
-  settingsBody,
-  TOKEN_FIELDS,
-} from "../common/token-settings.ts";
+import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import {
   BOUND_FIELDS,
   comparedPlace,
@@ -86,7 +79,7 @@ const write: OperationDefinition<typeof FIELDS> = {
       max_jwt_exp: settings.max_jwt_exp || IAM_FIELDS.max_jwt_exp.default,
       type,
       role_id: before?.role_id ?? toUuid(entropy.bytes(16)),
-      token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+      token: changedSettings(before?.token, fields),
     });
   },
 };
@@ -133,10 +126,6 @@ export const rolePaths: readonly PathDefinition[] = [
   pathEdit("service-accounts", "bound_service_accounts"),
   pathEdit("labels", "bound_labels"),
 ];
-
-function roleName(fields: Fields<typeof NAME_FIELD>): string {
-  return nameOf(fields.get("name"), "role name");
-}
 
 function pathEdit(segment: string, setting: "bound_labels" | "bound_service_accounts"): PathDefinition {
   // A label is removed by its key, and a new value replaces the old one.

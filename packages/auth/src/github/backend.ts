@@ -29,10 +29,12 @@ function create(): Backend {
     ...mappedRoleHooks({
       users: USERS,
       groups: TEAMS,
-      configPath: CONFIG.path,
-      settingsOf(storage) {
-        const config = CONFIG.read(storage);
-        return config && { token: memberSettings(storage, config) };
+      config: {
+        path: CONFIG.path,
+        read(storage) {
+          const config = CONFIG.read(storage);
+          return config && { token: memberSettings(storage, config) };
+        },
       },
     }),
     aliasCase: () => "ignored",

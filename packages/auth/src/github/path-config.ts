@@ -10,7 +10,7 @@ import {
   refusedField,
   warningsOf,
 } from "@strongroom/logical";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { checkOrganizationId, type Github } from "./github.ts";
 import { CONFIG, type GithubConfig } from "./rows.ts";
 
@@ -43,7 +43,7 @@ export function pathConfig(github: Github): PathDefinition {
           const before = CONFIG.read(storage);
           const organization = fields.get("organization") ?? before?.organization ?? "";
           const baseUrl = fields.get("base_url") ?? before?.baseUrl ?? "";
-          const token = changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields);
+          const token = changedSettings(before?.token, fields);
           if (!/^\w/.test(organization)) throw refusedField("organization is required, as its name on GitHub");
           if (baseUrl !== "") checkedAddress(baseUrl, "base_url");
           const isSame = organization === before?.organization && baseUrl === before.baseUrl;

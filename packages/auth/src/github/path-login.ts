@@ -10,6 +10,7 @@ import {
   type RequestContext,
   type TokenGrant,
 } from "@strongroom/logical";
+import { isStale } from "../common/config-row.ts";
 import { groupAliasesOf } from "../common/external-names.ts";
 import { concludeRenewal } from "../common/external-password.ts";
 import { readMappings } from "../common/mappings.ts";
@@ -35,7 +36,7 @@ export function pathLogin(github: Github): PathDefinition {
         summary: "Log in.",
         prepare: (context, _request, fields) => verify(github, context, fields.get("token") ?? ""),
         handler: (context, { remoteAddress }) =>
-          isStale(context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
+          isStale(CONFIG, context) ? NEEDS_PREPARE : { kind: "auth", grant: grantFor(context, remoteAddress) },
       },
     },
     synopsis: "Log in with a token of GitHub.",
@@ -47,7 +48,8 @@ export function renewalHooks(github: Github): Pick<Backend, "movedLogin" | "prep
   return {
     movedLogin: (_storage, { data }) => ({ internal: data.text("token") ? { token: data.text("token") } : undefined }),
     prepareRenewal: (context, { internal }) => verify(github, context, internal["token"] as string),
-    renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
+    renewLogin: (context, login) =>
+      isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context)),
   };
 }
 
@@ -56,10 +58,6 @@ async function verify(github: Github, { storage, signal }: PrepareContext, token
     throw invalid(token === "" ? "missing token" : "token has a blank or an invalid character");
   const config = CONFIG.require(storage);
   return { config, token, member: await github.member(config, token, boundedWait(signal).signal) };
-}
-
-function isStale({ storage, prepared }: RequestContext): boolean {
-  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
 }
 
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant {

@@ -10,14 +10,8 @@ import {
   refused,
   updatedSettings,
 } from "@strongroom/logical";
-import { nameOf } from "../common/names.ts";
-import {
-  changedSettings,
-  DEFAULT_TOKEN_SETTINGS,
-  DELETE_ROLE_SUMMARY,
-  settingsBody,
-  TOKEN_FIELDS,
-} from "../common/token-settings.ts";
+import { roleName } from "../common/names.ts";
+import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { claimText } from "./claim-value.ts";
 import { checkPolicyTemplates } from "./policy-templates.ts";
 import { VALIDITY_FIELDS } from "./registered-claims.ts";
@@ -68,16 +62,12 @@ export const pathRole: PathDefinition = definePath({
   description: "A role says which claims a token must have, and which policies the login gets.",
 });
 
-function roleName(fields: Fields<typeof FIELDS>): string {
-  return nameOf(fields.get("name"), "role name");
-}
-
 function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fields<typeof FIELDS>): LogicalResponse {
   const name = roleName(fields);
   const before = ROLES.read(storage, name);
   const role = {
     ...updatedSettings(SETTINGS, before, fields),
-    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    token: changedSettings(before?.token, fields),
   };
   for (const field of ["role_type", "bound_claims_type", "callback_mode"] as const) {
     role[field] ||= ROLE_FIELDS[field].default;

@@ -21,7 +21,7 @@ const kerberos: Backend = defineBackend({
     ...mappingPaths(GROUPS),
     pathLogin,
   ],
-  ...mappedRoleHooks({ groups: GROUPS, configPath: "config/ldap", settingsOf: (storage) => LDAP_CONFIG.read(storage) }),
+  ...mappedRoleHooks({ groups: GROUPS, config: LDAP_CONFIG }),
   aliasNameOf: (name) => name.toLowerCase(),
   jobs: [REPLAY_EXPIRY],
 });

@@ -7,7 +7,7 @@ import {
   boundedWait,
   definePath,
   type HeldLogin,
-  LogicalError,
+  invalid,
   type MovedLogin,
   matchesGlob,
   metadataOf,
@@ -24,7 +24,7 @@ import { movedRoleLogin } from "../common/login-roles.ts";
 import { nameOf } from "../common/names.ts";
 import { parsePublicKeys } from "../common/public-keys.ts";
 import { verifiedClaims } from "../common/signed-jwt.ts";
-import { boundCidrs, grantOf, hasPolicies } from "../common/token-settings.ts";
+import { grantOf, hasPolicies, loginSettings } from "../common/token-settings.ts";
 import { annotatedMetadata, checkAccountExists } from "./account-check.ts";
 import { type AccountToken, denied, parseAccountToken, type ServiceAccount } from "./account-token.ts";
 import { CONFIG, type ConfigRow } from "./config-row.ts";
@@ -75,18 +75,15 @@ export const pathLogin: PathDefinition = definePath({
       summary: "Log in.",
       prepare: (context, _request, fields) => {
         const missing = (["role", "jwt"] as const).find((name) => fields.get(name) === "");
-        if (missing !== undefined) throw new LogicalError("invalid_request", `missing ${missing}`);
+        if (missing !== undefined) throw invalid(`missing ${missing}`);
         const jwt = fields.get("jwt").trim();
         return review(context, { roleName: nameOf(fields.get("role"), "role name"), jwt, isLogin: true });
       },
       handler: ({ storage, prepared }, { remoteAddress }) => {
         const { login, rules, annotated } = prepared as Reviewed;
         if (!isDeepStrictEqual(rules, readRules(storage, login.roleName))) return NEEDS_PREPARE;
-        const grant = grantFor(rules.role, login, annotated);
-        return {
-          kind: "auth",
-          grant: { ...grant, boundCidrs: boundCidrs(rules.role.token, remoteAddress, grant.boundCidrs) },
-        };
+        const token = loginSettings(rules.role.token, [], remoteAddress);
+        return { kind: "auth", grant: grantFor({ ...rules.role, token }, login, annotated) };
       },
     },
   },
@@ -138,8 +135,7 @@ export function movedLogin(_storage: unknown, { data, metadata }: VaultLogin): M
 function readRules(storage: PrepareContext["storage"], roleName: string): Rules {
   const [config, role] = [CONFIG.read(storage), ROLES.read(storage, roleName)];
   if (config !== undefined && role !== undefined) return { config, role };
-  const message = role === undefined ? `invalid role name "${roleName}"` : "no API server is configured: write config";
-  throw refused(message);
+  throw refused(role === undefined ? `invalid role name "${roleName}"` : "no API server is configured: write config");
 }
 
 async function review(

@@ -9,14 +9,8 @@ import {
   type PathDefinition,
   refusedField,
 } from "@strongroom/logical";
-import { nameOf } from "../common/names.ts";
-import {
-  changedSettings,
-  DEFAULT_TOKEN_SETTINGS,
-  DELETE_ROLE_SUMMARY,
-  settingsBody,
-  TOKEN_FIELDS,
-} from "../common/token-settings.ts";
+import { roleName } from "../common/names.ts";
+import { changedSettings, DELETE_ROLE_SUMMARY, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { ROLES, type RoleRow } from "./role-row.ts";
 
 const FIELDS = {
@@ -85,10 +79,6 @@ export const pathRole: PathDefinition = definePath({
 
 export const pathRoleList: PathDefinition = ROLES.listPath("role", { paged: true });
 
-function roleName(fields: RoleFields): string {
-  return nameOf(fields.get("name"), "role name");
-}
-
 function changedRole(before: RoleRow | undefined, fields: RoleFields, selector: LabelSelector | undefined): RoleRow {
   const aliasSource = fields.get("alias_name_source") || before?.aliasSource || "serviceaccount_uid";
   if (!isChoice(FIELDS.alias_name_source, aliasSource)) {
@@ -100,7 +90,7 @@ function changedRole(before: RoleRow | undefined, fields: RoleFields, selector: 
     selector: selector ?? before?.selector ?? NO_SELECTOR,
     audience: fields.get("audience") ?? before?.audience ?? "",
     aliasSource,
-    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    token: changedSettings(before?.token, fields),
   };
   if (role.names.length === 0) throw refusedField('"bound_service_account_names" can not be empty');
   if (role.namespaces.length === 0 && role.selector.text === "") {

@@ -17,12 +17,7 @@ const ldap: Backend = defineBackend({
   paths: [...root.paths, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin],
   aliasCase: (storage) => (USERS.isCaseSensitive(storage) ? "significant" : "ignored"),
   prepareRenewal,
-  ...mappedRoleHooks({
-    users: USERS,
-    groups: GROUPS,
-    configPath: "config",
-    settingsOf: (storage) => CONFIG.read(storage),
-  }),
+  ...mappedRoleHooks({ users: USERS, groups: GROUPS, config: CONFIG }),
   movedLogin: movedPasswordLogin,
   renewLogin,
   jobs: [ROTATION_RECOVERY, root.job],

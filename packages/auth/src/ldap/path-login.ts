@@ -15,6 +15,7 @@ import {
   type RequestContext,
   type TokenGrant,
 } from "@strongroom/logical";
+import { isStale } from "../common/config-row.ts";
 import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
 import {
   type Credentials,
@@ -76,7 +77,7 @@ export function prepareRenewal({ storage, signal, mount }: PrepareContext, login
 }
 
 export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
-  return isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, responseOf(context)?.grant);
+  return isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, responseOf(context)?.grant);
 }
 
 function prepareLogin(context: PrepareContext, { username, password }: Credentials): Promise<Prepared> {
@@ -109,16 +110,12 @@ function verified(prepared: unknown): Verified {
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
-  if (isStale(context)) return NEEDS_PREPARE;
+  if (isStale(CONFIG, context)) return NEEDS_PREPARE;
   const { name, exists } = verified(context.prepared).account;
   return concludeLogin(context, new Lockout(context, name, exists), {
     granted: responseOf(context, remoteAddress),
     refusal: "ldap operation failed: failed to bind as user",
   });
-}
-
-function isStale({ storage, prepared }: RequestContext): boolean {
-  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
 }
 
 /** Undefined if the directory has refused the user. */

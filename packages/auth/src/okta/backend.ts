@@ -18,12 +18,7 @@ function create(): Backend {
     help: 'The "okta" method lets users log in with a password and a second factor that Okta verifies.',
     paths: [pathConfig, ...mappingPaths(USERS), ...mappingPaths(GROUPS), pathLogin(okta), pathVerify(okta)],
     ...renewalHooks(okta),
-    ...mappedRoleHooks({
-      users: USERS,
-      groups: GROUPS,
-      configPath: CONFIG.path,
-      settingsOf: (storage) => CONFIG.read(storage),
-    }),
+    ...mappedRoleHooks({ users: USERS, groups: GROUPS, config: CONFIG }),
     aliasCase: () => "ignored",
     ...LOCKOUT_HOOKS,
   });

@@ -9,7 +9,7 @@ import {
   warningsOf,
   withWarnings,
 } from "@strongroom/logical";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { apiTokenOf, oktaAddress } from "./okta.ts";
 import { CONFIG, type OktaConfig } from "./rows.ts";
 
@@ -60,7 +60,7 @@ const write: OperationDefinition<typeof FIELDS> = {
       ...(baseUrl === "" && production !== undefined && { production }),
       apiToken: apiToken ?? before?.apiToken ?? "",
       bypassesMfa: fields.get("bypass_okta_mfa") ?? before?.bypassesMfa ?? false,
-      token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+      token: changedSettings(before?.token, fields),
     };
     if (!/^[\w.-]+$/.test(config.orgName)) throw refusedField("org_name is required, as the first label of the host");
     const address = oktaAddress(config);

@@ -8,6 +8,7 @@ import {
   type RequestContext,
   type TokenGrant,
 } from "@strongroom/logical";
+import { isStale } from "../common/config-row.ts";
 import { canonicalUsername, groupAliasesOf, normalUsername } from "../common/external-names.ts";
 import {
   type Credentials,
@@ -61,7 +62,7 @@ export function pathLogin(okta: Okta): PathDefinition {
           return verify(okta, context, { username, password }, { totp, provider, nonce });
         },
         handler: (context, { remoteAddress }) => {
-          if (isStale(context)) return NEEDS_PREPARE;
+          if (isStale(CONFIG, context)) return NEEDS_PREPARE;
           const { credentials, refusal } = context.prepared as Prepared;
           const grant = grantFor(context, remoteAddress);
           const granted = grant && ({ kind: "auth", grant } as const);
@@ -97,7 +98,8 @@ export function renewalHooks(okta: Okta): Pick<Backend, "movedLogin" | "prepareR
   return {
     movedLogin: movedPasswordLogin,
     prepareRenewal: (context, { internal }) => verify(okta, context, internal as Credentials, undefined),
-    renewLogin: (context, login) => (isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context))),
+    renewLogin: (context, login) =>
+      isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context)),
   };
 }
 
@@ -113,10 +115,6 @@ async function verify(
 
 function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
   return new Lockout(context, username.toLowerCase(), "unconfirmed");
-}
-
-function isStale({ storage, prepared }: RequestContext): boolean {
-  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
 }
 
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {

@@ -13,7 +13,7 @@ const radius: Backend = defineBackend({
   help: 'The "radius" method lets users log in with a password that a RADIUS server verifies.',
   paths: [pathConfig, ...mappingPaths(USERS), ...loginPaths],
   prepareRenewal,
-  ...mappedRoleHooks({ users: USERS, configPath: "config", settingsOf: (storage) => CONFIG.read(storage) }),
+  ...mappedRoleHooks({ users: USERS, config: CONFIG }),
   movedLogin: movedPasswordLogin,
   renewLogin,
   aliasNameOf: (name) => name.toLowerCase(),

@@ -10,7 +10,7 @@ import {
   updatedSettings,
   warningsOf,
 } from "@strongroom/logical";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { checkServer } from "./request-access.ts";
 import { CONFIG, RADIUS_FIELDS } from "./rows.ts";
 
@@ -50,7 +50,7 @@ function write({ storage }: RequestContext, _request: LogicalRequest, fields: Fi
   CONFIG.write(storage, {
     settings,
     unregisteredPolicies: fields.get("unregistered_user_policies") ?? before?.unregisteredPolicies ?? [],
-    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    token: changedSettings(before?.token, fields),
   });
   return { kind: "empty", warnings: warningsOf("Logins", () => checkServer(settings)) };
 }

@@ -11,6 +11,7 @@ import {
   type RequestContext,
   type TokenGrant,
 } from "@strongroom/logical";
+import { isStale } from "../common/config-row.ts";
 import { canonicalUsername, normalUsername } from "../common/external-names.ts";
 import {
   type Credentials,
@@ -61,7 +62,7 @@ export function prepareRenewal(context: PrepareContext, login: HeldLogin): Promi
 }
 
 export function renewLogin(context: RequestContext, login: HeldLogin): TokenGrant | NeedResponse {
-  return isStale(context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context));
+  return isStale(CONFIG, context) ? NEEDS_PREPARE : concludeRenewal(login, grantFor(context));
 }
 
 async function verify(context: PrepareContext, credentials: Credentials): Promise<Prepared> {
@@ -71,7 +72,7 @@ async function verify(context: PrepareContext, credentials: Credentials): Promis
 }
 
 function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): LogicalResponse {
-  if (isStale(context)) return NEEDS_PREPARE;
+  if (isStale(CONFIG, context)) return NEEDS_PREPARE;
   const grant = grantFor(context, remoteAddress);
   return concludeLogin(context, lockoutOf(context, (context.prepared as Prepared).credentials.username), {
     granted: grant && { kind: "auth", grant },
@@ -82,10 +83,6 @@ function logIn(context: RequestContext, { remoteAddress }: LogicalRequest): Logi
 /** The server does not say whether a user exists. */
 function lockoutOf(context: PrepareContext | RequestContext, username: string): Lockout {
   return new Lockout(context, username.toLowerCase(), "unconfirmed");
-}
-
-function isStale({ storage, prepared }: RequestContext): boolean {
-  return CONFIG.differsFrom(storage, (prepared as Prepared).config);
 }
 
 function grantFor({ storage, prepared }: RequestContext, remoteAddress?: string): TokenGrant | undefined {

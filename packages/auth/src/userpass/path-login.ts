@@ -18,7 +18,7 @@ import { bridgeTo } from "@strongroom/logical/bridge";
 import { Lockout } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { PASSWORD_FIELD, passwordOf } from "../common/password-field.ts";
-import { boundCidrs, grantOf } from "../common/token-settings.ts";
+import { grantOf, loginSettings } from "../common/token-settings.ts";
 import { type Verdict, verdictOfOldServer } from "./bridge.ts";
 import { USERS, type UserRow } from "./user-row.ts";
 
@@ -97,13 +97,6 @@ function login(context: RequestContext, { remoteAddress }: LogicalRequest, name:
   if (user === undefined) return { kind: "refusal", error: invalid("invalid username or password") };
   if ("kind" in user) return user;
   const metadata = new Map([["username", name]]);
-  const grant = grantOf(user.token, { displayName: name, aliasName: name, metadata, internal: { name } });
-  return {
-    kind: "auth",
-    grant: {
-      ...grant,
-      rolePath: `users/${name}`,
-      boundCidrs: boundCidrs(user.token, remoteAddress, user.token.boundCidrs),
-    },
-  };
+  const who = { displayName: name, aliasName: name, metadata, internal: { name }, rolePath: `users/${name}` };
+  return { kind: "auth", grant: grantOf(loginSettings(user.token, [], remoteAddress), who) };
 }

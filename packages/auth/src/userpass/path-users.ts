@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
@@ -12,7 +12,7 @@ import { IMPORTED_FROM, importedFrom } from "@strongroom/logical/bridge";
 import { unlock } from "../common/lockout.ts";
 import { nameOf } from "../common/names.ts";
 import { givenHash, PASSWORD_FIELD, PASSWORD_HASH_FIELD } from "../common/password-field.ts";
-import { changedSettings, DEFAULT_TOKEN_SETTINGS, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
+import { changedSettings, settingsBody, TOKEN_FIELDS } from "../common/token-settings.ts";
 import { USERS } from "./user-row.ts";
 
 const FIELDS = {
@@ -68,12 +68,12 @@ function write(context: RequestContext, fields: Fields<typeof FIELDS>, creating:
   const name = userName(fields);
   const hash = context.prepared as string | undefined;
   const before = USERS.read(context.storage, name);
-  if (creating && hash === undefined) throw new LogicalError("invalid_request", "missing password");
+  if (creating && hash === undefined) throw invalid("missing password");
   USERS.write(context.storage, name, {
     // A password that is set here ends the questions to the old server.
     ...(hash === undefined ? { passwordHash: "", ...before } : { passwordHash: hash }),
     ...(before === undefined && importedFrom(context, fields.get("imported_from"))),
-    token: changedSettings(before?.token ?? DEFAULT_TOKEN_SETTINGS, fields),
+    token: changedSettings(before?.token, fields),
   });
   return { kind: "empty" };
 }

@@ -8,35 +8,22 @@ import {
   type PathDefinition,
   refused,
   refusedField,
+  updatedSettings,
 } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import { addressNameOf } from "../common/name-field.ts";
-import { CREDENTIAL_TYPES, type CredentialType, ROLES, type RoleRow, USER_OR_FEDERATION } from "./role-row.ts";
+import {
+  CREDENTIAL_TYPES,
+  type CredentialType,
+  ROLE_FIELDS,
+  ROLES,
+  type RoleRow,
+  USER_OR_FEDERATION,
+} from "./role-row.ts";
 
 const FIELDS = {
   name: { type: "string", description: "The name of the role." },
-  credential_type: {
-    type: "string",
-    choices: CREDENTIAL_TYPES,
-    description: "The type of the credentials: iam_user, assumed_role, federation_token or session_token.",
-  },
-  role_arns: { type: "comma-string-slice", description: "The IAM roles that clients may assume." },
-  policy_arns: { type: "comma-string-slice", description: "Managed policies of users, or limits of sessions." },
-  policy_document: {
-    type: "json",
-    meaning: "document",
-    size: "large",
-    description: "An inline policy of users, or a limit of sessions.",
-  },
-  iam_groups: { type: "comma-string-slice", description: "Groups that users join, or whose policies limit sessions." },
-  iam_tags: { type: "kv-pairs", description: "The tags of users." },
-  session_tags: { type: "kv-pairs", description: "The tags of the sessions of an assumed role." },
-  external_id: { type: "string", description: "The external ID that the assumed role requires." },
-  default_sts_ttl: { type: "duration", description: "The lifetime of credentials of STS (default 1h)." },
-  max_sts_ttl: { type: "duration", description: "The longest lifetime that a client may request." },
-  user_path: { type: "string", description: "The path of users in IAM (default /)." },
-  permissions_boundary_arn: { type: "string", description: "The policy that is the permissions boundary of users." },
-  mfa_serial_number: { type: "string", description: "The MFA device whose code a session token requires." },
+  ...ROLE_FIELDS,
   policy: {
     type: "json",
     meaning: "document",
@@ -131,24 +118,9 @@ function changedRole(before: Partial<RoleRow> | undefined, fields: Fields<typeof
   const given = fields.get("credential_type") ?? before?.credential_type;
   const type = ([...CREDENTIAL_TYPES, USER_OR_FEDERATION] as const).find((known) => known === given);
   if (type === undefined) throw refusedField(`credential_type must be one of ${CREDENTIAL_TYPES.join(", ")}`);
-  const tags = (name: "iam_tags" | "session_tags") =>
-    Object.fromEntries(fields.get(name) ?? Object.entries(before?.[name] ?? {}));
   const document = fields.get("policy_document");
-  return {
-    credential_type: type,
-    role_arns: fields.get("role_arns") ?? before?.role_arns ?? [],
-    policy_arns: fields.get("policy_arns") ?? before?.policy_arns ?? [],
-    policy_document: document === undefined ? (before?.policy_document ?? "") : compactPolicy(document),
-    iam_groups: fields.get("iam_groups") ?? before?.iam_groups ?? [],
-    iam_tags: tags("iam_tags"),
-    session_tags: tags("session_tags"),
-    external_id: fields.get("external_id") ?? before?.external_id ?? "",
-    default_sts_ttl: fields.get("default_sts_ttl") ?? before?.default_sts_ttl ?? 0,
-    max_sts_ttl: fields.get("max_sts_ttl") ?? before?.max_sts_ttl ?? 0,
-    user_path: fields.get("user_path") ?? before?.user_path ?? "",
-    permissions_boundary_arn: fields.get("permissions_boundary_arn") ?? before?.permissions_boundary_arn ?? "",
-    mfa_serial_number: fields.get("mfa_serial_number") ?? before?.mfa_serial_number ?? "",
-  };
+  const policy_document = document === undefined ? (before?.policy_document ?? "") : compactPolicy(document);
+  return { ...updatedSettings(ROLE_FIELDS, before, fields), credential_type: type, policy_document };
 }
 
 function checked(role: RoleRow): RoleRow {

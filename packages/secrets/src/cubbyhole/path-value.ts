@@ -2,6 +2,7 @@
 import {
   definePath,
   type FieldSchemas,
+  invalid,
   LogicalError,
   type LogicalRequest,
   type LogicalResponse,
@@ -48,8 +49,7 @@ export const pathValue: PathDefinition = definePath({
 });
 
 function write(context: RequestContext, { body }: LogicalRequest, path: string | undefined): LogicalResponse {
-  if (body === undefined || body.members().length === 0)
-    throw new LogicalError("invalid_request", "missing data fields");
+  if (body === undefined || body.members().length === 0) throw invalid("missing data fields");
   context.storage.put(named(path), body.bytes());
   return { kind: "empty" };
 }

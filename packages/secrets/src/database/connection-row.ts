@@ -1,5 +1,12 @@
 /** The stored configuration of a connection: `config/NAME`. */
-import { type LogicalStorage, type MountInfo, NamedRows, type RowReader, refused } from "@strongroom/logical";
+import {
+  type LogicalStorage,
+  type MountInfo,
+  matchesGlob,
+  NamedRows,
+  type RowReader,
+  refused,
+} from "@strongroom/logical";
 import { type Entropy, toHex } from "@strongroom/runtime";
 import type { ConnectionSettings } from "./driver.ts";
 
@@ -72,24 +79,8 @@ export function writeConnection(
 
 /** Throws `LogicalError` unless the connection may be used for the role. */
 export function requireAllowed(row: ConnectionRow, role: string): void {
-  if (allowsRole(row, role)) return;
+  if (row.allowedRoles.some((pattern) => matchesGlob(pattern, role))) return;
   throw refused(`${JSON.stringify(role)} is not an allowed role`);
-}
-
-function allowsRole({ allowedRoles }: ConnectionRow, role: string): boolean {
-  return allowedRoles.some((pattern) => {
-    const [first = "", ...others] = pattern.split("*");
-    if (others.length === 0) return pattern === role;
-    const last = others.pop() ?? "";
-    if (!role.startsWith(first) || !role.slice(first.length).endsWith(last)) return false;
-    let at = first.length;
-    for (const part of others) {
-      const found = role.indexOf(part, at);
-      if (found < 0) return false;
-      at = found + part.length;
-    }
-    return at <= role.length - last.length;
-  });
 }
 
 const MAX_OPEN = 4;

@@ -1,20 +1,12 @@
 /** The open connections of one worker, for one mount. */
 import { type EngineTransactions, OutsideChange, type Wait } from "@strongroom/logical";
-import type { Entropy } from "@strongroom/runtime";
 import { CONNECTIONS, type NamedConnection, settingsOf } from "./connection-row.ts";
 import { isLoginRefused } from "./database-error.ts";
-import type { ConnectionSettings, Database, DatabaseDriver, DatabaseReader } from "./driver.ts";
+import type { Database, DatabaseDriver, DatabaseReader } from "./driver.ts";
 
 type Context = Pick<EngineTransactions, "entropy" | "mount">;
 
 type Target = NamedConnection & { readonly isRetired?: boolean };
-
-interface Opening {
-  readonly entropy: Entropy;
-  readonly plugin: string;
-  readonly revision: string;
-  readonly settings: ConnectionSettings;
-}
 
 interface Held {
   readonly revision: string;
@@ -87,30 +79,24 @@ export class Connections {
   ): Promise<T> {
     const { plugin, revision, rotation } = row;
     const key = isRetired ? `${name}/retired` : name;
-    const opening = (password: string): Opening => ({
-      entropy,
-      plugin,
-      revision,
-      settings: settingsOf({ name, row, mount }, password),
-    });
+    const open = (password: string) => this.#driverOf(plugin).open(settingsOf({ name, row, mount }, password), entropy);
     try {
-      return await this.#use(key, opening(row.password), work);
+      return await this.#use(key, { revision, open: () => open(row.password) }, work);
     } catch (error) {
       if (rotation === undefined || !isLoginRefused(error)) throw error;
-      return this.#use(`${key}/next`, opening(rotation.password), work);
+      return this.#use(`${key}/next`, { revision, open: () => open(rotation.password) }, work);
     }
   }
 
   async #use<T>(
     key: string,
-    { entropy, plugin, revision, settings }: Opening,
+    { revision, open }: { readonly revision: string; readonly open: () => Promise<Database> },
     work: (database: Database) => Promise<T>,
   ): Promise<T> {
     let held = this.#held.get(key);
     if (held?.revision !== revision) {
       if (held !== undefined) replace(held);
-      const database = this.#driverOf(plugin).open(settings, entropy);
-      held = { revision, database, uses: 0, replaced: false };
+      held = { revision, database: open(), uses: 0, replaced: false };
       this.#held.set(key, held);
     }
     held.uses += 1;

@@ -52,6 +52,11 @@ export interface DatabaseUser {
   readonly database?: string | undefined;
 }
 
+/** A user with the credential that it is to get. */
+export type NewUser = DatabaseUser & { readonly credential: Credential };
+
+export type CreationStatements = Readonly<Record<"creation" | "rollback", readonly string[]>>;
+
 /** A user of a server, in one spelling. Two accounts with the same name and a common server have one password. */
 export interface Account {
   /** The addresses of the server and of its standbys. */
@@ -104,17 +109,9 @@ export interface DatabaseDriver {
  */
 export interface Database extends DatabaseReader {
   /** Creates the user completely or not at all. `rollback` undoes a partial creation where there are no transactions. */
-  createUser(
-    user: DatabaseUser & { readonly credential: Credential },
-    statements: { readonly creation: readonly string[]; readonly rollback: readonly string[] },
-    change: Change,
-  ): Promise<void>;
+  createUser(user: NewUser, statements: CreationStatements, change: Change): Promise<void>;
   renewUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<void>;
-  changeCredential(
-    user: DatabaseUser & { readonly credential: Credential },
-    statements: readonly string[],
-    change: Change,
-  ): Promise<void>;
+  changeCredential(user: NewUser, statements: readonly string[], change: Change): Promise<void>;
   /** Returns false if the user did not exist. If the user cannot be removed, it is at least locked out. */
   dropUser(user: DatabaseUser, statements: readonly string[], wait: Wait): Promise<boolean>;
   close(): Promise<void>;

@@ -1,5 +1,5 @@
 /** `static-creds/:name` and `rotate-role/:name`: the password of a static role, and its rotation on request. */
-import { definePath, type LogicalError, type PathDefinition, refused } from "@strongroom/logical";
+import { definePath, type PathDefinition, refused } from "@strongroom/logical";
 import { PAUSED_TTL_S, pausedError } from "../common/paused-role.ts";
 import { activeUser } from "./alternate-user.ts";
 import type { Connections } from "./connections.ts";
@@ -27,11 +27,10 @@ export const pathStaticCreds: PathDefinition = definePath({
       handler: ({ storage, nowMs }, _request, fields) => {
         const name = nameOf(fields);
         const role = STATIC_ROLES.read(storage, name);
-        const refuse = (message: string): LogicalError => refused(message);
-        if (role === undefined) throw refuse(`unknown role: ${name}`);
+        if (role === undefined) throw refused(`unknown role: ${name}`);
         const { credential, rotation, alternate } = role;
         const password = servedSecret(role);
-        if (password === "") throw refuse("the password of the role is not known yet: rotate it with rotate-role");
+        if (password === "") throw refused("the password of the role is not known yet: rotate it with rotate-role");
         const leftS = role.paused ? PAUSED_TTL_S : Math.floor((nextRotationMs(role, nowMs) - nowMs) / 1000);
         const ttl = rotation ? ROTATING_TTL_S : Math.max(role.waitsFor === undefined ? 0 : WAITING_TTL_S, leftS);
         const data = { username: activeUser(role), ...shownSecret(credential, password), ttl, ...shownTimes(role) };

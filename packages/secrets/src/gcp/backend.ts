@@ -24,7 +24,7 @@ function create(): Backend {
     return { accounts: new GoogleAccounts(api, access, work), policies: new GooglePolicies(api, access, work) };
   };
   const rotation = googleRootRotation(CONFIG);
-  const root = scheduledRoot(pathConfig(), rotation);
+  const root = scheduledRoot(pathConfig, rotation);
   const [rolesets, staticAccounts] = [accountObjects(ROLESETS, connect), accountObjects(STATIC_ACCOUNTS, connect)];
   return defineBackend({
     type: "gcp",

@@ -4,35 +4,33 @@ import { changedGoogleAccess, GOOGLE_FIELDS, googleWarnings } from "@strongroom/
 import { definePath, type PathDefinition, withWarnings } from "@strongroom/logical";
 import { CONFIG, configOf, RETIRED } from "./config-row.ts";
 
-export function pathConfig(): PathDefinition {
-  return definePath({
-    pattern: "config",
-    object: { noun: "settings" },
-    fields: {
-      ...GOOGLE_FIELDS,
-      ttl: { type: "duration", description: "The lifetime of a leased key; 0 for the mount's." },
-      max_ttl: { type: "duration", description: "The lifetime of a leased key with all renewals; 0 for the mount's." },
-      ...GOOGLE_FEDERATION_FIELDS,
-    },
-    operations: {
-      update: {
-        summary: "Configure the credentials with which the engine calls Google Cloud.",
-        handler: (context, _request, fields) => {
-          const before = configOf(context.storage);
-          const [ttl, max_ttl] = [fields.get("ttl") ?? before.ttl, fields.get("max_ttl") ?? before.max_ttl];
-          const capped = max_ttl > 0 && ttl > max_ttl ? ["ttl is greater than max_ttl, which limits it"] : [];
-          const row = { ...before, ...changedGoogleAccess(context, before, fields), ttl, max_ttl };
-          const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
-          return withWarnings(response, [...googleWarnings(row), ...capped]);
-        },
+export const pathConfig: PathDefinition = definePath({
+  pattern: "config",
+  object: { noun: "settings" },
+  fields: {
+    ...GOOGLE_FIELDS,
+    ttl: { type: "duration", description: "The lifetime of a leased key; 0 for the mount's." },
+    max_ttl: { type: "duration", description: "The lifetime of a leased key with all renewals; 0 for the mount's." },
+    ...GOOGLE_FEDERATION_FIELDS,
+  },
+  operations: {
+    update: {
+      summary: "Configure the credentials with which the engine calls Google Cloud.",
+      handler: (context, _request, fields) => {
+        const before = configOf(context.storage);
+        const [ttl, max_ttl] = [fields.get("ttl") ?? before.ttl, fields.get("max_ttl") ?? before.max_ttl];
+        const capped = max_ttl > 0 && ttl > max_ttl ? ["ttl is greater than max_ttl, which limits it"] : [];
+        const row = { ...before, ...changedGoogleAccess(context, before, fields), ttl, max_ttl };
+        const response = RETIRED.replace(context, () => CONFIG.write(context.storage, row));
+        return withWarnings(response, [...googleWarnings(row), ...capped]);
       },
-      read: CONFIG.readOperation("Show the configuration, without the credentials.", (row) => {
-        const { ttl, max_ttl, custom_endpoint } = row;
-        const endpoints = Object.keys(custom_endpoint).length > 0 && { custom_endpoint };
-        return { ttl, max_ttl, ...endpoints };
-      }),
     },
-    synopsis: "Configures the connection to Google Cloud.",
-    description: "Omitted settings are kept.",
-  });
-}
+    read: CONFIG.readOperation("Show the configuration, without the credentials.", (row) => {
+      const { ttl, max_ttl, custom_endpoint } = row;
+      const endpoints = Object.keys(custom_endpoint).length > 0 && { custom_endpoint };
+      return { ttl, max_ttl, ...endpoints };
+    }),
+  },
+  synopsis: "Configures the connection to Google Cloud.",
+  description: "Omitted settings are kept.",
+});

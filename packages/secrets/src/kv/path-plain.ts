@@ -1,9 +1,9 @@
 /** All paths of a mount without versions: the body of a write is the secret, and replaces the previous one. */
 import {
   definePath,
+  invalid,
   isScan,
   type JsonNode,
-  LogicalError,
   type LogicalRequest,
   type LogicalResponse,
   listResponse,
@@ -86,8 +86,7 @@ function read({ storage, mount }: RequestContext, key: string | undefined): Logi
 }
 
 function write(context: RequestContext, { body }: LogicalRequest, key: string): LogicalResponse {
-  if (body === undefined || body.members().length === 0)
-    throw new LogicalError("invalid_request", "missing data fields");
+  if (body === undefined || body.members().length === 0) throw invalid("missing data fields");
   return store(context, key, body.bytes());
 }
 

@@ -2,10 +2,6 @@
 import { LogicalError, sendWebhook, type Wait, type WebhookCall, type WebhookFailure } from "@strongroom/logical";
 import type { Webhook } from "./rotation-row.ts";
 
-interface ValueCall extends WebhookCall {
-  readonly body: { readonly path: string; readonly key: string; readonly value: string };
-}
-
 /** The webhook has not confirmed the value. The message holds nothing of the response. */
 export class WebhookError extends LogicalError {
   readonly outcome: WebhookFailure["outcome"];
@@ -17,7 +13,7 @@ export class WebhookError extends LogicalError {
 }
 
 /** Resolves if the receiver responds with a status of 2xx. Throws `WebhookError`. */
-export async function callWebhook(webhook: Webhook, call: ValueCall, wait: Wait): Promise<void> {
+export async function callWebhook(webhook: Webhook, call: WebhookCall, wait: Wait): Promise<void> {
   const failure = await sendWebhook(webhook, call, wait);
   if (failure !== undefined) throw new WebhookError(failure.outcome, failure.reason);
 }

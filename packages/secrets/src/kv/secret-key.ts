@@ -3,7 +3,7 @@
  * so that reading one version decrypts no other. The number is always the last segment, so keys and versions cannot
  * collide.
  */
-import { type Fields, LogicalError } from "@strongroom/logical";
+import { type Fields, invalid, LogicalError } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 
 /** A row's path may have 4 KiB and 64 segments. These limits leave room for the text around the key. */
@@ -11,15 +11,13 @@ const MAX_KEY_BYTES = 4064;
 const MAX_KEY_SEGMENTS = 62;
 
 /** The `path` captured by a secret's endpoint. Throws `LogicalError` if it cannot name a secret. */
-export function secretKey(
-  fields: Fields<{ readonly path: { readonly type: "string"; readonly description: string } }>,
-): string {
+export function secretKey(fields: Fields<{ readonly path: typeof PATH_FIELD }>): string {
   return checkKey(fields.get("path") ?? "");
 }
 
 /** Returns a valid key unchanged. Throws `LogicalError` if `key` cannot name a secret. */
 export function checkKey(key: string): string {
-  if (key === "") throw new LogicalError("invalid_request", "missing path");
+  if (key === "") throw invalid("missing path");
   if (key.endsWith("/")) throw new LogicalError("invalid_path", "a secret's path cannot end in '/'");
   // A UTF-16 unit takes at most three bytes.
   if (key.length * 3 > MAX_KEY_BYTES && utf8(key).length > MAX_KEY_BYTES) {
@@ -38,7 +36,4 @@ export function readableKey(fields: Parameters<typeof secretKey>[0]): string | u
 }
 
 /** The field captured by every endpoint of a secret. */
-export const PATH_FIELD: { readonly type: "string"; readonly description: string } = {
-  type: "string",
-  description: "The secret's path.",
-};
+export const PATH_FIELD = { type: "string", description: "The secret's path." } as const;

@@ -16,26 +16,10 @@ import { principalsOf, rendered } from "./principals.ts";
 import type { SshPublicKey } from "./public-key.ts";
 import type { CaRole } from "./role-row.ts";
 
-interface FieldOf<Type> {
-  readonly type: Type;
-  readonly size?: "medium";
-  readonly choices?: readonly string[];
-  readonly meaning?: "comma-separated";
-  readonly description: string;
-}
+export const ROLE = { type: "string", description: "The name of the role." } as const;
 
-export const ROLE: FieldOf<"string"> = { type: "string", description: "The name of the role." };
-
-export const REQUEST_FIELDS: {
-  readonly role: FieldOf<"string">;
-  readonly ttl: FieldOf<"duration">;
-  readonly valid_principals: FieldOf<"string">;
-  readonly cert_type: FieldOf<"string"> & { readonly default: string };
-  readonly key_id: FieldOf<"string">;
-  readonly critical_options: FieldOf<"object">;
-  readonly extensions: FieldOf<"object">;
-} = {
-  role: ROLE,
+export const REQUEST_FIELDS = {
+  role: ROLE as typeof ROLE,
   ttl: { type: "duration", description: "The lifetime (default: the role's, else the mount's)." },
   valid_principals: {
     type: "string",
@@ -47,7 +31,7 @@ export const REQUEST_FIELDS: {
   key_id: { type: "string", description: "The name in the logs of sshd, if the role allows to choose it." },
   critical_options: { type: "object", size: "medium", description: "Critical options, in place of the role's." },
   extensions: { type: "object", size: "medium", description: "Extensions, in place of the role's." },
-};
+} as const;
 
 type Given = Fields<typeof REQUEST_FIELDS>;
 

@@ -1,7 +1,6 @@
 /** One-time passwords, `otp/HASH`. The password itself is not stored. */
 import { createHash } from "node:crypto";
 import { JsonRow, type LogicalStorage, type MovedLeaseHooks } from "@strongroom/logical";
-import { type Entropy, toUuid } from "@strongroom/runtime";
 
 export interface Otp {
   readonly ip: string;
@@ -18,14 +17,6 @@ export type LeasedOtp = {
 };
 
 const ROW = new JsonRow<Otp>("a one-time password", { format: 1 });
-
-/** A UUIDv4 (RFC 9562 §5.4). */
-export function newPassword(entropy: Entropy): string {
-  const bytes = entropy.bytes(16);
-  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40;
-  bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
-  return toUuid(bytes);
-}
 
 /** A password has 122 random bits, so its hash needs no salt. */
 export function hashOf(password: string): string {

@@ -1,8 +1,9 @@
 /** `creds/:role`: a one-time password for a host. */
 import { commaSeparated, definePath, type PathDefinition, refused } from "@strongroom/logical";
+import { randomUuid } from "@strongroom/runtime";
 import { ROLE } from "./certificate-request.ts";
 import { checkAddress, servesAddress } from "./host-address.ts";
-import { hashOf, type LeasedOtp, newPassword, writeOtp } from "./otp-row.ts";
+import { hashOf, type LeasedOtp, writeOtp } from "./otp-row.ts";
 import { type OtpRole, portOf, requireRole } from "./role-row.ts";
 
 export const pathCreds: PathDefinition = definePath({
@@ -24,7 +25,7 @@ export const pathCreds: PathDefinition = definePath({
         const ip = checkAddress(given.get("ip"));
         const username = userOf(role, given.get("username"));
         if (!servesAddress(storage, name, role, ip)) throw refused("Error validating IP: IP does not belong to role");
-        const key = newPassword(entropy);
+        const key = randomUuid(entropy);
         const hash = hashOf(key);
         writeOtp(storage, hash, { ip, username, role_name: name });
         return {

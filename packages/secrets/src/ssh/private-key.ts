@@ -3,7 +3,7 @@
  * Encrypted keys are refused.
  */
 import { createPrivateKey, type KeyObject, type webcrypto } from "node:crypto";
-import { LogicalError, readPemField } from "@strongroom/logical";
+import { invalid, readPemField } from "@strongroom/logical";
 import { asError, concatBytes, type Entropy, equalBytes, toHex, utf8 } from "@strongroom/runtime";
 import { plainPem, toPem } from "@strongroom/x509/pem";
 import { publicKeyOf } from "./public-key.ts";
@@ -32,9 +32,7 @@ export function parsePrivateKey(text: string): KeyObject {
     const reason = /passphrase|encrypted/i.test(asError(cause).message)
       ? "is encrypted: remove its passphrase first"
       : "must hold an RSA, ECDSA or Ed25519 key";
-    throw new LogicalError("invalid_request", `private_key ${reason}`, {
-      cause,
-    });
+    throw invalid(`private_key ${reason}`, cause);
   }
 }
 

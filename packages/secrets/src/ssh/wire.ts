@@ -43,11 +43,6 @@ export class WireReader {
     return this.#bytes.length - this.#at;
   }
 
-  /** All that was not read yet. */
-  rest(): Uint8Array {
-    return this.raw(this.remaining);
-  }
-
   raw(length: number): Uint8Array {
     if (length > this.remaining) throw new WireError("it ends too early");
     this.#at += length;

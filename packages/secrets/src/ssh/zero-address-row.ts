@@ -1,19 +1,13 @@
 /** `zero-address`: the roles that issue one-time passwords for hosts with any address. */
-import { JsonRow, type LogicalStorage } from "@strongroom/logical";
+import { type LogicalStorage, type RowReader, SingleRow } from "@strongroom/logical";
 
-const PATH = "zero-address";
+const ROW = new SingleRow<{ readonly roles: readonly string[] }>({ path: "zero-address", format: 1, cached: true });
 
-interface ZeroAddress {
-  readonly roles: readonly string[];
-}
-
-const ROW = new JsonRow<ZeroAddress>("the row zero-address", { format: 1 });
-
-export function readZeroAddressRoles(storage: Pick<LogicalStorage, "decoded">): readonly string[] {
-  return ROW.readCached(storage, PATH)?.roles ?? [];
+export function readZeroAddressRoles(storage: RowReader): readonly string[] {
+  return ROW.read(storage)?.roles ?? [];
 }
 
 export function writeZeroAddressRoles(storage: LogicalStorage, roles: readonly string[]): void {
-  if (roles.length === 0) storage.delete(PATH);
-  else ROW.write(storage, PATH, { roles });
+  if (roles.length === 0) storage.delete(ROW.path);
+  else ROW.write(storage, { roles });
 }

@@ -63,11 +63,8 @@ const SUBJECTS: ReadonlySet<string> = new Set(["plaintext", "ciphertext", "input
  * Returns the items of a batch, or the request as its only item. Throws `LogicalError` for a batch that is no list of
  * objects, or empty. `names` are the fields that each item sets for itself.
  */
-export function itemsOf<S extends FieldSchemas>(
-  fields: Fields<S>,
-  batch: JsonNode | undefined,
-  names: readonly (keyof S & string)[],
-): Items {
+export function itemsOf<S extends FieldSchemas>(fields: Fields<S>, names: readonly (keyof S & string)[]): Items {
+  const batch = fields.get("batch_input") as JsonNode | undefined;
   if (batch === undefined) return { items: [singleItem(fields, names)], isBatch: false };
   if (batch.kind !== "array") throw invalid("batch_input must be a list of objects");
   const ignored = new IgnoredInput();
@@ -144,51 +141,26 @@ export function answerItems(
 
 async function answerBatch(
   items: Items["items"],
-  options: BatchOptions,
+  { pacer, failed, failureStatus, partialStatus = failureStatus }: BatchOptions,
   process: (item: Item) => Result,
 ): Promise<LogicalResponse> {
-  const results = new Results(items.length, options);
+  if (partialStatus < 200 || partialStatus > 599) {
+    throw invalidField("partial_failure_response_code must be an HTTP status from 200 to 599");
+  }
+  const results: Result[] = [];
+  let failures = 0;
   for (const item of items) {
-    results.add(item, () => process(item));
-    const turn = options.pacer.step(STEPS_OF_AN_ITEM);
-    if (turn !== undefined) await turn;
-  }
-  return results.response();
-}
-
-/** The results of a batch, in the order of its items. */
-class Results {
-  readonly #count: number;
-  readonly #options: BatchOptions;
-  readonly #results: Result[] = [];
-  #failures = 0;
-
-  constructor(count: number, options: BatchOptions) {
-    const { partialStatus } = options;
-    if (partialStatus !== undefined && (partialStatus < 200 || partialStatus > 599)) {
-      throw invalidField("partial_failure_response_code must be an HTTP status from 200 to 599");
-    }
-    this.#count = count;
-    this.#options = options;
-  }
-
-  add({ reference = "" }: Item, process: () => Result): void {
+    const { reference = "" } = item;
     try {
-      this.#results.push({ ...process(), reference });
+      results.push({ ...process(item), reference });
     } catch (error) {
       if (!(error instanceof LogicalError)) throw error;
-      this.#failures++;
-      this.#results.push({ ...this.#options.failed, error: error.message, reference });
+      failures++;
+      results.push({ ...failed, error: error.message, reference });
     }
+    const turn = pacer.step(STEPS_OF_AN_ITEM);
+    if (turn !== undefined) await turn;
   }
-
-  response(): LogicalResponse {
-    return { kind: "data", status: this.#status(), data: { batch_results: this.#results } };
-  }
-
-  #status(): number {
-    const { partialStatus, failureStatus } = this.#options;
-    if (this.#failures === 0) return 200;
-    return this.#failures < this.#count && partialStatus !== undefined ? partialStatus : failureStatus;
-  }
+  const status = failures < items.length ? partialStatus : failureStatus;
+  return { kind: "data", status: failures === 0 ? 200 : status, data: { batch_results: results } };
 }

@@ -3,13 +3,14 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   type PathDefinition,
 } from "@strongroom/logical";
 import { fromBase64 } from "./base64.ts";
 import { HASH_IN_PATH } from "./fields.ts";
 import { digestOf, HASH_NAMES, requireHash } from "./hashes.ts";
+import { segmentOf, withSegment } from "./optional-segment.ts";
 import { encodingOf } from "./path-random.ts";
 
 const FIELDS = {
@@ -28,36 +29,28 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = { synopsis: "Hashes data.", description: "No key is involved, and nothing is stored." } as const;
-
 export const pathHash: PathDefinition = definePath({
   pattern: "hash",
   effect: "none",
   fields: FIELDS,
   operations: {
-    update: { summary: "Hash data.", handler: (_context, _request, fields) => hash(fields, fields.get("algorithm")) },
+    update: { summary: "Hash data.", handler: (_context, _request, fields) => hash(fields) },
   },
-  ...DESCRIPTION,
+  synopsis: "Hashes data.",
+  description: "No key is involved, and nothing is stored.",
 });
 
-export const pathHashWith: PathDefinition = definePath({
-  pattern: "hash/:urlalgorithm",
-  effect: { class: "none", sameAs: "hash" },
-  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
-  operations: {
-    update: {
-      summary: "Hash data.",
-      handler: (_context, _request, fields) => hash(fields, fields.get("urlalgorithm") ?? ""),
-    },
-  },
-  ...DESCRIPTION,
+export const pathHashWith: PathDefinition = withSegment(pathHash, {
+  name: "urlalgorithm",
+  field: { ...HASH_IN_PATH, aliases: ["algorithm"] },
 });
 
-function hash(fields: Fields<typeof FIELDS>, algorithm: string): LogicalResponse {
+function hash(fields: Fields<typeof FIELDS>): LogicalResponse {
+  const algorithm = segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm");
   const text = fields.get("input");
-  if (text === undefined) throw new LogicalError("invalid_request", "input missing");
+  if (text === undefined) throw invalid("input missing");
   const input = fromBase64(text, "unable to decode input as base64: ");
-  if (algorithm === "sha1") throw new LogicalError("invalid_request", "unsupported algorithm sha1");
+  if (algorithm === "sha1") throw invalid("unsupported algorithm sha1");
   const sum = digestOf(requireHash(algorithm), input).toString(encodingOf(fields.get("format")));
   return { kind: "data", data: { sum } };
 }

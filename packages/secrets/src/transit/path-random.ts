@@ -10,6 +10,7 @@ import {
   parseInteger,
   type RequestContext,
 } from "@strongroom/logical";
+import { segmentOf, withSegment } from "./optional-segment.ts";
 
 const FIELDS = {
   bytes: { type: "int", description: "The number of bytes (default 32).", default: 32 },
@@ -38,24 +39,13 @@ export const pathRandom: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Get random bytes.",
-      handler: (context, _request, fields) => random(context, fields, undefined),
+      handler: (context, _request, fields) => random(context, fields),
     },
   },
   ...DESCRIPTION,
 });
 
-export const pathRandomBytes: PathDefinition = definePath({
-  pattern: "random/:urlbytes",
-  effect: { class: "none", sameAs: "random" },
-  fields: { ...FIELDS, urlbytes: URL_BYTES },
-  operations: {
-    update: {
-      summary: "Get random bytes.",
-      handler: (context, _request, fields) => random(context, fields, fields.get("urlbytes")),
-    },
-  },
-  ...DESCRIPTION,
-});
+export const pathRandomBytes: PathDefinition = withSegment(pathRandom, { name: "urlbytes", field: URL_BYTES });
 
 export const pathRandomSource: PathDefinition = definePath({
   pattern: "random/:source/:urlbytes",
@@ -74,7 +64,7 @@ export const pathRandomSource: PathDefinition = definePath({
           const name = JSON.stringify(source.slice(0, 64));
           throw invalid(`unsupported entropy source ${name}; must be "platform" or "seal", or "all"`);
         }
-        const response = random(context, fields, fields.get("urlbytes"));
+        const response = random(context, fields);
         if (source !== "seal") return response;
         return { ...response, warnings: ["no seal/entropy augmentation available, using platform entropy source"] };
       },
@@ -83,11 +73,8 @@ export const pathRandomSource: PathDefinition = definePath({
   ...DESCRIPTION,
 });
 
-function random(
-  { entropy }: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  inPath: string | undefined,
-): LogicalResponse {
+function random({ entropy }: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {
+  const inPath = segmentOf(fields, "urlbytes");
   const length = inPath === undefined ? fields.get("bytes") : parseInteger(inPath);
   if (length === undefined) throw invalid("the number of bytes in the path is no number");
   if (length < 1) throw invalid("'bytes' cannot be less than 1");

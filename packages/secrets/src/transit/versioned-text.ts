@@ -32,8 +32,7 @@ export function parseVersionedText(given: string, settings: KeySettings, what: s
   }
   if (isRemote(settings, version)) throw refused(`${what}: only the old server has this version of the key`);
   if (version < settings.minDecryptionVersion || version < firstVersion(settings)) {
-    const message = "ciphertext or signature version is disallowed by policy (too old)";
-    throw refused(message);
+    throw refused("ciphertext or signature version is disallowed by policy (too old)");
   }
   return { version, text: given.slice(colon + 1) };
 }

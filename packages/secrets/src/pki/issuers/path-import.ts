@@ -22,9 +22,9 @@ const ENDPOINTS = [
   { pattern: "intermediate/set-signed", field: "certificate", takesKeys: false },
 ];
 
-export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, field, takesKeys }) => {
+export const importPaths: readonly PathDefinition[] = ENDPOINTS.map((endpoint) => {
+  const { pattern, field, takesKeys } = endpoint;
   const contents = takesKeys ? "CA certificates and unencrypted private keys" : "CA certificates";
-  const takesId = pattern === "issuers/import/cert";
   return definePath<Readonly<Record<string, FieldSchema & { readonly type: "string" }>>>({
     pattern,
     effect: { class: "key", sameAs: "issuers/import/bundle" },
@@ -36,17 +36,13 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
         description: `${contents} in PEM, in any order.`,
         default: "",
       },
-      ...(takesId && { imported_id: IMPORTED_ID }),
+      ...(pattern === "issuers/import/cert" && { imported_id: IMPORTED_ID }),
     },
     operations: {
       update: {
         summary: `Import ${contents}.`,
         handler: (context, _request, fields) =>
-          importBundle(context, fields.get(field) ?? "", {
-            field,
-            takesKeys,
-            givenId: takesId ? fields.get("imported_id") : undefined,
-          }),
+          importBundle(context, fields.get(field) ?? "", endpoint, fields.get("imported_id")),
       },
     },
     synopsis: `Imports ${contents}.`,
@@ -57,11 +53,8 @@ export const importPaths: readonly PathDefinition[] = ENDPOINTS.map(({ pattern, 
 async function importBundle(
   context: RequestContext,
   pem: string,
-  {
-    field,
-    takesKeys,
-    givenId,
-  }: { readonly field: string; readonly takesKeys: boolean; readonly givenId: string | undefined },
+  { field, takesKeys }: (typeof ENDPOINTS)[number],
+  givenId: string | undefined,
 ): Promise<LogicalResponse> {
   const blocks = readPemField(field, pem, ["certificate", "private key"]);
   if (blocks.length > MAX_ENTRIES) throw invalid(`a bundle has at most ${MAX_ENTRIES} PEM blocks`);

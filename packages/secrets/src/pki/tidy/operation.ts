@@ -6,9 +6,9 @@ import { isDeepStrictEqual } from "node:util";
 import {
   type EngineTransactions,
   type JobKind,
-  JsonRow,
   type LogicalStorage,
   type RowReader,
+  SingleRow,
 } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { WriteContext } from "../settings.ts";
@@ -29,15 +29,14 @@ export interface TidyOperation {
   readonly counts: typeof NO_COUNTS;
 }
 
-const PATH = "tidy";
 const MAX_PAGE = 256;
 /** A run ends well before the deadline of a job; the next one continues. */
 const RUN_BUDGET_MS = 4000;
 
-const ROW = new JsonRow<TidyOperation>("a tidy operation", { format: 1 });
+const ROW = new SingleRow<TidyOperation>({ path: "tidy", format: 1, cached: true });
 
 export function readOperation(storage: RowReader): TidyOperation | undefined {
-  return ROW.readCached(storage, PATH);
+  return ROW.read(storage);
 }
 
 export function startTidy(context: WriteContext, options: TidyOptions): void {
@@ -59,7 +58,7 @@ export function cancelTidy(context: WriteContext, operation: TidyOperation): voi
 
 /** Starts automatic operations, and continues any that is running. */
 export const TIDY: JobKind = {
-  rows: PATH,
+  rows: ROW.path,
   dependsOn: (path) => path === AUTO_TIDY.path,
   plan(storage) {
     const last = readOperation(storage);
@@ -118,9 +117,5 @@ async function planStep(
 }
 
 function save({ storage, nowMs }: WriteContext, operation: TidyOperation): void {
-  ROW.write(
-    storage,
-    PATH,
-    operation.phases.length > 0 ? operation : { ...operation, state: "Finished", finishedMs: nowMs },
-  );
+  ROW.write(storage, operation.phases.length > 0 ? operation : { ...operation, state: "Finished", finishedMs: nowMs });
 }

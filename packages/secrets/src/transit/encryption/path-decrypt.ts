@@ -3,11 +3,11 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   NEEDS_PREPARE,
   type PathDefinition,
 } from "@strongroom/logical";
-import { answerItems, BATCH_INPUT, type Item, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
+import { answerItems, BATCH_INPUT, type Items, itemsOf, PARTIAL_FAILURE } from "../batch.ts";
 import { askForPlaintexts, decrypter, type OldPlaintexts } from "../bridge/old-ciphertexts.ts";
 import { ASSOCIATED_DATA, CONTEXT, NAME, nameOf, PADDING_SCHEME } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
@@ -46,6 +46,7 @@ export const pathDecrypt: PathDefinition = definePath({
         refuseSoftDeleted(settings);
         const encryption = new Encryption({ storage, name, settings });
         const options = {
+          pacer: storage.pacer,
           failed: { plaintext: "" },
           failureStatus: 400,
           partialStatus: fields.get("partial_failure_response_code"),
@@ -55,10 +56,7 @@ export const pathDecrypt: PathDefinition = definePath({
           encryption.decrypt(item.ciphertext ?? "", item),
         );
         if (open === undefined) return NEEDS_PREPARE;
-        const decrypt = (item: Item): { readonly plaintext: string } => ({
-          plaintext: open(item).toString("base64"),
-        });
-        return answerItems(items, { ...options, pacer: storage.pacer }, decrypt);
+        return answerItems(items, options, (item) => ({ plaintext: open(item).toString("base64") }));
       },
     },
   },
@@ -67,13 +65,7 @@ export const pathDecrypt: PathDefinition = definePath({
 });
 
 function itemsIn(fields: Fields<typeof FIELDS>): Items {
-  return itemsOf(fields, fields.get("batch_input"), [
-    "ciphertext",
-    "context",
-    "associated_data",
-    "nonce",
-    "padding_scheme",
-  ]);
+  return itemsOf(fields, ["ciphertext", "context", "associated_data", "nonce", "padding_scheme"]);
 }
 
 /** Throws `LogicalError` if the request lacks a ciphertext. */
@@ -81,5 +73,5 @@ export function requireCiphertexts({ items, isBatch }: Items): void {
   const incomplete = items.findIndex(({ ciphertext = "" }) => ciphertext === "");
   if (incomplete === -1) return;
   const where = isBatch ? `batch_input[${incomplete}]: ` : "";
-  throw new LogicalError("invalid_request", `${where}missing ciphertext to decrypt`);
+  throw invalid(`${where}missing ciphertext to decrypt`);
 }

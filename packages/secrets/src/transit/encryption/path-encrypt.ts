@@ -80,14 +80,7 @@ export const pathEncrypt: PathDefinition = definePath({
 function encrypt(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
   const { storage, entropy } = context;
   const name = nameOf(fields);
-  const items = itemsOf(fields, fields.get("batch_input"), [
-    "plaintext",
-    "context",
-    "associated_data",
-    "nonce",
-    "padding_scheme",
-    "key_version",
-  ]);
+  const items = itemsOf(fields, ["plaintext", "context", "associated_data", "nonce", "padding_scheme", "key_version"]);
   checkItems(items);
   const isNew = readSettings(storage, name) === undefined;
   const settings = isNew ? newKey(context, name, fields, items) : settingsForUse(context, name, NO_KEY);

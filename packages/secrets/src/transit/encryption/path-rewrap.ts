@@ -76,7 +76,7 @@ export const pathRewrap: PathDefinition = definePath({
 
 /** The `padding_scheme` of each item is that of its ciphertext. */
 function itemsIn(fields: Fields<typeof FIELDS>): Items {
-  const { items, ...rest } = itemsOf(fields, fields.get("batch_input"), [
+  const { items, ...rest } = itemsOf(fields, [
     "ciphertext",
     "context",
     "associated_data",

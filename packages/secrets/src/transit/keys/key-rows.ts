@@ -114,8 +114,7 @@ export function addVersion(
   added: NewVersion,
 ): KeySettings {
   if (!hasRoomForVersion(storage, name, settings)) {
-    const message = `the key has too many versions: raise its minimum versions, then trim the old ones`;
-    throw refused(message);
+    throw refused(`the key has too many versions: raise its minimum versions, then trim the old ones`);
   }
   return append(storage, name, settings, readPublicVersions(storage, name), added);
 }

@@ -1,25 +1,8 @@
 /** The types of keys, and what each can do. */
-import { LogicalError } from "@strongroom/logical";
-
-type KeyTypeName =
-  | "aes128-gcm96"
-  | "aes256-gcm96"
-  | "chacha20-poly1305"
-  | "xchacha20-poly1305"
-  | "ed25519"
-  | "mldsa-44"
-  | "mldsa-65"
-  | "mldsa-87"
-  | "ecdsa-p256"
-  | "ecdsa-p384"
-  | "ecdsa-p521"
-  | "rsa-2048"
-  | "rsa-3072"
-  | "rsa-4096"
-  | "hmac";
+import { invalid } from "@strongroom/logical";
 
 interface AnyKeyType {
-  readonly name: KeyTypeName;
+  readonly name: string;
   /** Identifies the type in stored rows and in backups, where Vault's format sets the numbers. */
   readonly code: number;
 }
@@ -98,7 +81,7 @@ const BY_CODE: ReadonlyMap<number, KeyType> = new Map(KEY_TYPES.map((type) => [t
 /** Returns the key type of a name. Throws `LogicalError` invalid_request for an unknown name. */
 export function keyTypeOf(name: string): KeyType {
   const type = BY_NAME.get(name);
-  if (type === undefined) throw new LogicalError("invalid_request", `unknown key type ${name.slice(0, 64)}`);
+  if (type === undefined) throw invalid(`unknown key type ${name.slice(0, 64)}`);
   return type;
 }
 

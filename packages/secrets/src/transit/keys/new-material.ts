@@ -2,7 +2,7 @@
  * New key material from the request's entropy. RSA keys take too long for a request thread, so their generation is left
  * to an operation's `prepare`.
  */
-import { createECDH, createPrivateKey, createPublicKey, generateKeyPair } from "node:crypto";
+import { createECDH, createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from "node:crypto";
 import { promisify } from "node:util";
 import type { PrepareContext } from "@strongroom/logical";
 import { compareBytes, copyBytes, type Entropy, fromHex } from "@strongroom/runtime";
@@ -38,7 +38,7 @@ const ORDERS: Readonly<Record<EcdsaKeyType["curve"], Uint8Array>> = {
   ),
 };
 
-const CURVES: Readonly<Record<EcdsaKeyType["curve"], string>> = {
+export const CURVES: Readonly<Record<EcdsaKeyType["curve"], string>> = {
   "P-256": "prime256v1",
   "P-384": "secp384r1",
   "P-521": "secp521r1",
@@ -144,6 +144,11 @@ export function ecdsaFromScalar(
       y: base64url(point.subarray(1 + fieldBytes)),
     },
   });
+  return derMaterial(key);
+}
+
+/** Returns an RSA or ECDSA key as it is stored. */
+export function derMaterial(key: KeyObject): Pick<KeyMaterial, "secret" | "publicKey"> {
   return {
     secret: copyBytes(key.export({ format: "der", type: "pkcs8" })),
     publicKey: copyBytes(createPublicKey(key).export({ format: "der", type: "spki" })),

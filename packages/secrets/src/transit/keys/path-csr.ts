@@ -1,6 +1,6 @@
 /** `keys/:name/csr`: a certificate signing request for a key (PKCS #10, RFC 2986). */
 import { createPublicKey } from "node:crypto";
-import { definePath, LogicalError, type PathDefinition, readPemField, refused } from "@strongroom/logical";
+import { definePath, invalid, type PathDefinition, readPemField, refused } from "@strongroom/logical";
 import { element, elementsOf } from "@strongroom/runtime";
 import { algorithmFor, algorithmNamed, DER_TAG, EXPLICIT, type Signer, signedRequest } from "@strongroom/x509";
 import { toPem } from "@strongroom/x509/pem";
@@ -38,16 +38,15 @@ export const pathCsr: PathDefinition = definePath({
         const name = nameOf(fields);
         const settings = requireSettings(storage, name, `key with provided name '${name}' not found`);
         const { type } = settings;
-        const refuse = (message: string): LogicalError => refused(message);
-        if (!supportsSigning(type)) throw refuse(`key type '${type.name}' does not support signing`);
+        if (!supportsSigning(type)) throw refused(`key type '${type.name}' does not support signing`);
         const template = templateOf(fields.get("csr"));
         const version = fields.get("version") || settings.latestVersion;
         if (version < firstVersion(settings) || version > settings.latestVersion) {
-          throw refuse("could not create the csr: no such key version");
+          throw refused("could not create the csr: no such key version");
         }
         const key = readVersion(storage, name, version);
         if (settings.derived || !key.hasSecret)
-          throw refuse("could not create the csr: the key does not sign by itself");
+          throw refused("could not create the csr: the key does not sign by itself");
         const spki = createPublicKey(key.privateObject).export({ format: "der", type: "spki" });
         const signer = { key: key.privateObject, algorithm: signatureAlgorithm(type) };
         const csr = toPem("CERTIFICATE REQUEST", signedRequest({ ...template, spki }, signer));
@@ -65,7 +64,7 @@ function templateOf(pem: string): Template {
   const [request] = elementsOf(block?.der ?? new Uint8Array(0)) ?? [];
   const [info] = elementsOf(request?.contents ?? new Uint8Array(0)) ?? [];
   const [, subject, , attributes] = elementsOf(info?.contents ?? new Uint8Array(0)) ?? [];
-  if (subject?.tag !== DER_TAG.sequence) throw new LogicalError("invalid_request", "could not decode PEM CSR");
+  if (subject?.tag !== DER_TAG.sequence) throw invalid("could not decode PEM CSR");
   return {
     subject: subject.bytes,
     attributes: attributes?.tag === EXPLICIT ? attributes.bytes : EMPTY.attributes,

@@ -1,7 +1,7 @@
 /** `derive-key/:name`: a symmetric key that two parties agree on by Diffie and Hellman's exchange. */
 
 import { createPublicKey, diffieHellman, type KeyObject } from "node:crypto";
-import { definePath, type FieldSchemas, LogicalError, type PathDefinition, readPemField } from "@strongroom/logical";
+import { definePath, type FieldSchemas, invalid, type PathDefinition, readPemField } from "@strongroom/logical";
 import { plainPem } from "@strongroom/x509/pem";
 import { versionToUse } from "../encryption/encryption.ts";
 import { checkName, NAME, nameOf } from "../fields.ts";
@@ -39,26 +39,25 @@ export const pathDeriveKey: PathDefinition = definePath({
       summary: "Derive a key, as a new one or as a version of one that was derived.",
       handler: ({ storage, entropy, nowMs }, _request, fields) => {
         const name = nameOf(fields);
-        const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
         const algorithm = fields.get("key_derivation_algorithm");
-        if (algorithm !== "ecdh") throw refuse(`key derivation algorithm ${algorithm.slice(0, 64)} not supported`);
-        if (fields.get("peer_public_key") === "") throw refuse("peer public key not provided");
+        if (algorithm !== "ecdh") throw invalid(`key derivation algorithm ${algorithm.slice(0, 64)} not supported`);
+        if (fields.get("peer_public_key") === "") throw invalid("peer public key not provided");
         const type = keyTypeOf(fields.get("derived_key_type"));
-        if (type.family !== "aead") throw refuse(`unknown key type ${type.name}`);
+        if (type.family !== "aead") throw invalid(`unknown key type ${type.name}`);
         const baseName = checkName(fields.get("base_key_name"));
         const base = requireSettings(storage, baseName, "specified base key not found");
         refuseSoftDeleted(base);
         if (base.type.family !== "ecdsa")
-          throw refuse(`base key type ${base.type.name} does not support key agreement`);
+          throw invalid(`base key type ${base.type.name} does not support key agreement`);
         const own = readVersion(storage, baseName, versionToUse(base, fields.get("base_key_version"), "derivation"));
-        if (!own.hasSecret) throw refuse("the base key has no private part");
+        if (!own.hasSecret) throw invalid("the base key has no private part");
         const shared = sharedSecret(own.privateObject, fields.get("peer_public_key"));
         const material = importedSecret(type, hkdf(shared, new Uint8Array(0), type.keyBytes), entropy);
         const added = { material, createdMs: Math.floor(nowMs) };
         const existing = readSettings(storage, name);
         if (existing === undefined) createKey(storage, name, { ...NEW_KEY, type, imported: true }, added);
         else if (existing.imported && existing.type === type) addVersion(storage, name, existing, added);
-        else throw refuse(`the key ${name} exists, and is no derived key of type ${type.name}`);
+        else throw invalid(`the key ${name} exists, and is no derived key of type ${type.name}`);
         return { kind: "empty" };
       },
     },
@@ -73,6 +72,6 @@ function sharedSecret(privateKey: KeyObject, peerPem: string): Buffer {
     return diffieHellman({ privateKey, publicKey: createPublicKey({ key, format: "pem" }) });
   } catch (cause) {
     const message = "the peer's public key must be in PEM, and on the curve of the base key";
-    throw new LogicalError("invalid_request", message, { cause });
+    throw invalid(message, cause);
   }
 }

@@ -73,8 +73,7 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
     );
   }
   if (minDecryptionVersion < before.minAvailableVersion) {
-    const message = "min decryption version should not be less than min available version";
-    throw refused(message);
+    throw refused("min decryption version should not be less than min available version");
   }
   const period = fields.get("auto_rotate_period");
   return {
@@ -92,6 +91,5 @@ function changed(before: KeySettings, fields: Fields<typeof FIELDS>): KeySetting
 function checkVersion({ latestVersion }: KeySettings, version: number, purpose: string): number {
   if (version < 0) throw invalid(`min ${purpose} version cannot be negative`);
   if (version <= latestVersion) return version;
-  const message = `cannot set min ${purpose} version of ${version}, latest key version is ${latestVersion}`;
-  throw refused(message);
+  throw refused(`cannot set min ${purpose} version of ${version}, latest key version is ${latestVersion}`);
 }

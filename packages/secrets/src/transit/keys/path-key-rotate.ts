@@ -23,8 +23,7 @@ export const pathKeyRotate: PathDefinition = definePath({
           throw refused(`the key is paused: write paused=false to keys/${name}/config, or run \`strongroom cut-over\``);
         }
         if (!mayRotate(settings)) {
-          const message = `imported key ${name} does not allow rotation: import a version instead`;
-          throw refused(message);
+          throw refused(`imported key ${name} does not allow rotation: import a version instead`);
         }
         const rotated = rotateKey(context, name, settings);
         return rotated === undefined ? NEEDS_PREPARE : keyReply(storage, name, rotated);

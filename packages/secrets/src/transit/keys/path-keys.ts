@@ -3,7 +3,8 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
+  type LogicalError,
   type LogicalResponse,
   listPath,
   NEEDS_PREPARE,
@@ -16,6 +17,7 @@ import { fromBase64 } from "../base64.ts";
 import { CONTEXT, MANAGED_KEY_FIELDS, NAME, nameOf } from "../fields.ts";
 import { keyReply } from "./key-reply.ts";
 import { createKey, deleteKey, readSettings } from "./key-rows.ts";
+import type { KeySettings } from "./key-settings.ts";
 import { KEY_TYPE_NAMES, type KeyType, keyTypeOf, supportsDerivation } from "./key-types.ts";
 import { NEW_KEY } from "./new-key.ts";
 import { newMaterial, prepareRsaKey, versionId } from "./new-material.ts";
@@ -137,23 +139,18 @@ function create(context: RequestContext, name: string, fields: Fields<typeof FIE
 /** Throws `LogicalError` if the settings of a new key do not fit its type or each other. */
 export function checkCombination(
   type: KeyType,
-  {
-    derived,
-    convergent,
-    keyBytes,
-  }: { readonly derived: boolean; readonly convergent: boolean; readonly keyBytes: number },
+  { derived, convergent, keyBytes }: Pick<KeySettings, "derived" | "convergent" | "keyBytes">,
 ): void {
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
-  if (convergent && !derived) throw refuse("convergent encryption requires derivation to be enabled");
+  if (convergent && !derived) throw invalid("convergent encryption requires derivation to be enabled");
   if (derived && !supportsDerivation(type)) {
-    throw refuse(`a key of the type ${type.name} can be neither derived nor convergent`);
+    throw invalid(`a key of the type ${type.name} can be neither derived nor convergent`);
   }
   if (convergent && type.family !== "aead") {
-    throw refuse(`convergent encryption not supported for keys of type ${type.name}`);
+    throw invalid(`convergent encryption not supported for keys of type ${type.name}`);
   }
   if (type.family !== "hmac") {
-    if (keyBytes !== 0) throw refuse(`key_size is not valid for algorithm ${type.name}`);
+    if (keyBytes !== 0) throw invalid(`key_size is not valid for algorithm ${type.name}`);
   } else if (keyBytes < MIN_HMAC_BYTES || keyBytes > MAX_HMAC_BYTES) {
-    throw refuse(`invalid key size for HMAC key, must be between ${MIN_HMAC_BYTES} and ${MAX_HMAC_BYTES} bytes`);
+    throw invalid(`invalid key size for HMAC key, must be between ${MIN_HMAC_BYTES} and ${MAX_HMAC_BYTES} bytes`);
   }
 }

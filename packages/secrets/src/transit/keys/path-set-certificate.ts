@@ -1,6 +1,13 @@
 /** `keys/:name/set-certificate`: stores the certificate of a key, with those of its issuers. */
 import { X509Certificate } from "node:crypto";
-import { definePath, LogicalError, type PathDefinition, readPemField, refused } from "@strongroom/logical";
+import {
+  definePath,
+  invalid,
+  type LogicalError,
+  type PathDefinition,
+  readPemField,
+  refused,
+} from "@strongroom/logical";
 import { NAME, nameOf } from "../fields.ts";
 import { chainText } from "./key-reply.ts";
 import { readPublicVersions, readVersion, requireSettings, writePublicVersions } from "./key-rows.ts";
@@ -28,12 +35,11 @@ export const pathSetCertificate: PathDefinition = definePath({
         const name = nameOf(fields);
         const settings = requireSettings(storage, name, `key with provided name '${name}' not found`);
         const { type } = settings;
-        const refuse = (message: string): LogicalError => refused(message);
-        if (!supportsSigning(type)) throw refuse(`key type '${type.name}' does not support signing`);
+        if (!supportsSigning(type)) throw refused(`key type '${type.name}' does not support signing`);
         const chain = certificatesOf(fields.get("certificate_chain"));
         const wanted = fields.get("version") || settings.latestVersion;
         const versions = readPublicVersions(storage, name);
-        if (!versions.some(({ version }) => version === wanted)) throw refuse("no such key version");
+        if (!versions.some(({ version }) => version === wanted)) throw refused("no such key version");
         checkChain(chain, readVersion(storage, name, wanted).publicObject.export({ format: "der", type: "spki" }));
         const certificates = chain.map(({ raw }) => raw.toString("base64"));
         writePublicVersions(
@@ -54,15 +60,14 @@ export const pathSetCertificate: PathDefinition = definePath({
 
 function certificatesOf(text: string): readonly X509Certificate[] {
   const blocks = readPemField("could not decode a PEM block in the certificate chain", text, ["certificate"]);
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
   if (blocks.length === 0) {
-    throw refuse("provided certificate chain did not contain any valid PEM encoded certificate");
+    throw invalid("provided certificate chain did not contain any valid PEM encoded certificate");
   }
-  if (blocks.length > MAX_CERTIFICATES) throw refuse(`a chain has at most ${MAX_CERTIFICATES} certificates`);
+  if (blocks.length > MAX_CERTIFICATES) throw invalid(`a chain has at most ${MAX_CERTIFICATES} certificates`);
   try {
     return blocks.map(({ der }) => new X509Certificate(der));
   } catch (cause) {
-    throw new LogicalError("invalid_request", "the chain holds a block that is no certificate", { cause });
+    throw invalid("the chain holds a block that is no certificate", cause);
   }
 }
 

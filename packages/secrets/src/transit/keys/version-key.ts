@@ -98,10 +98,6 @@ export function decodeVersionKey(row: Uint8Array): VersionKey {
   assert(reader.u8() === FORMAT, "a version of a transit key has an unknown format");
   const type = present(keyTypeOfCode(reader.u8()), "a version of a transit key has an unknown type");
   // The row's bytes belong to the transaction; this object outlives it.
-  const [hmacKey, secret, publicKey] = [reader.bytes(), reader.bytes(), reader.bytes()].map(copyBytes);
-  return new VersionKey(type, {
-    hmacKey: hmacKey as Uint8Array,
-    secret: secret as Uint8Array,
-    publicKey: publicKey as Uint8Array,
-  });
+  const next = (): Uint8Array => copyBytes(reader.bytes());
+  return new VersionKey(type, { hmacKey: next(), secret: next(), publicKey: next() });
 }

@@ -4,7 +4,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   NEEDS_PREPARE,
   type PathDefinition,
@@ -16,6 +16,7 @@ import { comparableVersion } from "../encryption/encryption.ts";
 import { HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { HASH_NAMES } from "../hashes.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
+import { segmentOf, withSegment } from "../optional-segment.ts";
 import { hmacHash, hmacText } from "./hmac.ts";
 
 const FIELDS = {
@@ -31,11 +32,6 @@ const FIELDS = {
   batch_input: BATCH_INPUT,
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = {
-  synopsis: "Computes HMACs.",
-  description: "Each version of a key, whatever its type, has a key of its own for HMACs. verify checks them.",
-} as const;
-
 export const pathHmac: PathDefinition = definePath({
   pattern: "hmac/:name",
   effect: "none",
@@ -46,41 +42,28 @@ export const pathHmac: PathDefinition = definePath({
       summary: "Compute an HMAC.",
       prepare: prepareRotation,
       preparesOnDemand: true,
-      handler: (context, _request, fields) => hmac(context, fields, fields.get("algorithm")),
+      handler: (context, _request, fields) => hmac(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Computes HMACs.",
+  description: "Each version of a key, whatever its type, has a key of its own for HMACs. verify checks them.",
 });
 
-export const pathHmacWith: PathDefinition = definePath({
-  pattern: "hmac/:name/:urlalgorithm",
-  effect: { class: "none", sameAs: "hmac/:name" },
-  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["algorithm"] } },
-  operations: {
-    update: {
-      summary: "Compute an HMAC.",
-      prepare: prepareRotation,
-      preparesOnDemand: true,
-      handler: (context, _request, fields) => hmac(context, fields, fields.get("urlalgorithm") ?? ""),
-    },
-  },
-  ...DESCRIPTION,
+export const pathHmacWith: PathDefinition = withSegment(pathHmac, {
+  name: "urlalgorithm",
+  field: { ...HASH_IN_PATH, aliases: ["algorithm"] },
 });
 
-function hmac(
-  context: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  algorithm: string,
-): LogicalResponse | Promise<LogicalResponse> {
+function hmac(context: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse | Promise<LogicalResponse> {
   const { storage } = context;
   const name = nameOf(fields);
-  const hash = hmacHash(algorithm);
-  const items = itemsOf(fields, fields.get("batch_input"), ["input"]);
+  const hash = hmacHash(segmentOf(fields, "urlalgorithm") ?? fields.get("algorithm"));
+  const items = itemsOf(fields, ["input"]);
   const settings = settingsForUse(context, name, "encryption key not found");
   if (settings === undefined) return NEEDS_PREPARE;
   const key = { storage, name, settings };
   return answerItems(items, { failureStatus: 200, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined) throw new LogicalError("invalid_request", "missing input for HMAC");
+    if (item.input === undefined) throw invalid("missing input for HMAC");
     const input = fromBase64(item.input, "unable to decode input as base64: ");
     const version = comparableVersion(key, item.key_version || (fields.get("key_version") ?? 0), "HMAC");
     return { hmac: hmacText(key, version, hash, input) };

@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   NEEDS_PREPARE,
   type PathDefinition,
@@ -13,6 +13,7 @@ import { fromBase64 } from "../base64.ts";
 import { answerItems, BATCH_INPUT, itemsOf } from "../batch.ts";
 import { CONTEXT, HASH_IN_PATH, KEY_VERSION, NAME, nameOf } from "../fields.ts";
 import { prepareRotation, settingsForUse } from "../keys/rotation.ts";
+import { withSegment } from "../optional-segment.ts";
 import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
@@ -24,11 +25,6 @@ const FIELDS = {
   ...SIGNATURE_FIELDS,
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = {
-  synopsis: "Signs data.",
-  description: "Returns text that begins with vault:v and the key's version.",
-} as const;
-
 export const pathSign: PathDefinition = definePath({
   pattern: "sign/:name",
   effect: "none",
@@ -39,41 +35,28 @@ export const pathSign: PathDefinition = definePath({
       summary: "Sign data.",
       prepare: prepareRotation,
       preparesOnDemand: true,
-      handler: (context, _request, fields) => sign(context, fields, undefined),
+      handler: (context, _request, fields) => sign(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Signs data.",
+  description: "Returns text that begins with vault:v and the key's version.",
 });
 
-export const pathSignWith: PathDefinition = definePath({
-  pattern: "sign/:name/:urlalgorithm",
-  effect: { class: "none", sameAs: "sign/:name" },
-  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
-  operations: {
-    update: {
-      summary: "Sign data.",
-      prepare: prepareRotation,
-      preparesOnDemand: true,
-      handler: (context, _request, fields) => sign(context, fields, fields.get("urlalgorithm")),
-    },
-  },
-  ...DESCRIPTION,
+export const pathSignWith: PathDefinition = withSegment(pathSign, {
+  name: "urlalgorithm",
+  field: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] },
 });
 
-async function sign(
-  context: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  hash: string | undefined,
-): Promise<LogicalResponse> {
+async function sign(context: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
   const { storage, entropy } = context;
   const name = nameOf(fields);
-  const options = signatureOptions(fields, hash);
-  const items = itemsOf(fields, fields.get("batch_input"), ["input", "context"]);
+  const options = signatureOptions(fields);
+  const items = itemsOf(fields, ["input", "context"]);
   const settings = settingsForUse(context, name, "signing key not found");
   if (settings === undefined) return NEEDS_PREPARE;
   const signing = await Signing.of({ storage, name, settings }, options, "signing");
   return answerItems(items, { failureStatus: 200, failed: { key_version: 0 }, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
+    if (item.input === undefined && items.isBatch) throw invalid("missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     const requested = item.key_version || (fields.get("key_version") ?? 0);
     const { publicKey, version, signature } = signing.sign(input, requested, item.context, entropy);

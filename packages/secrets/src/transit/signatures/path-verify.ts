@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   noEffect,
   type PathDefinition,
@@ -16,8 +16,9 @@ import type { NamedKey } from "../encryption/encryption.ts";
 import { CONTEXT, HASH_IN_PATH, NAME, nameOf } from "../fields.ts";
 import { requireSettings } from "../keys/key-rows.ts";
 import { refuseSoftDeleted } from "../keys/rotation.ts";
+import { withSegment } from "../optional-segment.ts";
 import { hmacHash, verifyHmac } from "./hmac.ts";
-import { SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
+import { hashNameOf, SIGNATURE_FIELDS, Signing, signatureOptions } from "./signing.ts";
 
 const FIELDS = {
   name: NAME,
@@ -31,11 +32,6 @@ const FIELDS = {
   mac_length: noEffect("int", "Only a CMAC uses it."),
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = {
-  synopsis: "Verifies signatures and HMACs.",
-  description: "The response says whether the signature or HMAC is valid. A text that cannot be one is an error.",
-} as const;
-
 export const pathVerify: PathDefinition = definePath({
   pattern: "verify/:name",
   effect: "none",
@@ -44,39 +40,28 @@ export const pathVerify: PathDefinition = definePath({
   operations: {
     update: {
       summary: "Verify a signature or an HMAC.",
-      handler: (context, _request, fields) => verify(context, fields, undefined),
+      handler: (context, _request, fields) => verify(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Verifies signatures and HMACs.",
+  description: "The response says whether the signature or HMAC is valid. A text that cannot be one is an error.",
 });
 
-export const pathVerifyWith: PathDefinition = definePath({
-  pattern: "verify/:name/:urlalgorithm",
-  effect: { class: "none", sameAs: "verify/:name" },
-  fields: { ...FIELDS, urlalgorithm: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] } },
-  operations: {
-    update: {
-      summary: "Verify a signature or an HMAC.",
-      handler: (context, _request, fields) => verify(context, fields, fields.get("urlalgorithm")),
-    },
-  },
-  ...DESCRIPTION,
+export const pathVerifyWith: PathDefinition = withSegment(pathVerify, {
+  name: "urlalgorithm",
+  field: { ...HASH_IN_PATH, aliases: ["hash_algorithm"] },
 });
 
-async function verify(
-  { storage }: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  hashName: string | undefined,
-): Promise<LogicalResponse> {
+async function verify({ storage }: RequestContext, fields: Fields<typeof FIELDS>): Promise<LogicalResponse> {
   const name = nameOf(fields);
-  const items = itemsOf(fields, fields.get("batch_input"), ["input", "signature", "hmac", "context"]);
+  const items = itemsOf(fields, ["input", "signature", "hmac", "context"]);
   const subject = subjectOf(items);
   const settings = requireSettings(storage, name, "signature verification key not found");
   refuseSoftDeleted(settings);
   const key = { storage, name, settings };
-  const check = subject === "hmac" ? checkHmac(key, fields, hashName) : await checkSignature(key, fields, hashName);
+  const check = subject === "hmac" ? checkHmac(key, fields) : await checkSignature(key, fields);
   return answerItems(items, { failureStatus: 200, failed: { valid: false }, pacer: storage.pacer }, (item) => {
-    if (item.input === undefined && items.isBatch) throw new LogicalError("invalid_request", "missing input");
+    if (item.input === undefined && items.isBatch) throw invalid("missing input");
     const input = fromBase64(item.input ?? "", "unable to decode input as base64: ");
     return { valid: check(input, item[subject] ?? "", item.context) };
   });
@@ -84,28 +69,23 @@ async function verify(
 
 type Check = (input: Uint8Array, claimed: string, context: string | undefined) => boolean;
 
-function checkHmac(key: NamedKey, fields: Fields<typeof FIELDS>, hashName: string | undefined): Check {
-  const hash = hmacHash(hashName ?? fields.get("hash_algorithm") ?? fields.get("algorithm") ?? "sha2-256");
+function checkHmac(key: NamedKey, fields: Fields<typeof FIELDS>): Check {
+  const hash = hmacHash(hashNameOf(fields));
   return (input, claimed) => verifyHmac(key, claimed, hash, input);
 }
 
-async function checkSignature(
-  key: NamedKey,
-  fields: Fields<typeof FIELDS>,
-  hashName: string | undefined,
-): Promise<Check> {
-  const signing = await Signing.of(key, signatureOptions(fields, hashName), "verification");
+async function checkSignature(key: NamedKey, fields: Fields<typeof FIELDS>): Promise<Check> {
+  const signing = await Signing.of(key, signatureOptions(fields), "verification");
   return (input, claimed, context) => signing.verify(input, claimed, context);
 }
 
 /** What the items give to verify, which must be the same for all. A signature counts where both are given. */
 function subjectOf({ items, isBatch }: Items): "signature" | "hmac" {
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
   const given = (name: "signature" | "hmac"): number => items.filter((item) => (item[name] ?? "") !== "").length;
   const [signatures, hmacs] = [given("signature"), given("hmac")];
   if (signatures === items.length) return "signature";
   if (hmacs === items.length) return "hmac";
-  if (!isBatch) throw refuse("neither a 'signature' nor an 'hmac' were given to verify");
-  if (signatures + hmacs === 0) throw refuse("no batch_input elements have 'signature' or 'hmac'");
-  throw refuse("one batch verifies either signatures or HMACs: give each item the same one of the two");
+  if (!isBatch) throw invalid("neither a 'signature' nor an 'hmac' were given to verify");
+  if (signatures + hmacs === 0) throw invalid("no batch_input elements have 'signature' or 'hmac'");
+  throw invalid("one batch verifies either signatures or HMACs: give each item the same one of the two");
 }

@@ -1,6 +1,6 @@
 /** Signs and verifies the items of one request with one key. */
-import { constants, type KeyObject, sign, verify } from "node:crypto";
-import { type Fields, invalid, type LogicalError, refused } from "@strongroom/logical";
+import { constants, sign, verify } from "node:crypto";
+import { type Fields, invalid, refused } from "@strongroom/logical";
 import { assert, type Entropy } from "@strongroom/runtime";
 import { decodeBase64, fromBase64 } from "../base64.ts";
 import { comparableVersion, MISSING_CONTEXT, type NamedKey } from "../encryption/encryption.ts";
@@ -9,6 +9,7 @@ import { readVersion } from "../keys/key-rows.ts";
 import { isSeeded, supportsSigning } from "../keys/key-types.ts";
 import { SEED_BYTES, seededMaterial } from "../keys/seeded-key.ts";
 import { VersionKey } from "../keys/version-key.ts";
+import { segmentOf } from "../optional-segment.ts";
 import { parseVersionedText, versionedText } from "../versioned-text.ts";
 import { type DigestSigner, loadDigestSigner } from "./ecdsa-signature.ts";
 import { maxSaltBytes, signDigestPss, signDigestV15, verifyDigestPss, verifyDigestV15 } from "./rsa-signature.ts";
@@ -77,12 +78,10 @@ export class Signing {
   static async of(key: NamedKey, options: Options, purpose: string): Promise<Signing> {
     const { type } = key.settings;
     if (!supportsSigning(type)) {
-      const message = `key type ${type.name} does not support ${purpose}`;
-      throw refused(message);
+      throw refused(`key type ${type.name} does not support ${purpose}`);
     }
     if (type.family === "rsa" && options.algorithm !== "pss" && options.algorithm !== "pkcs1v15") {
-      const message = `unsupported rsa signature algorithm ${options.algorithm.slice(0, 64)}`;
-      throw refused(message);
+      throw refused(`unsupported rsa signature algorithm ${options.algorithm.slice(0, 64)}`);
     }
     const digests = options.prehashed && type.family === "ecdsa" ? await loadDigestSigner(type) : undefined;
     return new Signing(key, options, digests);
@@ -160,34 +159,24 @@ export class Signing {
     }
     if (prehashed) return verifyDigestPss(key, hash, input, signature, saltBytes);
     const saltLength = saltBytes ?? constants.RSA_PSS_SALTLEN_AUTO;
-    return verifyPss(hash, input, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength }, signature);
+    return verify(hash.name, input, { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength }, signature);
   }
 }
 
-function verifyPss(
-  { name }: HashFunction,
-  input: Uint8Array,
-  key: { readonly key: KeyObject; readonly padding: number; readonly saltLength: number },
-  signature: Uint8Array,
-): boolean {
-  return verify(name, input, key, signature);
-}
-
-/** `inPath` is the hash's name in the path, which wins. Throws `LogicalError`. */
-export function signatureOptions(fields: Fields<typeof SIGNATURE_FIELDS>, inPath: string | undefined): Options {
-  const refuse = (message: string): LogicalError => invalid(message);
-  const name = inPath ?? fields.get("hash_algorithm") ?? fields.get("algorithm") ?? "sha2-256";
+/** Throws `LogicalError`. */
+export function signatureOptions(fields: Fields<typeof SIGNATURE_FIELDS>): Options {
+  const name = hashNameOf(fields);
   const hash = hashFunction(name);
   if (hash === undefined && name !== "none")
-    throw refuse(`invalid hash algorithm ${JSON.stringify(name.slice(0, 64))}`);
+    throw invalid(`invalid hash algorithm ${JSON.stringify(name.slice(0, 64))}`);
   const marshaling = fields.get("marshaling_algorithm");
   if (marshaling !== "asn1" && marshaling !== "jws") {
-    throw refuse(`invalid marshaling type ${JSON.stringify(marshaling.slice(0, 64))}`);
+    throw invalid(`invalid marshaling type ${JSON.stringify(marshaling.slice(0, 64))}`);
   }
   const algorithm = fields.get("signature_algorithm") || "pss";
   const prehashed = fields.get("prehashed");
   if (hash === undefined && (!prehashed || algorithm !== "pkcs1v15")) {
-    throw refuse("hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15");
+    throw invalid("hash_algorithm=none requires both prehashed=true and signature_algorithm=pkcs1v15");
   }
   return {
     hash,
@@ -196,6 +185,11 @@ export function signatureOptions(fields: Fields<typeof SIGNATURE_FIELDS>, inPath
     jws: marshaling === "jws",
     saltBytes: saltBytes(fields.get("salt_length"), hash),
   };
+}
+
+/** Returns the name of the hash function. One in the path takes precedence. */
+export function hashNameOf(fields: Fields<typeof SIGNATURE_FIELDS>): string {
+  return segmentOf(fields, "urlalgorithm") ?? fields.get("hash_algorithm") ?? fields.get("algorithm") ?? "sha2-256";
 }
 
 /** As in Vault, 0 is another name of auto, and -1 of hash. */

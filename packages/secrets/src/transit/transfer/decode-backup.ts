@@ -13,15 +13,8 @@ import { decodeBase64 } from "../base64.ts";
 import { numberToBytes } from "../big-number.ts";
 import { MAX_VERSIONS, type PublicVersion } from "../keys/key-rows.ts";
 import type { CopyInfo, KeySettings } from "../keys/key-settings.ts";
-import {
-  type AeadKeyType,
-  type EcdsaKeyType,
-  isSeeded,
-  type KeyType,
-  keyTypeOf,
-  keyTypeOfCode,
-} from "../keys/key-types.ts";
-import { ecdsaFromScalar } from "../keys/new-material.ts";
+import { type EcdsaKeyType, isSeeded, type KeyType, keyTypeOf, keyTypeOfCode } from "../keys/key-types.ts";
+import { derMaterial, ecdsaFromScalar } from "../keys/new-material.ts";
 import { checkCombination } from "../keys/path-keys.ts";
 import { SEED_BYTES, seededMaterial } from "../keys/seeded-key.ts";
 import type { KeyMaterial } from "../keys/version-key.ts";
@@ -164,7 +157,7 @@ function partsOf(type: KeyType, entry: Members): Omit<KeyMaterial, "hmacKey"> {
   }
 }
 
-function symmetric(type: AeadKeyType | KeyType, secret: Uint8Array): Omit<KeyMaterial, "hmacKey"> {
+function symmetric(type: KeyType, secret: Uint8Array): Omit<KeyMaterial, "hmacKey"> {
   if (type.family === "aead" ? secret.length !== type.keyBytes : secret.length < 32) {
     throw invalid("a key has the wrong length");
   }
@@ -215,10 +208,7 @@ function rsaParts(entry: Members): Omit<KeyMaterial, "hmacKey"> {
       qi: text(new Members(numbers.node("Precomputed")).number("Qinv")),
     },
   });
-  return {
-    secret: copyBytes(key.export({ format: "der", type: "pkcs8" })),
-    publicKey: copyBytes(createPublicKey(key).export({ format: "der", type: "spki" })),
-  };
+  return derMaterial(key);
 }
 
 /** An object whose members are read with the type that they must have. Null counts as absent. */

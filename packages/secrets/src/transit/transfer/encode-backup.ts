@@ -131,25 +131,15 @@ function rsaKey(key: KeyObject): Members {
   return { N: n, E: e, D: d, Primes: [p, q], Precomputed: { Dp: dp, Dq: dq, Qinv: qi, CRTValues: [] } };
 }
 
-type Numbers = Readonly<Record<"x" | "y" | "d" | "n" | "e" | "p" | "q" | "dp" | "dq" | "qi", JsonValue>>;
+const JWK_NUMBERS = ["x", "y", "d", "n", "e", "p", "q", "dp", "dq", "qi"] as const;
+type Numbers = Readonly<Record<(typeof JWK_NUMBERS)[number], JsonValue>>;
 
 /** The numbers of a key by their names in RFC 7518 §6; null for those that it does not have. */
 function numbersOf(key: KeyObject): Numbers {
   const jwk = key.export({ format: "jwk" });
   const number = (text: string | undefined): JsonValue =>
     text === undefined ? null : digits(bytesToNumber(Buffer.from(text, "base64url")));
-  return {
-    x: number(jwk.x),
-    y: number(jwk.y),
-    d: number(jwk.d),
-    n: number(jwk.n),
-    e: number(jwk.e),
-    p: number(jwk.p),
-    q: number(jwk.q),
-    dp: number(jwk.dp),
-    dq: number(jwk.dq),
-    qi: number(jwk.qi),
-  };
+  return Object.fromEntries(JWK_NUMBERS.map((name) => [name, number(jwk[name])])) as Numbers;
 }
 
 function digits(value: bigint): RawJson {

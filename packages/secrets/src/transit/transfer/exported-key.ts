@@ -1,46 +1,38 @@
 /** Key material as text, for exports. */
-import { LogicalError, refused } from "@strongroom/logical";
+import { invalid, type LogicalError, refused } from "@strongroom/logical";
 import { chainText } from "../keys/key-reply.ts";
 import type { PublicVersion } from "../keys/key-rows.ts";
 import { isSeeded, type KeyType, supportsEncryption, supportsSigning } from "../keys/key-types.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 
 /** What to export, as in the path. */
-export type ExportType = "encryption-key" | "signing-key" | "hmac-key" | "public-key" | "certificate-chain";
+export const EXPORT_TYPES = ["encryption-key", "signing-key", "hmac-key", "public-key", "certificate-chain"] as const;
+export type ExportType = (typeof EXPORT_TYPES)[number];
 
 /** "": as Vault's older versions did, which depends on the type. */
 export type ExportFormat = "" | "raw" | "der" | "pem";
-
-const EXPORT_TYPES: ReadonlySet<string> = new Set([
-  "encryption-key",
-  "signing-key",
-  "hmac-key",
-  "public-key",
-  "certificate-chain",
-]);
 
 /**
  * Parses the type of an export. Throws `LogicalError` for an unknown export type, or one that keys of this type do not
  * have.
  */
 export function exportTypeOf(text: string, type: KeyType): ExportType {
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
-  if (!EXPORT_TYPES.has(text)) throw refuse(`invalid export type: ${text.slice(0, 64)}`);
-  const wanted = text as ExportType;
-  if (wanted === "encryption-key" && !supportsEncryption(type)) throw refuse("encryption not supported for the key");
-  if (wanted === "signing-key" && !supportsSigning(type)) throw refuse("signing not supported for the key");
+  const wanted = EXPORT_TYPES.find((known) => known === text);
+  if (wanted === undefined) throw invalid(`invalid export type: ${text.slice(0, 64)}`);
+  if (wanted === "encryption-key" && !supportsEncryption(type)) throw invalid("encryption not supported for the key");
+  if (wanted === "signing-key" && !supportsSigning(type)) throw invalid("signing not supported for the key");
   if (wanted === "certificate-chain" && !supportsSigning(type)) {
-    throw refuse("certificate chain not supported for keys that do not support signing");
+    throw invalid("certificate chain not supported for keys that do not support signing");
   }
   if (wanted === "public-key" && !supportsSigning(type)) {
-    throw refuse(`unknown key type ${type.name} for export type public-key`);
+    throw invalid(`unknown key type ${type.name} for export type public-key`);
   }
   return wanted;
 }
 
 export function exportFormatOf(text: string): ExportFormat {
   if (text === "" || text === "raw" || text === "der" || text === "pem") return text;
-  throw new LogicalError("invalid_request", `invalid format: ${text.slice(0, 64)}`);
+  throw invalid(`invalid format: ${text.slice(0, 64)}`);
 }
 
 /**
@@ -98,11 +90,11 @@ function publicText(key: VersionKey, format: ExportFormat): string {
 
 function rawText(bytes: Uint8Array, format: ExportFormat): string {
   if (format === "" || format === "raw") return Buffer.from(bytes).toString("base64");
-  throw new LogicalError("invalid_request", "a symmetric key has the format raw only");
+  throw invalid("a symmetric key has the format raw only");
 }
 
 function noRawFormat({ name }: KeyType): LogicalError {
-  return new LogicalError("invalid_request", `a key of type ${name} has the formats der and pem`);
+  return invalid(`a key of type ${name} has the formats der and pem`);
 }
 
 /** As in Vault, only the text of an RSA key ends in a line break. */

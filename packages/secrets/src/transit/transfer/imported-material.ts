@@ -1,19 +1,17 @@
 /** Key material that a client brings, checked against the type that it claims. */
 
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
-import { invalid, LogicalError, readPemField } from "@strongroom/logical";
+import { invalid, readPemField } from "@strongroom/logical";
 import { copyBytes, type Entropy } from "@strongroom/runtime";
 import { plainPem } from "@strongroom/x509/pem";
 import { isSeeded, type KeyType } from "../keys/key-types.ts";
+import { CURVES, derMaterial } from "../keys/new-material.ts";
 import { rawPublicKey, seededMaterial, seedOf } from "../keys/seeded-key.ts";
 import type { KeyMaterial } from "../keys/version-key.ts";
 
 const HMAC_KEY_BYTES = 32;
 const MAX_HMAC_BYTES = 512;
 const NO_BYTES = new Uint8Array(0);
-
-/** The names of the curves in `KeyObject.asymmetricKeyDetails`. */
-const CURVES = { "P-256": "prime256v1", "P-384": "secp384r1", "P-521": "secp521r1" } as const;
 
 /** `target` is raw for symmetric keys, and PKCS#8 in DER for others. Throws `LogicalError`. */
 export function importedSecret(type: KeyType, target: Uint8Array, entropy: Entropy): KeyMaterial {
@@ -30,19 +28,9 @@ export function importedSecret(type: KeyType, target: Uint8Array, entropy: Entro
   const key = parsed(() => createPrivateKey({ key: Buffer.from(target), format: "der", type: "pkcs8" }));
   checkType(type, key);
   const hmacKey = entropy.bytes(HMAC_KEY_BYTES);
-  if (isSeeded(type))
-    return {
-      hmacKey,
-      ...seededMaterial(
-        type,
-        parsed(() => seedOf(key)),
-      ),
-    };
-  return {
-    hmacKey,
-    secret: copyBytes(key.export({ format: "der", type: "pkcs8" })),
-    publicKey: copyBytes(createPublicKey(key).export({ format: "der", type: "spki" })),
-  };
+  if (!isSeeded(type)) return { hmacKey, ...derMaterial(key) };
+  const seed = parsed(() => seedOf(key));
+  return { hmacKey, ...seededMaterial(type, seed) };
 }
 
 /** A key that encrypts or verifies only. Throws `LogicalError`. */
@@ -61,9 +49,7 @@ function parsed<T>(parse: () => T): T {
   try {
     return parse();
   } catch (cause) {
-    throw new LogicalError("invalid_request", "error parsing asymmetric key: expected PKCS#8 or a public key in PEM", {
-      cause,
-    });
+    throw invalid("error parsing asymmetric key: expected PKCS#8 or a public key in PEM", cause);
   }
 }
 

@@ -3,7 +3,6 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  type LogicalError,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
@@ -12,6 +11,7 @@ import {
 import { checkName } from "../fields.ts";
 import { readPublicVersions, readVersion, requireSettings } from "../keys/key-rows.ts";
 import type { VersionKey } from "../keys/version-key.ts";
+import { segmentOf, withSegment } from "../optional-segment.ts";
 import { selectedVersions } from "./path-export.ts";
 import { OAEP_HASH, oaepHashOf, wrapKey } from "./wrapped-key.ts";
 
@@ -24,11 +24,6 @@ const FIELDS = {
   hash: OAEP_HASH,
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = {
-  synopsis: "Exports keys for another server.",
-  description: "The result is what import expects as ciphertext. The key is never in clear between the servers.",
-} as const;
-
 export const pathByokExport: PathDefinition = definePath({
   pattern: "byok-export/:destination/:source",
   effect: { also: "export/:type/:name", as: "read", names: (_context, fields) => [{ name: fields.get("source") }] },
@@ -36,47 +31,31 @@ export const pathByokExport: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Export all versions that decrypt.",
-      handler: (context, _request, fields) => exportWrapped(context, fields, undefined),
+      handler: (context, _request, fields) => exportWrapped(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Exports keys for another server.",
+  description: "The result is what import expects as ciphertext. The key is never in clear between the servers.",
 });
 
-export const pathByokExportVersion: PathDefinition = definePath({
-  pattern: "byok-export/:destination/:source/:version",
-  effect: {
-    sameAs: "byok-export/:destination/:source",
-    also: "export/:type/:name",
-    as: "read",
-    names: (_context, fields) => [{ name: fields.get("source") }],
-  },
-  fields: { ...FIELDS, version: { type: "string", description: "The version, or latest." } },
-  operations: {
-    read: {
-      summary: "Export one version.",
-      handler: (context, _request, fields) => exportWrapped(context, fields, fields.get("version")),
-    },
-  },
-  ...DESCRIPTION,
+export const pathByokExportVersion: PathDefinition = withSegment(pathByokExport, {
+  name: "version",
+  field: { type: "string", description: "The version, or latest." },
+  summary: "Export one version.",
 });
 
-function exportWrapped(
-  { storage, entropy }: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  version: string | undefined,
-): LogicalResponse {
+function exportWrapped({ storage, entropy }: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {
   const destination = checkName(fields.get("destination") ?? "");
   const source = checkName(fields.get("source") ?? "");
   const oaepHash = oaepHashOf(fields.get("hash"));
   const recipient = requireSettings(storage, destination, "no such destination key to export to");
   const settings = requireSettings(storage, source, "no such source key for export");
-  const refuse = (message: string): LogicalError => refused(message);
-  if (!settings.exportable) throw refuse("key is not exportable");
+  if (!settings.exportable) throw refused("key is not exportable");
   if (recipient.type.family !== "rsa") {
-    throw refuse(`keys cannot be wrapped for a key of type ${recipient.type.name}: it must be an RSA key`);
+    throw refused(`keys cannot be wrapped for a key of type ${recipient.type.name}: it must be an RSA key`);
   }
   const { publicObject } = readVersion(storage, destination, recipient.latestVersion);
-  const selected = selectedVersions(settings, version);
+  const selected = selectedVersions(settings, segmentOf(fields, "version"));
   const keys = new Map(
     readPublicVersions(storage, source)
       .filter((shown) => selected(shown.version))

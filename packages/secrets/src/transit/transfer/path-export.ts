@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   type PathDefinition,
   parseInteger,
@@ -13,12 +13,13 @@ import {
 import { NAME, nameOf } from "../fields.ts";
 import { readPublicVersions, readSettings, readVersion } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
-import { exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
+import { segmentOf, withSegment } from "../optional-segment.ts";
+import { EXPORT_TYPES, exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
 
 const FIELDS = {
   type: {
     type: "string",
-    choices: ["encryption-key", "signing-key", "hmac-key", "public-key", "certificate-chain"],
+    choices: EXPORT_TYPES,
     description: "The part to export: encryption-key, signing-key, hmac-key, public-key or certificate-chain.",
   },
   name: NAME,
@@ -30,11 +31,6 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-const DESCRIPTION = {
-  synopsis: "Exports keys.",
-  description: "The key must be exportable, except for public keys and certificates.",
-} as const;
-
 export const pathExport: PathDefinition = definePath({
   pattern: "export/:type/:name",
   returnsSecrets: ["keys"],
@@ -42,31 +38,20 @@ export const pathExport: PathDefinition = definePath({
   operations: {
     read: {
       summary: "Export all versions that decrypt.",
-      handler: (context, _request, fields) => exportKeys(context, fields, undefined),
+      handler: (context, _request, fields) => exportKeys(context, fields),
     },
   },
-  ...DESCRIPTION,
+  synopsis: "Exports keys.",
+  description: "The key must be exportable, except for public keys and certificates.",
 });
 
-export const pathExportVersion: PathDefinition = definePath({
-  pattern: "export/:type/:name/:version",
-  effect: { sameAs: "export/:type/:name" },
-  returnsSecrets: ["keys"],
-  fields: { ...FIELDS, version: { type: "string", description: "The version, or latest." } },
-  operations: {
-    read: {
-      summary: "Export one version.",
-      handler: (context, _request, fields) => exportKeys(context, fields, fields.get("version")),
-    },
-  },
-  ...DESCRIPTION,
+export const pathExportVersion: PathDefinition = withSegment(pathExport, {
+  name: "version",
+  field: { type: "string", description: "The version, or latest." },
+  summary: "Export one version.",
 });
 
-function exportKeys(
-  { storage }: RequestContext,
-  fields: Fields<typeof FIELDS>,
-  version: string | undefined,
-): LogicalResponse {
+function exportKeys({ storage }: RequestContext, fields: Fields<typeof FIELDS>): LogicalResponse {
   const name = nameOf(fields);
   const format = exportFormatOf(fields.get("format"));
   const settings = readSettings(storage, name);
@@ -75,7 +60,7 @@ function exportKeys(
   if (!settings.exportable && wanted !== "public-key" && wanted !== "certificate-chain") {
     throw refused("private key material is not exportable");
   }
-  const selected = selectedVersions(settings, version);
+  const selected = selectedVersions(settings, segmentOf(fields, "version"));
   const keys = new Map(
     readPublicVersions(storage, name)
       .filter((shown) => selected(shown.version))
@@ -92,9 +77,8 @@ export function selectedVersions(settings: KeySettings, text: string | undefined
   const { minDecryptionVersion, latestVersion } = settings;
   if (text === undefined) return (version) => version >= minDecryptionVersion;
   const wanted = text === "latest" ? latestVersion : parseInteger(text);
-  if (wanted === undefined) throw new LogicalError("invalid_request", "invalid key version");
-  const refuse = (message: string): LogicalError => refused(message);
-  if (wanted < minDecryptionVersion) throw refuse("version for export is below minimum decryption version");
-  if (wanted > latestVersion) throw refuse("version does not exist or cannot be found");
+  if (wanted === undefined) throw invalid("invalid key version");
+  if (wanted < minDecryptionVersion) throw refused("version for export is below minimum decryption version");
+  if (wanted > latestVersion) throw refused("version does not exist or cannot be found");
   return (version) => version === wanted;
 }

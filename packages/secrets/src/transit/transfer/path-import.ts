@@ -3,7 +3,7 @@ import {
   definePath,
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   type PathDefinition,
   type RequestContext,
@@ -94,20 +94,18 @@ export const pathImportVersion: PathDefinition = definePath({
 function importKey(context: RequestContext, fields: Fields<typeof IMPORT_FIELDS>): LogicalResponse {
   const { storage, nowMs } = context;
   const name = nameOf(fields);
-  const refuse = (message: string): LogicalError => new LogicalError("invalid_request", message);
   const type = keyTypeOf(fields.get("type"));
   const derived = fields.get("derived");
   if (derived && (!supportsDerivation(type) || fields.get("ciphertext") === "")) {
-    throw refuse(`key derivation is not supported for this import of a key of type ${type.name}`);
+    throw invalid(`key derivation is not supported for this import of a key of type ${type.name}`);
   }
   const autoRotateSeconds = checkAutoRotate(fields.get("auto_rotate_period") ?? 0);
   const importedRotation = fields.get("allow_rotation");
   if (autoRotateSeconds > 0 && !importedRotation) {
-    throw refuse("an imported key with auto_rotate_period needs allow_rotation");
+    throw invalid("an imported key with auto_rotate_period needs allow_rotation");
   }
   if (readSettings(storage, name) !== undefined) {
-    const message = "a key with this name exists: add a version to it with import_version";
-    throw refused(message);
+    throw refused("a key with this name exists: add a version to it with import_version");
   }
   const material = givenMaterial(context, type, fields);
   const settings = {
@@ -131,8 +129,7 @@ function importVersion(context: RequestContext, fields: Fields<typeof VERSION_FI
   const missing = `no key found with name ${name}; to import a new key, use the import/ endpoint`;
   const settings = requireSettings(storage, name, missing);
   if (!settings.imported) {
-    const message = "this key was generated here, so it takes no imported version";
-    throw refused(message);
+    throw refused("this key was generated here, so it takes no imported version");
   }
   const material = givenMaterial(context, settings.type, fields);
   const completed = versionToComplete(context, name, settings, material, fields.get("version"));
@@ -140,8 +137,7 @@ function importVersion(context: RequestContext, fields: Fields<typeof VERSION_FI
   else {
     const { hmacKey, publicKey } = readVersion(storage, name, completed);
     if (!equalBytes(publicKey, material.publicKey)) {
-      const message = `the private key does not belong to the public key of version ${completed}`;
-      throw refused(message);
+      throw refused(`the private key does not belong to the public key of version ${completed}`);
     }
     writeVersion(storage, name, completed, new VersionKey(settings.type, { ...material, hmacKey }));
   }
@@ -160,8 +156,7 @@ function versionToComplete(
   const exists = version >= firstVersion(settings) && version <= settings.latestVersion;
   if (exists && secret.length > 0 && !readVersion(storage, name, version).hasSecret) return version;
   if (requested === 0) return undefined;
-  const message = `version ${requested} is not one that lacks its private key`;
-  throw refused(message);
+  throw refused(`version ${requested} is not one that lacks its private key`);
 }
 
 function givenMaterial(

@@ -10,7 +10,7 @@ import {
   privateDecrypt,
   publicEncrypt,
 } from "node:crypto";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 
 const WRAP = "id-aes256-wrap-pad";
@@ -18,13 +18,7 @@ const WRAP = "id-aes256-wrap-pad";
 const INITIAL_VALUE = Uint8Array.of(0xa6, 0x59, 0x59, 0xa6);
 const AES_KEY_BYTES = 32;
 
-const HASHES: ReadonlyMap<string, string> = new Map([
-  ["SHA1", "sha1"],
-  ["SHA224", "sha224"],
-  ["SHA256", "sha256"],
-  ["SHA384", "sha384"],
-  ["SHA512", "sha512"],
-]);
+const HASHES = ["sha1", "sha224", "sha256", "sha384", "sha512"];
 
 export const OAEP_HASH = {
   type: "string",
@@ -35,8 +29,8 @@ export const OAEP_HASH = {
 
 /** Returns the hash function of RSA-OAEP. Throws `LogicalError` for an unsupported name. */
 export function oaepHashOf(name: string): string {
-  const hash = HASHES.get(name.toUpperCase());
-  if (hash === undefined) throw new LogicalError("invalid_request", `unknown hash function: ${name.slice(0, 64)}`);
+  const hash = HASHES.find((known) => known.toUpperCase() === name.toUpperCase());
+  if (hash === undefined) throw invalid(`unknown hash function: ${name.slice(0, 64)}`);
   return hash;
 }
 
@@ -58,7 +52,7 @@ export function unwrapKey(
   own: KeyObject,
   { keyBytes, oaepHash }: { readonly keyBytes: number; readonly oaepHash: string },
 ): Buffer {
-  if (wrapped.length <= keyBytes) throw new LogicalError("invalid_request", "provided ciphertext is too short");
+  if (wrapped.length <= keyBytes) throw invalid("provided ciphertext is too short");
   try {
     const ephemeral = privateDecrypt(
       { key: own, padding: constants.RSA_PKCS1_OAEP_PADDING, oaepHash },
@@ -70,6 +64,6 @@ export function unwrapKey(
     return target;
   } catch (cause) {
     const message = "the ciphertext does not decrypt: it must be wrapped for this mount's wrapping_key";
-    throw new LogicalError("invalid_request", message, { cause });
+    throw invalid(message, cause);
   }
 }

@@ -29,6 +29,5 @@ export function ensureWrappingKey({ storage, entropy, prepared }: RequestContext
 export function requireWrappingKey(storage: Pick<LogicalStorage, "decoded">): VersionKey {
   const key = storage.decoded(PATH, decodeVersionKey);
   if (key !== undefined) return key;
-  const message = "the ciphertext cannot be for this mount: its wrapping_key was never read";
-  throw refused(message);
+  throw refused("the ciphertext cannot be for this mount: its wrapping_key was never read");
 }

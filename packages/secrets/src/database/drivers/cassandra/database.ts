@@ -2,7 +2,15 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { LogicalError, refused, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
-import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type {
+  ConnectionSettings,
+  CreationStatements,
+  Credential,
+  Database,
+  DatabaseUser,
+  Login,
+  NewUser,
+} from "../../driver.ts";
 import { CQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
@@ -18,7 +26,6 @@ import {
 import { type CassandraSession, type CassandraSessions, query } from "./sessions.ts";
 
 type User = DatabaseUser & { readonly credential?: Credential };
-type NewUser = User & { readonly credential: Credential };
 
 interface Progress {
   /** Whether the server certainly has not changed anything. */
@@ -70,11 +77,7 @@ export class CassandraDatabase implements Database {
     });
   }
 
-  async createUser(
-    user: NewUser,
-    { creation, rollback }: { readonly creation: readonly string[]; readonly rollback: readonly string[] },
-    wait: Wait,
-  ): Promise<void> {
+  async createUser(user: NewUser, { creation, rollback }: CreationStatements, wait: Wait): Promise<void> {
     // The server puts a new role's name into statements of its own without quoting it, however well ours does.
     if (user.username.includes("'")) throw refused("the username has an apostrophe, which is not safe in Cassandra");
     const [statements, undo] = [prepare(creation, user, [CREATE]), prepare(rollback, user, [DROP])];

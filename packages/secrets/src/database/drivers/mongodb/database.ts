@@ -4,14 +4,12 @@
  */
 import type { Wait } from "@strongroom/logical";
 import type { Document } from "mongodb";
-import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type { ConnectionSettings, CreationStatements, Database, DatabaseUser, Login, NewUser } from "../../driver.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
 import { ADMIN, type MongoTarget } from "./connection-url.ts";
 import { isMissingUser, isNotPrimary, isUnsupportedProbe, mongoError } from "./errors.ts";
 import { command, type MongoSession, type MongoSessions } from "./sessions.ts";
 import { MAJORITY, readCreation, readWriteConcern, type WriteConcern } from "./statements.ts";
-
-type NewUser = DatabaseUser & { readonly credential: Credential };
 
 interface UserInfo {
   readonly roles: readonly { readonly role: string; readonly db: string }[];
@@ -72,11 +70,7 @@ export class MongoDatabase implements Database {
     );
   }
 
-  async createUser(
-    { username, credential }: NewUser,
-    { creation }: { readonly creation: readonly string[] },
-    wait: Wait,
-  ): Promise<void> {
+  async createUser({ username, credential }: NewUser, { creation }: CreationStatements, wait: Wait): Promise<void> {
     const { db, roles } = readCreation(creation);
     const writeConcern = readWriteConcern(this.#settings.extra.get("write_concern") ?? "");
     await this.#use(wait, { changes: true }, (session) =>

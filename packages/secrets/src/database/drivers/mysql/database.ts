@@ -3,9 +3,17 @@
  * statements. Each change holds a lock for its user: a revocation waits for the end of a creation that was abandoned.
  */
 import { createHash } from "node:crypto";
-import { LogicalError, type Wait } from "@strongroom/logical";
+import { invalid, LogicalError, type Wait } from "@strongroom/logical";
 import { DatabaseError } from "../../database-error.ts";
-import type { ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type {
+  ConnectionSettings,
+  CreationStatements,
+  Credential,
+  Database,
+  DatabaseUser,
+  Login,
+  NewUser,
+} from "../../driver.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
 import { readConnectionUrl } from "./connection-url.ts";
@@ -13,7 +21,6 @@ import { isReadOnly, isRefused, MysqlError, serverErrorOf } from "./errors.ts";
 import type { MysqlSession, MysqlSessions } from "./sessions.ts";
 
 type User = DatabaseUser & { readonly credential?: Credential };
-type NewUser = User & { readonly credential: Credential };
 
 const NO_SELECT = "cannot find out whether the user still exists: grant the connection's user SELECT on mysql.user";
 const LOCK_SECONDS = 20;
@@ -56,15 +63,11 @@ export class MysqlDatabase implements Database {
     });
   }
 
-  async createUser(
-    user: NewUser,
-    { creation, rollback }: { readonly creation: readonly string[]; readonly rollback: readonly string[] },
-    wait: Wait,
-  ): Promise<void> {
+  async createUser(user: NewUser, { creation, rollback }: CreationStatements, wait: Wait): Promise<void> {
     const progress = { unchanged: true };
     await this.#use(wait, progress, async (session) => {
       const statements = prepare(session, user, creation, []);
-      if (statements.length === 0) throw new LogicalError("invalid_request", "empty creation statements");
+      if (statements.length === 0) throw invalid("empty creation statements");
       const undo = prepare(session, user, rollback, []);
       await this.#locked(session, user, async () => {
         try {

@@ -7,7 +7,16 @@ import { invalid, type Wait } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Client } from "pg";
 import { DatabaseError } from "../../database-error.ts";
-import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type {
+  Change,
+  ConnectionSettings,
+  CreationStatements,
+  Credential,
+  Database,
+  DatabaseUser,
+  Login,
+  NewUser,
+} from "../../driver.ts";
 import { POSTGRESQL } from "../../sql-regions.ts";
 import { fillStatement, readStatements, statementValues } from "../../statements.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
@@ -18,7 +27,6 @@ import { scramVerifier } from "./scram.ts";
 import type { PostgresqlSessions } from "./sessions.ts";
 
 type User = DatabaseUser & { readonly credential?: Credential };
-type NewUser = User & { readonly credential: Credential };
 /** The other statements of a transaction. */
 type Around = Record<"after" | "before", readonly string[]>;
 
@@ -83,11 +91,7 @@ export class PostgresqlDatabase implements Database {
     return rows.map(({ text }) => text);
   }
 
-  async createUser(
-    user: NewUser,
-    { creation }: { readonly creation: readonly string[] },
-    change: Change,
-  ): Promise<void> {
+  async createUser(user: NewUser, { creation }: CreationStatements, change: Change): Promise<void> {
     if (Buffer.byteLength(user.username) > MAX_NAME_BYTES) {
       throw invalid(`the username is longer than ${MAX_NAME_BYTES} bytes: shorten it in username_template`);
     }

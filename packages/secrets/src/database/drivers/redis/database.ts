@@ -5,12 +5,18 @@
 import { describeNetworkFailure, invalid, type Wait } from "@strongroom/logical";
 import type { Redis } from "ioredis";
 import { DatabaseError } from "../../database-error.ts";
-import type { Change, ConnectionSettings, Credential, Database, DatabaseUser, Login } from "../../driver.ts";
+import type {
+  Change,
+  ConnectionSettings,
+  CreationStatements,
+  Database,
+  DatabaseUser,
+  Login,
+  NewUser,
+} from "../../driver.ts";
 import { unpackTexts } from "../../statements.ts";
 import { limitsOf, SessionPool } from "../session-pool.ts";
 import { type RedisSessions, replyCode } from "./sessions.ts";
-
-type NewUser = DatabaseUser & { readonly credential: Credential };
 
 const DEFAULT_RULES = ["~*", "+@read"];
 
@@ -62,11 +68,7 @@ export class RedisDatabase implements Database {
     });
   }
 
-  async createUser(
-    { username, credential }: NewUser,
-    { creation }: { readonly creation: readonly string[] },
-    change: Change,
-  ): Promise<void> {
+  async createUser({ username, credential }: NewUser, { creation }: CreationStatements, change: Change): Promise<void> {
     if (/\s|\0/.test(username)) throw invalid("the username has a blank, which Redis does not allow");
     const given = unpackTexts(creation).flatMap((text) => text.split(/\s+/).filter((rule) => rule !== ""));
     const rules = given.length > 0 ? given : DEFAULT_RULES;
