@@ -48,7 +48,6 @@ export function batchReadPath(services: Pick<CoreServices, "budgets" | "dependen
     access: "authenticated",
     follows: "token",
     run: "effect",
-    reply: "envelope",
     batch: "reads",
     omitsAuditedData: true,
     fields: {

@@ -22,8 +22,6 @@ export function batchWritePath(): SystemPath {
     effect: "session",
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     batch: "writes",
     omitsAuditedData: true,
     fields: {

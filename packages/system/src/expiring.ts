@@ -16,8 +16,6 @@ export function expiringPath(
   return defineSystemPath({
     pattern: "expiring",
     access: "authenticated",
-    run: "transaction",
-    reply: "envelope",
     fields: { within: { type: "duration", description: "How far to look ahead (default: 720h)." } },
     conditions: expiringConditions(services.expiring),
     operations: {

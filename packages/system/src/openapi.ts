@@ -50,7 +50,6 @@ export function openApiPath(
     pattern: "internal/specs/openapi",
     effect: "none",
     access: "login",
-    run: "transaction",
     reply: "plain",
     idempotent: true,
     fields: FIELDS,

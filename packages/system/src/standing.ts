@@ -25,8 +25,6 @@ function listPath({ namespaces, standing }: Services): SystemPath {
   return defineSystemPath({
     pattern: "standing",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {
@@ -57,8 +55,6 @@ function changePath({ namespaces }: Services, verb: string, summary: string, cha
       touches: (_context, fields) => [{ operation: verb === "delete" ? "delete" : "update", path: fields.get("path") }],
     },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "The path as in the list, such as team/secret/links/aws.", default: "" },
     },

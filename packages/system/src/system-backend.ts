@@ -50,9 +50,10 @@ import { leaseRevokePaths } from "./leases/leases-revoke.ts";
 import { leaseRevokePrefixPaths } from "./leases/leases-revoke-prefix.ts";
 import { MISSING_IN_IDENTITY, MISSING_IN_SYS } from "./missing-operations.ts";
 import { internalUiMountPath, internalUiMountsPath } from "./mounts/internal-ui-mounts.ts";
-import { authMountPath, mountPath } from "./mounts/mount.ts";
-import { authMountTunePath, mountTunePath } from "./mounts/mount-tune.ts";
-import { authMountsPath, mountsPath } from "./mounts/mounts.ts";
+import { mountPath } from "./mounts/mount.ts";
+import type { MountCategory } from "./mounts/mount-change.ts";
+import { mountTunePath } from "./mounts/mount-tune.ts";
+import { mountsPath } from "./mounts/mounts.ts";
 import { reloadBackendPath } from "./mounts/reload-backend.ts";
 import { remountPath, remountStatusPath } from "./mounts/remount.ts";
 import { namespaceLockPaths } from "./namespaces/api-lock.ts";
@@ -126,7 +127,7 @@ import { monitorPath } from "./streams/monitor.ts";
 import { watchPath } from "./streams/watch.ts";
 import { websocketTicketPath } from "./streams/websocket-ticket.ts";
 import { tokenAccessorsPath } from "./token/accessors.ts";
-import { tokenCreateByRolePath, tokenCreateOrphanPath, tokenCreatePath } from "./token/create.ts";
+import { tokenCreatePaths } from "./token/create.ts";
 import { tokenLogoutPath } from "./token/logout.ts";
 import { tokenLookupAccessorPath, tokenLookupPath, tokenLookupSelfPath } from "./token/lookup.ts";
 import { tokenRenewAccessorPath, tokenRenewPath, tokenRenewSelfPath } from "./token/renew.ts";
@@ -139,10 +140,10 @@ import {
 import { tokenRevokeBatchPath } from "./token/revoke-batch.ts";
 import { tokenRolePath, tokenRolesPath } from "./token/roles.ts";
 import { tokenTidyPath } from "./token/tidy.ts";
-import { hashByAlgorithmPath, hashPath } from "./tools/hash.ts";
+import { hashPaths } from "./tools/hash.ts";
 import { importRecordPaths } from "./tools/import-record.ts";
 import { importStampPath } from "./tools/import-stamp.ts";
-import { randomByLengthPath, randomBySourcePath, randomPath } from "./tools/random.ts";
+import { randomPaths } from "./tools/random.ts";
 import { wrappingLookupPath } from "./wrapping/lookup.ts";
 import { rewrapPath } from "./wrapping/rewrap.ts";
 import { unwrapPath } from "./wrapping/unwrap.ts";
@@ -232,14 +233,11 @@ const NAMESPACE_PATHS = [
   auditSearchPath,
   auditTailPath,
   counterPaths,
-  authMountPath,
-  authMountsPath,
-  authMountTunePath,
+  mountPaths("auth"),
   batchReadPath,
   batchWritePath,
   bridgeStatusPaths,
-  hashByAlgorithmPath,
-  hashPath,
+  hashPaths,
   importRecordPaths,
   gapPaths,
   movedPaths,
@@ -259,9 +257,7 @@ const NAMESPACE_PATHS = [
   lockedUsersPath,
   membersPath,
   mfaValidatePath,
-  mountPath,
-  mountsPath,
-  mountTunePath,
+  mountPaths("secret"),
   namespaceLockPaths,
   namespacePath,
   namespaceSealPaths,
@@ -272,9 +268,7 @@ const NAMESPACE_PATHS = [
   policiesPasswordNamePath,
   policiesPasswordPath,
   policyPath,
-  randomByLengthPath,
-  randomBySourcePath,
-  randomPath,
+  randomPaths,
   reloadBackendPath,
   remountPath,
   remountStatusPath,
@@ -316,9 +310,7 @@ const PATHS_ABOUT_PATHS = [
 
 const TOKEN_PATHS = [
   tokenAccessorsPath,
-  tokenCreateByRolePath,
-  tokenCreateOrphanPath,
-  tokenCreatePath,
+  tokenCreatePaths,
   tokenLookupAccessorPath,
   tokenLookupPath,
   tokenLookupSelfPath,
@@ -363,7 +355,10 @@ export function systemBackends(services: CoreServices): readonly SystemBackend[]
     systemBackend(
       "auth/token/",
       TOKEN_MOUNT,
-      [...TOKEN_PATHS.map((make) => make({ ...services, systems: () => backends })).map(namespaced), tokenTidyPath()],
+      [
+        ...TOKEN_PATHS.flatMap((make) => make({ ...services, systems: () => backends })).map(namespaced),
+        tokenTidyPath(),
+      ],
       "Tokens.",
     ),
     systemBackend(
@@ -402,4 +397,8 @@ function systemBackend(
     backend,
     declaration: (path) => present(byDefinition.get(path), "every path was declared"),
   };
+}
+
+function mountPaths(category: MountCategory): (services: CoreServices) => readonly SystemPath[] {
+  return (services) => [mountPath, mountsPath, mountTunePath].map((make) => make(services, category));
 }

@@ -1,5 +1,5 @@
 /** Converts the request path's data into the fields of audit records. */
-import type { AuditAuth, AuditMount, AuditOutcome, AuditResponse, AuditWrap } from "@strongroom/audit";
+import type { AuditAuth, AuditMount, AuditOutcome, AuditResponse } from "@strongroom/audit";
 import { ownerId } from "../common/namespace.ts";
 import type { Identity } from "../identity/identity.ts";
 import { allPolicies } from "../identity/token-identity.ts";
@@ -51,7 +51,7 @@ export function auditAuth(entry: TokenEntry, identity: Identity, token: Uint8Arr
 
 /** `result` is the one before wrapping. */
 export function auditResponse(result: CoreResult, wrap: WrapInfo | undefined): AuditResponse | undefined {
-  const wrapped = wrap === undefined ? undefined : { wrap: auditWrap(wrap) };
+  const wrapped = wrap === undefined ? undefined : { wrap };
   switch (result.kind) {
     case "data": {
       const { data, auth, lease, warnings, headers } = result;
@@ -101,9 +101,4 @@ function newAuth(auth: AuthInfo): AuditAuth {
     tokenTtlSeconds: auth.leaseDurationSeconds,
     lineage: auth.lineage,
   };
-}
-
-function auditWrap(wrap: WrapInfo): AuditWrap {
-  const { wrappedAccessor, ...rest } = wrap;
-  return wrappedAccessor === undefined ? rest : { ...rest, wrappedAccessor };
 }

@@ -60,7 +60,7 @@ export class AuditTable {
 
   change(tx: Transaction, change: (state: AuditTableState) => AuditTableState): void {
     const { devices, headers } = change(this.#load(tx));
-    this.#rows(tx).put(PATH, ROW.encode({ devices, headers }));
+    ROW.write(this.#rows(tx), PATH, { devices, headers });
     raiseEpochs(tx, [CLUSTER_EPOCH]);
   }
 
@@ -69,8 +69,7 @@ export class AuditTable {
   }
 
   #load(tx: Transaction): AuditTableState {
-    const bytes = this.#rows(tx).get(PATH);
-    return bytes === undefined ? EMPTY : ROW.decode(bytes);
+    return ROW.read(this.#rows(tx), PATH) ?? EMPTY;
   }
 
   #rows(tx: Transaction): BarrierView {

@@ -23,6 +23,7 @@ export {
   ROOT_NAMESPACE,
   type SealableNamespace,
 } from "./namespace.ts";
+export { folderPages } from "./pages.ts";
 export { readLocally } from "./read-locally.ts";
 export { base64Json, hexJson, textJson } from "./secret-json.ts";
 export { StateCache } from "./state-cache.ts";

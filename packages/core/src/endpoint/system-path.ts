@@ -123,18 +123,23 @@ export interface SystemOperation<S extends FieldSchemas, Context> {
   /** A list whose handler also serves scans; see `isScan`. */
   readonly scans?: true;
   /** Runs before the transaction, on a read-only one. The handler receives the result as `context.prepared`. */
-  prepare?(context: Context & Preparing, fields: Fields<S>, request: LogicalRequest): Promise<unknown>;
+  prepare?(this: void, context: Context & Preparing, fields: Fields<S>, request: LogicalRequest): Promise<unknown>;
   /** `prepare` runs only after the handler has returned `NEEDS_PREPARE`. */
   readonly preparesOnDemand?: true;
   /** `request` has the body and the query as they were sent, for the few endpoints whose fields do not describe them. */
-  handler(context: Context, fields: Fields<S>, request: LogicalRequest): LogicalResponse | Promise<LogicalResponse>;
+  handler(
+    this: void,
+    context: Context,
+    fields: Fields<S>,
+    request: LogicalRequest,
+  ): LogicalResponse | Promise<LogicalResponse>;
 }
 
 type Run = SystemAccess["run"];
 
 /** The patterns, fields and texts are those of `PathDefinition`. */
 export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
-  extends SystemAccess,
+  extends Omit<SystemAccess, "run" | "reply">,
     Pick<
       PathDefinition<S>,
       | "pattern"
@@ -153,7 +158,10 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
     > {
   /** What the operations do to objects, as in `PathDefinition`. It is unrelated to `run`. */
   readonly effect?: DeclaredEffect<S, SystemTouchContext>;
-  readonly run: R;
+  /** The default is `transaction`. */
+  readonly run?: R;
+  /** The default is `envelope`. */
+  readonly reply?: ReplyForm;
   readonly operations: Readonly<
     Partial<Record<Operation, SystemOperation<S, R extends "effect" ? EffectContext : SystemContext>>>
   >;
@@ -162,7 +170,7 @@ export interface SystemPathDefinition<S extends FieldSchemas, R extends Run>
 }
 
 /** Defines an endpoint of the server's own, and type-checks its fields against its handlers. */
-export function defineSystemPath<const S extends FieldSchemas, const R extends Run>(
+export function defineSystemPath<const S extends FieldSchemas, const R extends Run = "transaction">(
   definition: SystemPathDefinition<S, R>,
 ): SystemPath {
   const { pattern, fields, synopsis, description, takesArbitraryInput, returnsSecrets, object, effect, comparison } =
@@ -192,21 +200,18 @@ export function defineSystemPath<const S extends FieldSchemas, const R extends R
       existence: (context, _request, captures) => definition.existence?.(SystemContext.of(context), captures) === true,
     }),
   });
-  return { ...definition, path };
+  return { run: "transaction", reply: "envelope", ...definition, path };
 }
 
 /** The router calls each handler as an engine's. */
 function forRouter<S extends FieldSchemas>(operation: SystemOperation<S, SystemContext>): OperationDefinition<S> {
+  const { prepare, handler, ...declared } = operation;
   return {
-    summary: operation.summary,
-    ...(operation.effect && { effect: operation.effect }),
-    ...(operation.scans && { scans: operation.scans }),
-    ...(operation.writes && { writes: operation.writes }),
-    ...(operation.preparesOnDemand && { preparesOnDemand: true }),
-    ...(operation.prepare && {
-      prepare: async (context, request, fields) => operation.prepare?.(SystemContext.of(context), fields, request),
+    ...declared,
+    ...(prepare && {
+      prepare: async (context, request, fields) => prepare(SystemContext.of(context), fields, request),
     }),
-    handler: (context, request, fields) => operation.handler(SystemContext.of(context), fields, request),
+    handler: (context, request, fields) => handler(SystemContext.of(context), fields, request),
   };
 }
 

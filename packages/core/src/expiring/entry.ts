@@ -1,6 +1,8 @@
 /** The entries of `sys/expiring`, and the question that each of their sources answers. */
 import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
-import { isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
+import { isBehindSeal, isWithin, lockedBy, type Namespace } from "../common/namespace.ts";
+import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
+import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 
 export type EntryKind =
   | "due_secret"
@@ -69,6 +71,18 @@ export function pathTo(
   if (inner === undefined || inner.closing || !isWithin(inner, namespace)) return undefined;
   if (lockedBy(inner) && !viewer?.passesLocks) return undefined;
   return inner.path.slice(namespace.path.length);
+}
+
+/** Yields the unsealed namespaces that the survey reaches, each with the path to it. */
+export function* openNamespaces(
+  { namespaces, namespaceKeys }: { readonly namespaces: NamespaceStore; readonly namespaceKeys: NamespaceKeys },
+  survey: Pick<Survey, "tx" | "namespace"> & { readonly viewer?: Viewer },
+): Generator<{ readonly namespace: Namespace; readonly prefix: string }> {
+  for (const namespace of [survey.namespace, ...namespaces.tree(survey.tx, "read").descendants(survey.namespace)]) {
+    const prefix = pathTo(survey, namespace);
+    if (prefix !== undefined && !isBehindSeal(namespace) && namespaceKeys.isOpen(namespace))
+      yield { namespace, prefix };
+  }
 }
 
 export const MOST_ROWS = 100_000;

@@ -1,9 +1,8 @@
 /** Finds the standing access that is stopped or has no owner, and the references that have lost a source. */
-import { isBehindSeal } from "../common/namespace.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
 import type { StandingService } from "../standing/standing-service.ts";
-import { pathTo, type Source } from "./entry.ts";
+import { openNamespaces, type Source } from "./entry.ts";
 
 export function standingSource(standing: StandingService, namespaces: NamespaceStore, keys: NamespaceKeys): Source {
   return {
@@ -11,9 +10,7 @@ export function standingSource(standing: StandingService, namespaces: NamespaceS
     countEveryMs: 60_000,
     async search(survey) {
       const { tx, nowMs, viewer } = survey;
-      for (const namespace of [survey.namespace, ...namespaces.tree(tx, "read").descendants(survey.namespace)]) {
-        const prefix = pathTo(survey, namespace);
-        if (prefix === undefined || isBehindSeal(namespace) || !keys.isOpen(namespace)) continue;
+      for (const { namespace, prefix } of openNamespaces({ namespaces, namespaceKeys: keys }, survey)) {
         for await (const each of standing.list(tx, namespace, (mount) => viewer.reaches(prefix + mount))) {
           const isStopped = each.state === "stopped";
           if (!viewer.may("read", prefix + each.path)) continue;

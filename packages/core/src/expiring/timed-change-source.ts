@@ -1,13 +1,13 @@
 /** Finds what the holders of memberships that have ended set up for others. */
 import { formatTimestamp } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
-import { inNamespace, isBehindSeal } from "../common/namespace.ts";
+import { inNamespace } from "../common/namespace.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import type { Identities } from "../identity/identities.ts";
 import { type TimedChange, timedChanges } from "../identity/timed-changes.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
-import { pathTo, type Source, type Survey } from "./entry.ts";
+import { openNamespaces, type Source, type Survey } from "./entry.ts";
 
 interface Parts {
   readonly bounds: Bounds;
@@ -65,11 +65,9 @@ export async function dismissTimedChanges(
 
 /** A member can extend its own membership, or make it a lasting one, so the end that it had at the change counts too. */
 async function* leftChanges(parts: Parts, scope: Scope): AsyncGenerator<LeftChange> {
-  const { bounds, identities, namespaces, namespaceKeys } = parts;
+  const { bounds, identities } = parts;
   const { tx, nowMs } = scope;
-  for (const namespace of [scope.namespace, ...namespaces.tree(tx, "read").descendants(scope.namespace)]) {
-    const prefix = pathTo(scope, namespace);
-    if (prefix === undefined || isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) continue;
+  for (const { namespace, prefix } of openNamespaces(parts, scope)) {
     const view = inNamespace(tx, namespace, () => identities.rows.view(tx));
     for await (const [row, change] of timedChanges(view)) {
       const hasEnded = nowMs >= change.bound.endMs || nowMs >= bounds.endOf(tx, [change.bound]);

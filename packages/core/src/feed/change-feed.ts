@@ -1,6 +1,6 @@
 /** Subscriptions to the changes of secrets: each change once and in order, or an explicit resync. See ADR 18. */
 import type { Barrier } from "@strongroom/barrier";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Counter, Metrics } from "@strongroom/runtime";
 import {
   type Invalidation,
@@ -176,7 +176,7 @@ export class ChangeFeed {
     if (!(await this.hasVersion(CHANGE_FEED))) {
       const message =
         "a member of the cluster runs an older version that does not record changes: upgrade all members first";
-      throw new LogicalError("invalid_request", message);
+      throw invalid(message);
     }
     const keep = (tx: Transaction): number => keepRecording(tx, subject, store.logTimeMs());
     const deadlineMs = store.clock.monotonicMs() + RENEWAL_DEADLINE_MS;

@@ -4,6 +4,7 @@ import { present } from "@strongroom/runtime";
 import { type KeyedRow, keyAfter } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import { changesIn, type FeedChange, floorOf, raiseFloor } from "./feed-rows.ts";
 import { rowsFrom } from "./position.ts";
 import { endRecording, hasLapsed, RECORDINGS_RANGE, RETENTION_MS } from "./recordings.ts";
@@ -53,15 +54,10 @@ export class FeedSweeper implements BackgroundTask {
 
 async function endLapsedRecordings(store: LeaderStore): Promise<void> {
   const nowMs = store.nowMs();
-  let range = RECORDINGS_RANGE;
-  for (;;) {
-    const rows = await store.localRows(range, ROWS_PER_COMMAND);
-    const last = rows.at(-1);
-    if (last === undefined) return;
+  for await (const rows of rangePages(RECORDINGS_RANGE, (rest) => store.localRows(rest, ROWS_PER_COMMAND))) {
     const lapsed = rows.filter(({ row }) => hasLapsed(row, nowMs));
     await store.write((tx) => {
       for (const { key } of lapsed) if (hasLapsed(tx.get(key), nowMs)) endRecording(tx, key);
     });
-    range = { gte: keyAfter(last.key), lt: range.lt };
   }
 }

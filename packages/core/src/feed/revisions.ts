@@ -3,7 +3,7 @@
  * watched one, so a revision also names the cluster and the subject that it belongs to.
  */
 import { createHash } from "node:crypto";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Position } from "./position.ts";
 
 const FORM = /^([0-9a-f]{20})-([0-9a-f]{8})$/;
@@ -22,7 +22,7 @@ export class Revisions {
   /** Undefined for a revision of another cluster or subject. Throws `LogicalError` if the text is no revision. */
   parse(revision: string): Position | undefined {
     const match = FORM.exec(revision);
-    if (match === null) throw new LogicalError("invalid_request", '"after" must be the revision of an earlier message');
+    if (match === null) throw invalid('"after" must be the revision of an earlier message');
     return match[2] === this.#origin ? match[1] : undefined;
   }
 }

@@ -3,7 +3,7 @@
  * their case.
  */
 import type { BarrierView } from "@strongroom/barrier";
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 import { readText, writeText } from "./identity-rows.ts";
 
 const MAX_BYTES = 1024;
@@ -15,9 +15,7 @@ export function isName(name: string): boolean {
 
 /** Throws `LogicalError` for a name that no row can have. */
 export function checkName(name: string, what: string): void {
-  if (!isName(name)) {
-    throw new LogicalError("invalid_field", `the name of ${what} has 1 to ${MAX_BYTES} bytes of valid Unicode`);
-  }
+  if (!isName(name)) throw invalidField(`the name of ${what} has 1 to ${MAX_BYTES} bytes of valid Unicode`);
 }
 
 export function segmentOf(name: string): string {

@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
 import { expiringRows, JsonRow, type MembershipBound, type Operation } from "@strongroom/logical";
+import { folderPages } from "../common/pages.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 
 export interface TimedChange {
@@ -39,13 +40,10 @@ export function recordTimedChange(view: BarrierView, change: TimedChange): void 
 
 /** Yields each change with the path of its row. */
 export async function* timedChanges(view: BarrierView): AsyncGenerator<readonly [string, TimedChange]> {
-  let after: Uint8Array | undefined;
-  do {
-    const page = await view.walk(FOLDER, { after, limit: ROWS_PER_PAGE });
+  for await (const page of folderPages(view, FOLDER, ROWS_PER_PAGE)) {
     for (const row of page) {
       yield [row.path, ROW.decode(row.value())];
       await view.pacer.step();
     }
-    after = page.length < ROWS_PER_PAGE ? undefined : page.at(-1)?.storageKey;
-  } while (after !== undefined);
+  }
 }

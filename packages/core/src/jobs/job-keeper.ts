@@ -1,9 +1,10 @@
 /** Makes parked jobs due again when this node can do them, and counts the jobs that are overdue. */
 import { flatMapPaced } from "@strongroom/logical";
-import { type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
+import type { KeyRange, Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { PARKED_MS } from "../background/due-index.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import { DUE_JOBS, FAILING_JOBS, failingKey, idInJobKey, type JobId, mountOfJob, UNFINISHED_JOBS } from "./job-keys.ts";
 import type { JobMetrics } from "./job-metrics.ts";
 import type { JobOwners } from "./job-owner.ts";
@@ -70,12 +71,9 @@ export class JobKeeper implements BackgroundTask {
     return countOf(store, ids, (tx, id) => tx.peek(failingKey(id)) === undefined);
   }
 
-  async #unpark(store: LeaderStore, { gte, lt }: KeyRange): Promise<void> {
+  async #unpark(store: LeaderStore, range: KeyRange): Promise<void> {
     const { rows } = this.#parts;
-    for (;;) {
-      const page = await store.rows({ gte, lt }, JOBS_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) return;
+    for await (const page of rangePages(range, (rest) => store.rows(rest, JOBS_PER_PAGE))) {
       await store.write(async (tx) => {
         for (const id of page.map(({ key }) => DUE_JOBS.idOf(key))) {
           const state = rows.get(tx, id);
@@ -83,7 +81,6 @@ export class JobKeeper implements BackgroundTask {
           await tx.pacer.step();
         }
       });
-      gte = keyAfter(last.key);
     }
   }
 }

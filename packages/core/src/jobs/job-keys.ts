@@ -1,7 +1,7 @@
 /** The keys of scheduled work; see docs/formats/jobs.md. */
 import { createHash } from "node:crypto";
 import { type Scope, scopeKey } from "@strongroom/barrier";
-import { concatBytes, equalBytes, toHex } from "@strongroom/runtime";
+import { concatBytes, equalBytes, toHex, toUuid } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { DueIndex } from "../background/due-index.ts";
 import type { Owned } from "../common/namespace.ts";
@@ -45,7 +45,7 @@ export function isHeldJob(id: JobId): boolean {
 /** The mount that has the job's row. */
 export function mountOfJob(id: JobId): Owned & { readonly uuid: string } {
   const namespaceId = id.subarray(0, NAMESPACE_BYTES);
-  const uuid = toHex(id.subarray(NAMESPACE_BYTES, -HASH_BYTES)).replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  const uuid = toUuid(id.subarray(NAMESPACE_BYTES, -HASH_BYTES));
   return equalBytes(namespaceId, ROOT_NAMESPACE_ID) ? { uuid } : { uuid, namespaceId: toHex(namespaceId) };
 }
 

@@ -3,7 +3,7 @@
  * so a search finds the next work first, and nothing is kept in memory.
  */
 import { createHash } from "node:crypto";
-import { assert, fromHex, toHex } from "@strongroom/runtime";
+import { assert, fromHex, toUuid } from "@strongroom/runtime";
 import { KEY_KIND, type KeyRange, makeKey, prefixRange } from "@strongroom/storage";
 import { DueIndex } from "../background/due-index.ts";
 import { type Owned, ownerId } from "../common/namespace.ts";
@@ -72,6 +72,5 @@ export function isTaskKey(key: Uint8Array): boolean {
 
 /** The mount in a key of any index except tasks: the UUID in text form. */
 export function mountUuidOf(key: Uint8Array): string {
-  const hex = toHex(key.subarray(key.length - 2 * ID_BYTES, key.length - ID_BYTES));
-  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
+  return toUuid(key.subarray(key.length - 2 * ID_BYTES, key.length - ID_BYTES));
 }

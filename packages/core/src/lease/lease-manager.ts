@@ -5,11 +5,12 @@
 import type { Barrier } from "@strongroom/barrier";
 import { beforeCutOver, type Internal, type LogicalError, refused } from "@strongroom/logical";
 import { assert, type Entropy, fromUtf8, present, toHex } from "@strongroom/runtime";
-import { clusterVersionOf, keyAfter, type Transaction } from "@strongroom/storage";
+import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { randomBase62 } from "../common/base62.ts";
 import { stateOfMove } from "../common/move-row.ts";
 import { namespaceOf, ownerId } from "../common/namespace.ts";
+import { rangePages } from "../common/pages.ts";
 import type { Bounds } from "../identity/bounds.ts";
 import type { MountTable } from "../mounts/mount-table.ts";
 import type { Mounts } from "../mounts/mounts.ts";
@@ -169,11 +170,7 @@ export class LeaseManager implements LeaseStore {
 
   async revokeOf(store: LeaderStore, tokenHash: Uint8Array, only?: (entry: LeaseEntry) => boolean): Promise<void> {
     const { rows } = this.#parts;
-    let { gte, lt } = tokenRange(tokenHash);
-    for (;;) {
-      const page = await store.rows({ gte, lt }, LEASES_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) return;
+    for await (const page of rangePages(tokenRange(tokenHash), (rest) => store.rows(rest, LEASES_PER_PAGE))) {
       await store.write((tx) => {
         for (const row of page) {
           const ref = rows.refOf(row);
@@ -181,7 +178,6 @@ export class LeaseManager implements LeaseStore {
           if (entry?.state === "live" && only?.(entry) !== false) this.queue(tx, { ref, entry }, { force: false });
         }
       });
-      gte = keyAfter(last.key);
     }
   }
 

@@ -7,6 +7,7 @@ import { type Invalidation, type KeyedRow, type KeyRange, keyAfter } from "@stro
 import type { BackgroundTask } from "../background/background-work.ts";
 import { Lanes } from "../background/lanes.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import type { FailingLane, LaneHealth } from "./lane-health.ts";
 import { DUE_LEASES, irrevocableRange, isTokenKey, mountUuidOf } from "./lease-keys.ts";
 import { type LeaseRevoker, LONGEST_RETRY_MS } from "./lease-revoker.ts";
@@ -92,14 +93,10 @@ export class LeaseRetrier implements BackgroundTask {
   }
 
   /** Makes the failed leases of a lane due, among those that `range` names. */
-  async #requeue(store: LeaderStore, failing: FailingLane, { gte, lt }: KeyRange): Promise<void> {
-    for (;;) {
-      const page = await store.localRows({ gte, lt }, LEASES_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) return;
+  async #requeue(store: LeaderStore, failing: FailingLane, range: KeyRange): Promise<void> {
+    for await (const page of rangePages(range, (rest) => store.localRows(rest, LEASES_PER_PAGE))) {
       const own = page.filter(({ key }) => mountUuidOf(key) === failing.mountUuid);
       if (own.length > 0) await this.#requeuePage(store, failing, own);
-      gte = keyAfter(last.key);
     }
   }
 

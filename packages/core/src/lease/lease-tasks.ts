@@ -6,10 +6,11 @@
 import { type Barrier, tokenRowKey } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { asError, type Entropy, type Logger } from "@strongroom/runtime";
-import { type Invalidation, type KeyedRow, keyAfter, type Transaction } from "@strongroom/storage";
+import type { Invalidation, KeyedRow, Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { type Owned, ROOT_NAMESPACE } from "../common/namespace.ts";
+import { rangePages } from "../common/pages.ts";
 import type { MountEntry } from "../mounts/mount-entry.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
@@ -91,11 +92,7 @@ export class LeaseTasks implements BackgroundTask {
 
   async run(store: LeaderStore): Promise<void> {
     let failure: unknown;
-    let { gte, lt } = taskRange();
-    for (;;) {
-      const page = await store.rows({ gte, lt }, TASKS_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) break;
+    for await (const page of rangePages(taskRange(), (rest) => store.rows(rest, TASKS_PER_PAGE))) {
       for (const row of page) {
         try {
           await this.#do(store, this.#read(row), row.row.revision.index);
@@ -105,7 +102,6 @@ export class LeaseTasks implements BackgroundTask {
           failure ??= asError(thrown);
         }
       }
-      gte = keyAfter(last.key);
     }
     if (failure !== undefined) throw failure;
   }
@@ -225,17 +221,13 @@ export class LeaseTasks implements BackgroundTask {
   }
 
   async #tidy(store: LeaderStore): Promise<{ readonly checked: number; readonly mended: number }> {
-    let { gte, lt } = DUE_LEASES.all;
     let checked = 0;
     let mended = 0;
-    for (;;) {
-      const page = await store.rows({ gte, lt }, LEASES_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) return { checked, mended };
+    for await (const page of rangePages(DUE_LEASES.all, (rest) => store.rows(rest, LEASES_PER_PAGE))) {
       checked += page.length;
       mended += await store.write((tx) => this.#tidyPage(tx, page));
-      gte = keyAfter(last.key);
     }
+    return { checked, mended };
   }
 
   #tidyPage(tx: Transaction, page: readonly KeyedRow[]): number {

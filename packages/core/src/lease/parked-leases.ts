@@ -4,11 +4,12 @@
  * They are parked at the end of the index of due leases, where they cost nothing and use up no attempts. This task
  * counts them, and makes them due again.
  */
-import { type Invalidation, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
+import type { Invalidation, KeyRange, Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import { PARKED_MS } from "../background/due-index.ts";
 import { isHeld } from "../background/hold.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import type { Mounts } from "../mounts/mounts.ts";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { NamespaceStore } from "../namespaces/namespace-store.ts";
@@ -86,12 +87,9 @@ export class ParkedLeases implements BackgroundTask {
     this.#parts.metrics.parked.set(0);
   }
 
-  async #unpark(store: LeaderStore, { gte, lt }: KeyRange): Promise<void> {
+  async #unpark(store: LeaderStore, range: KeyRange): Promise<void> {
     const { rows } = this.#parts;
-    for (;;) {
-      const page = await store.rows({ gte, lt }, LEASES_PER_PAGE);
-      const last = page.at(-1);
-      if (last === undefined) return;
+    for await (const page of rangePages(range, (rest) => store.rows(rest, LEASES_PER_PAGE))) {
       await store.write((tx) => {
         const dueMs = Math.floor(store.nowMs());
         for (const ref of page.map((row) => rows.refOf(row))) {
@@ -100,7 +98,6 @@ export class ParkedLeases implements BackgroundTask {
           rows.replace(tx, ref, { before: entry, after: { ...entry, dueMs, error: "" } });
         }
       });
-      gte = keyAfter(last.key);
     }
   }
 }

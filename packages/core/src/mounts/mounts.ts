@@ -6,7 +6,7 @@
 import type { Barrier, BarrierView, DecodedRow, ViewCaches } from "@strongroom/barrier";
 import {
   type BackendFactory,
-  LogicalError,
+  invalid,
   type LogicalStorage,
   type MountInfo,
   type MountWith,
@@ -170,7 +170,7 @@ export class Mounts {
     for (const entry of entriesOf(changed.added)) {
       assert(ownerId(entry) === id, "a namespace changes only its own mounts");
       if (id !== ROOT_NAMESPACE.id && Buffer.byteLength(JSON.stringify(entry)) > MAX_ENTRY_BYTES) {
-        throw new LogicalError("invalid_request", `the settings of a mount may take ${MAX_ENTRY_BYTES} bytes`);
+        throw invalid(`the settings of a mount may take ${MAX_ENTRY_BYTES} bytes`);
       }
     }
     this.#change(tx, changed);
@@ -235,7 +235,7 @@ export class Mounts {
     const available = this.#mountable(category);
     if (factory === undefined || !available.includes(factory.type)) {
       const message = `plugin not found in the catalog: ${type}; available: ${available.join(", ")}`;
-      throw new LogicalError("invalid_request", message);
+      throw invalid(message);
     }
     factory.create(resolved);
     return resolved;

@@ -131,12 +131,11 @@ export class NamespaceRekeys {
   }
 
   #get(tx: Transaction, namespace: SealableNamespace): Rekey {
-    const bytes = this.#view(tx, namespace).get(PATH);
-    return bytes === undefined ? NO_REKEY : ROW.decode(bytes);
+    return ROW.read(this.#view(tx, namespace), PATH) ?? NO_REKEY;
   }
 
   #put(tx: Transaction, namespace: SealableNamespace, rekey: Rekey): void {
-    this.#view(tx, namespace).put(PATH, ROW.encode(rekey));
+    ROW.write(this.#view(tx, namespace), PATH, rekey);
   }
 
   #view(tx: Transaction, namespace: SealableNamespace): BarrierView {

@@ -95,7 +95,7 @@ export class NamespaceStore {
     const head = this.#head(tx);
     const created = head.created + 1;
     const createdBefore9 = head.createdBefore9 ?? (clusterVersionOf(tx) >= 9 ? head.created : undefined);
-    this.#view(tx).put(TREE_PATH, HEAD_ROW.encode({ created, createdBefore9 }));
+    HEAD_ROW.write(this.#view(tx), TREE_PATH, { created, createdBefore9 });
     const id = (Math.imul(created, ID_FACTOR) >>> 0).toString(16).padStart(8, "0");
     const parent = namespaceOf(tx);
     const namespace = { id, path: `${parent.path}${name}/`, parent, lockHash: "", closing: false };
@@ -138,7 +138,7 @@ export class NamespaceStore {
   }
 
   putDetails(tx: Transaction, { id }: Namespace, details: NamespaceDetails): void {
-    this.#view(tx).put(`${DETAILS_PATH}/${id}`, DETAILS_ROW.encode(details));
+    DETAILS_ROW.write(this.#view(tx), `${DETAILS_PATH}/${id}`, details);
   }
 
   onInvalidation(event: Invalidation): void {
@@ -198,6 +198,5 @@ function partPath(part: number): string {
 }
 
 function readPart(view: BarrierView, path: string): Part {
-  const bytes = view.get(path);
-  return bytes === undefined ? [] : PART_ROW.decode(bytes).namespaces;
+  return PART_ROW.read(view, path)?.namespaces ?? [];
 }

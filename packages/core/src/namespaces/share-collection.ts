@@ -92,7 +92,7 @@ export class ShareCollection {
       return key;
     }
     const after = { ...before, shares: [...before.shares, { position, id: hold(share) }] };
-    barrier.view(tx, sealScopeOf(namespace)).put(PATH, ROW.encode(after));
+    ROW.write(barrier.view(tx, sealScopeOf(namespace)), PATH, after);
     const { seal } = namespace;
     const sharesUntilMs =
       before.shares.length > 0 ? seal.sharesUntilMs : Math.floor(store.logTimeMs()) + CEREMONY_TTL_MS;

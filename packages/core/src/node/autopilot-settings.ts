@@ -1,7 +1,8 @@
 /** The operator's autopilot settings: one encrypted system row, as JSON with a version. */
 import type { Barrier } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
-import { type ReplicatedStore, Transaction } from "@strongroom/storage";
+import type { ReplicatedStore, Transaction } from "@strongroom/storage";
+import { readLocally } from "../common/read-locally.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 
 /** Durations are in milliseconds. */
@@ -28,21 +29,15 @@ const PATH = "core/autopilot";
 const ROW = new JsonRow<AutopilotSettings>("the autopilot's settings", { version: 1 });
 
 export function readAutopilotSettings(tx: Transaction, barrier: Barrier): AutopilotSettings {
-  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-  return bytes === undefined ? DEFAULT_AUTOPILOT_SETTINGS : ROW.decode(bytes);
+  return ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH) ?? DEFAULT_AUTOPILOT_SETTINGS;
 }
 
 export function writeAutopilotSettings(tx: Transaction, barrier: Barrier, settings: AutopilotSettings): void {
-  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode(settings));
+  ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, settings);
 }
 
 /** The settings in this node's own state; the defaults while it is sealed. */
 export function currentAutopilotSettings(store: ReplicatedStore, barrier: Barrier): AutopilotSettings {
   if (barrier.sealed) return DEFAULT_AUTOPILOT_SETTINGS;
-  const snapshot = store.localSnapshot();
-  try {
-    return readAutopilotSettings(new Transaction(snapshot), barrier);
-  } finally {
-    snapshot.release();
-  }
+  return readLocally(store, (tx) => readAutopilotSettings(tx, barrier));
 }

@@ -22,11 +22,10 @@ const PATH = "core/browsers";
 const ROW = new JsonRow<BrowserSettings>("the settings for browsers", { version: 1 });
 
 export function readBrowserSettings(tx: Transaction, barrier: Barrier): BrowserSettings {
-  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-  return bytes === undefined ? { pageHeaders: [] } : ROW.decode(bytes);
+  return ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH) ?? { pageHeaders: [] };
 }
 
 /** Keeps the settings that `change` omits. */
 export function changeBrowserSettings(tx: Transaction, barrier: Barrier, change: Partial<BrowserSettings>): void {
-  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode({ ...readBrowserSettings(tx, barrier), ...change }));
+  ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, { ...readBrowserSettings(tx, barrier), ...change });
 }

@@ -15,10 +15,9 @@ const PATH = "core/https-authority";
 const ROW = new JsonRow<HttpsAuthority>("the HTTPS authority", { version: 1 });
 
 export function readHttpsAuthority(tx: Transaction, barrier: Barrier): HttpsAuthority | undefined {
-  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-  return bytes === undefined ? undefined : ROW.decode(bytes);
+  return ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH);
 }
 
 export function writeHttpsAuthority(tx: Transaction, barrier: Barrier, authority: HttpsAuthority): void {
-  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode(authority));
+  ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, authority);
 }

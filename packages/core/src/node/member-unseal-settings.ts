@@ -20,12 +20,11 @@ const PATH = "core/member-unseal";
 const ROW = new JsonRow<MemberUnsealSettings>("the settings of member unsealing", { version: 1 });
 
 export function readMemberUnsealSettings(tx: Transaction, barrier: Barrier): MemberUnsealSettings {
-  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-  return bytes === undefined ? DEFAULT_MEMBER_UNSEAL : ROW.decode(bytes);
+  return ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH) ?? DEFAULT_MEMBER_UNSEAL;
 }
 
 export function writeMemberUnsealSettings(tx: Transaction, barrier: Barrier, settings: MemberUnsealSettings): void {
-  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode(settings));
+  ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, settings);
 }
 
 /** The settings at or after the time of the call, which needs a leader. */

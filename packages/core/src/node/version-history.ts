@@ -25,8 +25,7 @@ const ROW = new JsonRow<{ readonly installed: readonly InstalledVersion[] }>("th
 
 /** Returns the versions that have led the cluster, in chronological order. */
 export function readVersionHistory(tx: Transaction, barrier: Barrier): readonly InstalledVersion[] {
-  const bytes = barrier.view(tx, SYSTEM_SCOPE).get(PATH);
-  return bytes === undefined ? [] : ROW.decode(bytes).installed;
+  return ROW.read(barrier.view(tx, SYSTEM_SCOPE), PATH)?.installed ?? [];
 }
 
 /** Does nothing if the version has led before: the time of its first installation stays. */
@@ -34,7 +33,7 @@ export function recordVersion(tx: Transaction, barrier: Barrier, { version, buil
   const before = readVersionHistory(tx, barrier);
   if (before.some((installed) => installed.version === version)) return;
   const installed = [...before, { version, buildDate, installedMs: Math.floor(nowMs) }];
-  barrier.view(tx, SYSTEM_SCOPE).put(PATH, ROW.encode({ installed }));
+  ROW.write(barrier.view(tx, SYSTEM_SCOPE), PATH, { installed });
 }
 
 export class VersionRecorder implements BackgroundTask {

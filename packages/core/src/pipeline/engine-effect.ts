@@ -79,23 +79,12 @@ function perform(
   amendLease: (internal: Internal) => void,
 ): Promise<EffectResult> {
   const { dependencies, mounts, passwordPolicies } = services;
-  const { store, clock, entropy, timers, logger } = dependencies;
+  const { store, clock, timers } = dependencies;
   const { request, namespace } = state;
   const pacer = pacerOf(state);
   return withDeadline({ clock, timers, deadlineMs, signal: request.signal }, (signal) => {
     const commands = requestCommands(store, namespace, { deadlineMs, signal, pacer });
-    const work = new EngineWork({
-      mounts,
-      passwordPolicies,
-      entropy,
-      timers,
-      logger,
-      mount,
-      signal,
-      pacer,
-      commands,
-      store,
-    });
+    const work = new EngineWork({ ...dependencies, mounts, passwordPolicies, mount, signal, pacer, commands });
     const delegated = delegatedWork(services, namespace, work, commands);
     return pacer.timed(() => response.run({ ...work.withLease(granted?.held), amendLease, delegated }));
   });

@@ -3,8 +3,9 @@ import {
   type AliasCase,
   type AuthResponse,
   type HeldLease,
+  invalid,
   type LeaseGrant,
-  LogicalError,
+  type LogicalError,
   type MountInfo,
   type Origin,
 } from "@strongroom/logical";
@@ -67,8 +68,7 @@ export function grantLease(
 ): GrantedLease {
   const { entry, hash, useLimited } = present(bearer, "a secret is leased to a token");
   if (useLimited && entry.numUses === 0) {
-    throw new LogicalError(
-      "invalid_request",
+    throw invalid(
       "this request is the token's last use, and a lease would end with the token: use a token with more uses",
     );
   }

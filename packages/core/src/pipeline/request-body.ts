@@ -1,5 +1,5 @@
 /** A request's body as an object: parsed once, when first needed, which is after the token was checked. */
-import { type JsonLimits, type JsonObject, LogicalError, parseJson } from "@strongroom/logical";
+import { invalid, type JsonLimits, type JsonObject, parseJson } from "@strongroom/logical";
 
 /** RFC 8259 §2. */
 const BLANKS: ReadonlySet<number> = new Set([0x09, 0x0a, 0x0d, 0x20]);
@@ -33,7 +33,7 @@ export class RequestBody {
     // Sent by Go clients for no data: `vault write -f`, `vault unwrap`.
     if (document.root.isNull()) return undefined;
     const object = document.object();
-    if (object === undefined) throw new LogicalError("invalid_request", "the request body must be a JSON object");
+    if (object === undefined) throw invalid("the request body must be a JSON object");
     return object;
   }
 }

@@ -1,6 +1,6 @@
 /** The stage that turns a request into what its handler gets: a logical request, and a context. */
 import {
-  LogicalError,
+  invalid,
   type LogicalRequest,
   type Operation,
   type RequestContext,
@@ -38,9 +38,7 @@ export interface Resolved {
 /** Throws `LogicalError`. */
 export function resolve(attempt: Attempt, sent: Operation): Resolved {
   const { target, state } = attempt;
-  if (takesBody(sent) && state.request.path.endsWith("/")) {
-    throw new LogicalError("invalid_request", "cannot write to a path ending in '/'");
-  }
+  if (takesBody(sent) && state.request.path.endsWith("/")) throw invalid("cannot write to a path ending in '/'");
   const snapshotUse = snapshotUseOf(state.request);
   // A loaded snapshot is not among the transaction's rows.
   if (snapshotUse !== undefined) attempt.tx.readSet?.all();

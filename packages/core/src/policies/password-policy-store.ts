@@ -49,7 +49,7 @@ export class PasswordPolicyStore {
   /** Stores a policy. Throws `PasswordPolicyError` for an invalid one. */
   put(tx: Transaction, name: string, policy: StoredPasswordPolicy): void {
     parsePasswordPolicy(policy.text);
-    this.#view(tx).put(pathOf(name), ROW.encode(policy));
+    ROW.write(this.#view(tx), pathOf(name), policy);
   }
 
   /** Deleting what is not there is no error. */

@@ -4,7 +4,7 @@
  * epoch, which outdates the sets that name it on every node. A set is also outdated when one of its policies expires.
  */
 import type { BarrierView } from "@strongroom/barrier";
-import { type GatedCreator, JsonRow, LogicalError, policyNameOf } from "@strongroom/logical";
+import { type GatedCreator, invalid, JsonRow, policyNameOf } from "@strongroom/logical";
 import {
   BUILT_IN_POLICIES,
   type CompiledAcl,
@@ -39,6 +39,7 @@ import {
   ownedBy,
   ROOT_NAMESPACE,
 } from "../common/namespace.ts";
+import { folderPages } from "../common/pages.ts";
 import { StateCache } from "../common/state-cache.ts";
 import { type BarrierViews, scopesOf } from "../common/system-scope.ts";
 import type { Identities } from "../identity/identities.ts";
@@ -253,15 +254,12 @@ export class PolicyStore {
   async namesBelow(tx: Transaction, prefix: string): Promise<readonly string[]> {
     const [view, folder] = [this.#view(tx), `${DIRECTORY}/`];
     const names: string[] = [];
-    let after: Uint8Array | undefined;
-    do {
-      const page = await view.walk(folder, { after, limit: NAMES_A_PAGE });
+    for await (const page of folderPages(view, folder, NAMES_A_PAGE)) {
       names.push(
         ...page.map(({ path }) => nameOfSegment(path.slice(folder.length))).filter((name) => name.startsWith(prefix)),
       );
-      after = page.length < NAMES_A_PAGE ? undefined : page.at(-1)?.storageKey;
       await tx.pacer.step(page.length);
-    } while (after !== undefined);
+    }
     return names.sort();
   }
 
@@ -270,8 +268,7 @@ export class PolicyStore {
    * that cannot be changed.
    */
   put(tx: Transaction, name: string, text: string, expiresMs?: number): Policy {
-    if (isImmutablePolicy(name))
-      throw new LogicalError("invalid_request", `cannot update ${JSON.stringify(name)} policy`);
+    if (isImmutablePolicy(name)) throw invalid(`cannot update ${JSON.stringify(name)} policy`);
     const policy = parsePolicy(name, text);
     this.#view(tx).put(pathOf(name), ROW.encode({ text, expiresMs }));
     this.#raise(tx, name);
@@ -282,7 +279,7 @@ export class PolicyStore {
   delete(tx: Transaction, name: string): void {
     if (BUILT_IN_POLICIES.has(name)) {
       const shown = name === DEFAULT_POLICY ? name : JSON.stringify(name);
-      throw new LogicalError("invalid_request", `cannot delete ${shown} policy`);
+      throw invalid(`cannot delete ${shown} policy`);
     }
     const view = this.#view(tx);
     if (!view.exists(pathOf(name))) return;

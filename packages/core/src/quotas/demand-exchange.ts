@@ -13,6 +13,7 @@ import {
   runTransaction,
   type TimeLimit,
 } from "@strongroom/storage";
+import { firstRows } from "../common/first-rows.ts";
 import { type Demand, EXCHANGE_MS, type RateLimiter, type Usage } from "./rate-limiter.ts";
 
 const INDEX = Uint8Array.of(0x94);
@@ -90,25 +91,16 @@ export class DemandExchange {
     const abandoned: Uint8Array[] = [];
     const nowMs = this.#store.logTimeMs();
     const own = Buffer.from(this.#key);
-    const snapshot = this.#store.localSnapshot();
-    try {
-      const rows = snapshot.iterate(prefixRange(makeKey(KEY_KIND.index, INDEX)));
-      try {
-        for (const { key, row } of await rows.next(ROWS_AT_ONCE)) {
-          if (own.equals(key)) continue;
-          const report = JSON.parse(fromUtf8(this.#barrier.openValue(key, PURPOSE, row))) as Report;
-          if (nowMs - report.atMs > ABANDONED_MS) abandoned.push(key);
-          if (nowMs - report.atMs > limitMs(STALE, this.#store.timings)) continue;
-          for (const [client, demand] of Object.entries(report.demand)) {
-            const { perSecond = 0, allowed = 0 } = sums.get(client) ?? {};
-            sums.set(client, { perSecond: perSecond + demand.perSecond, allowed: allowed + demand.allowed });
-          }
-        }
-      } finally {
-        await rows.close();
+    const range = prefixRange(makeKey(KEY_KIND.index, INDEX));
+    for (const { key, row } of await firstRows(this.#store.localSnapshot(), range, ROWS_AT_ONCE)) {
+      if (own.equals(key)) continue;
+      const report = JSON.parse(fromUtf8(this.#barrier.openValue(key, PURPOSE, row))) as Report;
+      if (nowMs - report.atMs > ABANDONED_MS) abandoned.push(key);
+      if (nowMs - report.atMs > limitMs(STALE, this.#store.timings)) continue;
+      for (const [client, demand] of Object.entries(report.demand)) {
+        const { perSecond = 0, allowed = 0 } = sums.get(client) ?? {};
+        sums.set(client, { perSecond: perSecond + demand.perSecond, allowed: allowed + demand.allowed });
       }
-    } finally {
-      snapshot.release();
     }
     if (abandoned.length > 0) {
       const deadlineMs = this.#store.clock.monotonicMs() + limitMs(COMMIT_LIMIT, this.#store.timings);

@@ -5,7 +5,8 @@
 import type { Barrier, BarrierView } from "@strongroom/barrier";
 import { JsonRow } from "@strongroom/logical";
 import { equalBytes } from "@strongroom/runtime";
-import { type Invalidation, type ReplicatedStore, Transaction } from "@strongroom/storage";
+import type { Invalidation, ReplicatedStore, Transaction } from "@strongroom/storage";
+import { readLocally } from "../common/read-locally.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { QuotaRules } from "./quota-rules.ts";
 import type { RateLimit } from "./rate-limiter.ts";
@@ -59,17 +60,13 @@ export class QuotaStore {
   /** Returns the quotas as this worker knows them, without a read index. Throws `SealedError`. */
   latest(): Pick<Current, "settings" | "rules"> {
     if (this.#current !== undefined) return this.#current;
-    const snapshot = this.#store.localSnapshot();
-    try {
-      const tx = new Transaction(snapshot, { readOnly: true });
+    return readLocally(this.#store, (tx) => {
       const settings = this.settings(tx);
       const storageKey = this.#view(tx).storageKey(PATH);
       const current = { settings, rules: new QuotaRules(settings.rateLimits), storageKey };
-      if (snapshot.appliedIndex >= this.#changedAt) this.#current = current;
+      if (tx.appliedIndex >= this.#changedAt) this.#current = current;
       return current;
-    } finally {
-      snapshot.release();
-    }
+    });
   }
 
   onInvalidation(event: Invalidation): void {

@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import type { BarrierView } from "@strongroom/barrier";
 import { JsonRow, type LogicalStorage, type MembershipBound, type Origin, refused } from "@strongroom/logical";
 import type { ShareHolder } from "@strongroom/policy";
+import { folderPages } from "../common/pages.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
 
 /** The cluster version from which all members evaluate shares. */
@@ -70,13 +71,10 @@ export async function sharesAt(
   only?: "own",
 ): Promise<readonly Share[]> {
   const shares: Share[] = [];
-  let after: Uint8Array | undefined;
-  do {
-    const page = await view.walk(`${FOLDER}${mountUuid}/${folder}${only ? "*/" : ""}`, { after, limit: ROWS_PER_PAGE });
+  for await (const page of folderPages(view, `${FOLDER}${mountUuid}/${folder}${only ? "*/" : ""}`, ROWS_PER_PAGE)) {
     shares.push(...page.map((row) => ROW.decode(row.value())).filter(keeps));
-    after = page.length < ROWS_PER_PAGE ? undefined : page.at(-1)?.storageKey;
     await view.pacer.step(page.length);
-  } while (after !== undefined);
+  }
   return shares;
 }
 

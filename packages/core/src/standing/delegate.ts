@@ -3,6 +3,7 @@ import {
   canonicalPolicyName,
   type DelegatingLogin,
   type Delegation,
+  invalidField,
   LogicalError,
   type Origin,
   refused,
@@ -28,7 +29,7 @@ export async function delegate(
   const policies = [...new Set(names.map(canonicalPolicyName))].sort();
   const held = parts.policies.namesOf(tx, token);
   for (const name of policies) {
-    if (name === ROOT_POLICY) throw new LogicalError("invalid_field", "the root policy cannot be delegated");
+    if (name === ROOT_POLICY) throw invalidField("the root policy cannot be delegated");
     if (!choosesFreely(tx, token) && !held.includes(name)) {
       const text = `permission denied: this token does not hold the policy ${JSON.stringify(name)}`;
       throw new LogicalError("permission_denied", text, { fromState: true });

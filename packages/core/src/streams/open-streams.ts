@@ -4,7 +4,7 @@
  * checks read this node's own state, which a read index each second proves to be recent.
  */
 import { type Barrier, SealedError } from "@strongroom/barrier";
-import { type JobMemory, LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { invalid, type JobMemory, type LogicalResponse } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import { type Cancel, type Gauge, type Metrics, present } from "@strongroom/runtime";
 import { type Invalidation, type ReplicatedStore, type Transaction, UnavailableError } from "@strongroom/storage";
@@ -90,10 +90,8 @@ export class OpenStreams {
 
   /** Throws `LogicalError` if the request cannot open a stream. */
   admit({ request, bearer }: { readonly request: CoreRequest; readonly bearer: Bearer }): WithAccess {
-    if (bearer.useLimited) {
-      throw new LogicalError("invalid_request", "a token with a limited number of uses cannot open a stream");
-    }
-    if (request.wrapTtlSeconds !== undefined) throw new LogicalError("invalid_request", "a stream cannot be wrapped");
+    if (bearer.useLimited) throw invalid("a token with a limited number of uses cannot open a stream");
+    if (request.wrapTtlSeconds !== undefined) throw invalid("a stream cannot be wrapped");
     const { store, barrier, authenticator, policies, namespaces } = this.#parts;
     const presented = authenticator.present(present(request.token, "the request was authenticated"));
     const { remoteAddress } = request;

@@ -1,5 +1,5 @@
 /** The secrets that one watch covers, and its token's current access to them. */
-import { LogicalError, type MountInfo, type Watchable } from "@strongroom/logical";
+import { invalid, LogicalError, type MountInfo, type Watchable } from "@strongroom/logical";
 import type { CompiledAcl } from "@strongroom/policy";
 import type { FeedChange } from "../feed/feed-rows.ts";
 import type { Mount } from "../mounts/mount-table.ts";
@@ -70,9 +70,9 @@ export class WatchedPath {
 
 /** A token without access must not learn which mounts exist. */
 function unwatchable(acl: CompiledAcl, path: string, mount: Mount | undefined): Error {
-  if (path === "") return new LogicalError("invalid_request", "name the mount to watch, as in sys/watch/secret");
+  if (path === "") return invalid("name the mount to watch, as in sys/watch/secret");
   if (!acl.reaches(path.replace(/\/?$/, "/"))) return deniedByPolicy();
   return mount === undefined
     ? new LogicalError("unsupported_path", `there is no mount at "${path}"`, { subcode: "no_mount" })
-    : new LogicalError("invalid_request", `a mount of the type ${mount.info.type} cannot be watched`);
+    : invalid(`a mount of the type ${mount.info.type} cannot be watched`);
 }

@@ -9,6 +9,7 @@ import type { Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
 import { namespaceOf } from "../common/namespace.ts";
+import { folderPages } from "../common/pages.ts";
 import { SYSTEM_SCOPE } from "../common/system-scope.ts";
 import { type IdentityRows, readJson, writeJson } from "../identity/identity-rows.ts";
 import type { CoreJobKind } from "../jobs/job-owner.ts";
@@ -82,17 +83,14 @@ export class BatchLogins implements BackgroundTask {
   }
 
   async *#liveIn(tx: Transaction, view: BarrierView, nowMs: number): AsyncGenerator<TokenEntry> {
-    let after: Uint8Array | undefined;
-    do {
-      const page = await view.walk(DIRECTORY, { after, limit: PAGE });
+    for await (const page of folderPages(view, DIRECTORY, PAGE)) {
       for (const { path } of page) {
         const row = view.get(path);
         const batch = row && decodeTokenEntry(row);
         if (batch && this.#parts.authenticator.find(tx, { hash: NO_HASH, batch }, "read", nowMs)) yield batch;
         await tx.pacer.step();
       }
-      after = page.at(-1)?.storageKey;
-    } while (after !== undefined);
+    }
   }
 
   /** The time until which the namespace may have batch tokens from before the records began; 0 if it cannot. */

@@ -1,6 +1,6 @@
 /** The cubbyhole of a token: its rows belong to the token and not to the mount. */
 import type { BarrierView } from "@strongroom/barrier";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { NamespaceKeys } from "../namespaces/namespace-keys.ts";
 import type { Bearer } from "./authenticator.ts";
@@ -12,7 +12,7 @@ import { cubbyholeScope } from "./token-keys.ts";
  */
 export function cubbyholeOf(tx: Transaction, keys: NamespaceKeys, bearer: Bearer | undefined): BarrierView {
   if (bearer === undefined || bearer.entry.type === "batch") {
-    throw new LogicalError("invalid_request", 'cubbyhole operations are only supported by "service" type tokens');
+    throw invalid('cubbyhole operations are only supported by "service" type tokens');
   }
   return keys.viewFor(tx, cubbyholeScope(bearer.hash), bearer.entry);
 }

@@ -2,7 +2,7 @@
  * Creates tokens. The rows, accessor, index entry under the parent and lease are all written in the caller's
  * transaction. The id is only returned, never stored.
  */
-import { type Internal, LogicalError, type Origin } from "@strongroom/logical";
+import { type Internal, invalid, type Origin } from "@strongroom/logical";
 import type { Entropy } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 import type { CachedClusterVersion } from "../common/cached-cluster-version.ts";
@@ -96,9 +96,7 @@ export class TokenIssuer {
     };
     if (entry.type === "batch") {
       const clientToken = batch.seal(batchLogins.record(tx, entry));
-      if (clientToken === undefined) {
-        throw new LogicalError("invalid_request", "the metadata and policies are too large for a batch token");
-      }
+      if (clientToken === undefined) throw invalid("the metadata and policies are too large for a batch token");
       return authInfo(entry, clientToken);
     }
     const clientToken = id ?? randomServiceId(entropy);

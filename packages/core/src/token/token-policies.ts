@@ -3,7 +3,7 @@
  * role allows. `default` is added automatically if the parent has it, with sudo, or with a role, unless the client
  * excludes it.
  */
-import { canonicalPolicyName, checkMatchCost, LogicalError, matchesGlob } from "@strongroom/logical";
+import { canonicalPolicyName, checkMatchCost, invalid, matchesGlob } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { cleanPolicies, DEFAULT_POLICY } from "./policy-names.ts";
 import type { TokenEntry } from "./token-entry.ts";
@@ -21,7 +21,7 @@ export function grantPolicies(
 ): readonly string[] {
   const policies = role !== undefined && restricts(role) ? byRole(wish, role, parent) : byParent(wish, parent, sudo);
   if (policies.includes(ROOT_POLICY) && !parent.policies.includes(ROOT_POLICY)) {
-    throw new LogicalError("invalid_request", "root tokens may not be created without parent token being root");
+    throw invalid("root tokens may not be created without parent token being root");
   }
   return wish.noDefaultPolicy ? policies.filter((name) => name !== DEFAULT_POLICY) : policies;
 }
@@ -32,7 +32,7 @@ function byParent({ policies }: PolicyWish, parent: TokenEntry, sudo: boolean): 
   if (sudo) return cleanPolicies(asked, true);
   const held = new Set(parent.policies);
   if (!held.has(ROOT_POLICY) && asked.some((name) => !held.has(name))) {
-    throw new LogicalError("invalid_request", "child policies must be subset of parent");
+    throw invalid("child policies must be subset of parent");
   }
   return cleanPolicies(asked, held.has(DEFAULT_POLICY));
 }
@@ -53,8 +53,7 @@ function byRole(wish: PolicyWish, role: TokenRole, parent: TokenEntry): readonly
     const allowed = matcher(role.allowedPolicies, role.allowedPoliciesGlob);
     const outside = policies.filter((name) => !allowed(name) && !(addDefault && name === DEFAULT_POLICY));
     if (outside.length > 0) {
-      throw new LogicalError(
-        "invalid_request",
+      throw invalid(
         `token policies (${quoted(policies)}) must be subset of the role's allowed policies (${quoted(role.allowedPolicies)}) ` +
           `or glob policies (${quoted(role.allowedPoliciesGlob)})`,
       );
@@ -62,7 +61,7 @@ function byRole(wish: PolicyWish, role: TokenRole, parent: TokenEntry): readonly
   }
   const refused = policies.find((name) => forbidden(name));
   if (refused !== undefined) {
-    throw new LogicalError("invalid_request", `token policy "${refused}" is disallowed by this role`);
+    throw invalid(`token policy "${refused}" is disallowed by this role`);
   }
   return policies;
 }

@@ -5,7 +5,8 @@
  * not show. The node with the request marks the whole tree; if it dies meanwhile, the sweep marks the rest before it
  * deletes.
  */
-import { type KeyedRow, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
+import type { KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
+import { rangePages } from "../common/pages.ts";
 import { type Closing, closingOf, putClosing } from "./token-closing.ts";
 import type { TokenEntry } from "./token-entry.ts";
 import { childHashOf, childKey, childrenRange } from "./token-keys.ts";
@@ -82,15 +83,12 @@ export class TokenRevoker {
     parentHash: Uint8Array,
     act: (tx: Transaction, hash: Uint8Array) => boolean,
   ): Promise<readonly Uint8Array[]> {
-    const range = childrenRange(parentHash);
     const taken: Uint8Array[] = [];
-    for (let gte = range.gte; ; ) {
-      const rows = await commands.rows({ gte, lt: range.lt }, CHILDREN_PER_COMMAND);
-      const last = rows.at(-1);
-      if (last === undefined) return taken;
+    const range = childrenRange(parentHash);
+    for await (const rows of rangePages(range, (rest) => commands.rows(rest, CHILDREN_PER_COMMAND))) {
       const hashes = rows.map(({ key }) => childHashOf(key));
       taken.push(...(await commands.write((tx) => hashes.filter((hash) => act(tx, hash)))));
-      gte = keyAfter(last.key);
     }
+    return taken;
   }
 }

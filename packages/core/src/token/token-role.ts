@@ -55,12 +55,11 @@ export class TokenRoles {
 
   /** Guarded. */
   get(tx: Transaction, name: string): TokenRole | undefined {
-    const bytes = this.#view(tx).get(DIRECTORY + name);
-    return bytes === undefined ? undefined : ROW.decode(bytes);
+    return ROW.read(this.#view(tx), DIRECTORY + name);
   }
 
   put(tx: Transaction, name: string, role: TokenRole): void {
-    this.#view(tx).put(DIRECTORY + name, ROW.encode(role));
+    ROW.write(this.#view(tx), DIRECTORY + name, role);
   }
 
   delete(tx: Transaction, name: string): void {

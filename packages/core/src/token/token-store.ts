@@ -62,7 +62,7 @@ export class TokenStore {
     }
     const row = mode === "read" ? tx.peek(rowKey) : tx.get(rowKey);
     if (row === undefined) return undefined;
-    const entry = this.#open(rowKey, row);
+    const entry = this.openUncached(rowKey, row);
     if (!tx.dirty) this.#cache.fill(id, tx, { entry, revision: row.revision });
     return entry;
   }
@@ -91,7 +91,7 @@ export class TokenStore {
 
   /** Decodes a token's row, for a walk that must not push the tokens in use out of the cache. */
   openUncached(rowKey: Uint8Array, row: Row): TokenEntry {
-    return this.#open(rowKey, row);
+    return decodeTokenEntry(this.#barrier.openValue(rowKey, TOKEN_PURPOSE, row));
   }
 
   /** Updates a stored token. */
@@ -164,10 +164,6 @@ export class TokenStore {
       return hasEnded(ancestor.parentHash, distance + 1);
     };
     return hasEnded(entry.parentHash, 1);
-  }
-
-  #open(rowKey: Uint8Array, row: Row): TokenEntry {
-    return decodeTokenEntry(this.#barrier.openValue(rowKey, TOKEN_PURPOSE, row));
   }
 
   /** Bypasses `barrier.rows`, so that a request that listed rows can still count its token's use. */

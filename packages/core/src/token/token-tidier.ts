@@ -4,9 +4,10 @@
  * leader runs it, or the next leader if that one dies.
  */
 import { equalBytes, type Logger } from "@strongroom/runtime";
-import { type Invalidation, type KeyedRow, type KeyRange, keyAfter, type Transaction } from "@strongroom/storage";
+import type { Invalidation, KeyedRow, KeyRange, Transaction } from "@strongroom/storage";
 import type { BackgroundTask } from "../background/background-work.ts";
 import type { LeaderStore } from "../background/leader-store.ts";
+import { rangePages } from "../common/pages.ts";
 import { ACCESSOR_RANGE, CHILDREN_RANGE, childHashOf, TIDY_KEY } from "./token-keys.ts";
 import type { TokenStore } from "./token-store.ts";
 
@@ -50,10 +51,7 @@ export class TokenTidier implements BackgroundTask {
   /** Deletes the rows of `range` that refer to no token; returns their number. */
   async #sweep(store: LeaderStore, range: KeyRange, tokenOf: (row: KeyedRow) => Uint8Array): Promise<number> {
     let deleted = 0;
-    for (let gte = range.gte; ; ) {
-      const rows = await store.rows({ gte, lt: range.lt }, ROWS_PER_PASS);
-      const last = rows.at(-1);
-      if (last === undefined) return deleted;
+    for await (const rows of rangePages(range, (rest) => store.rows(rest, ROWS_PER_PASS))) {
       deleted += await store.write((tx) => {
         const stray = rows.filter(({ key, row }) => {
           const leads = this.#tokens.lookup(tx, tokenOf({ key, row }), "write") !== undefined;
@@ -62,7 +60,7 @@ export class TokenTidier implements BackgroundTask {
         for (const { key } of stray) tx.delete(key);
         return stray.length;
       });
-      gte = keyAfter(last.key);
     }
+    return deleted;
   }
 }

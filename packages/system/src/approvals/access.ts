@@ -24,8 +24,6 @@ export function accessPath(services: RequestServices & Pick<CoreServices, "budge
     effect: "setting",
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       group: { type: "string", description: "The name of the group.", default: "" },
       ttl: { type: "duration", description: "How long the membership lasts from its approval.", default: 0 },

@@ -98,8 +98,6 @@ export function webhookPath(services: Pick<CoreServices, "clusterVersion" | "ide
       stays: "Its receiver would get notices from both servers. Set it at the cut-over",
     },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       webhook_url: {
         type: "string",

@@ -39,7 +39,7 @@ import { approvalsWatchPath } from "./watch.ts";
 
 type Services = RequestServices & InspectorServices & Pick<CoreServices, "budgets" | "standing" | "streams">;
 
-const OWN = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
+const OWN = { access: "authenticated", follows: "token" } as const;
 const ID = { accessor: { type: "string", description: "The ID of the request.", default: "" } } as const;
 const SHOW_FIELDS = {
   values: {

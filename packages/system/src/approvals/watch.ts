@@ -64,7 +64,6 @@ export function approvalsWatchPath(
     access: "authenticated",
     follows: "token",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

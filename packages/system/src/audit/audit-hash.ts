@@ -1,7 +1,7 @@
 /** `sys/audit-hash/:path`: the hash of a value as it appears in the audit records. */
 
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
-import { LogicalError, refused } from "@strongroom/logical";
+import { invalid, refused } from "@strongroom/logical";
 import { devicePath } from "./audit.ts";
 import { importedHashes } from "./imported-salts.ts";
 
@@ -15,7 +15,6 @@ export function auditHashPath({
     effect: "none",
     names: { path: withoutTrailingSlash },
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {
       path: { type: "string", description: "An audit device." },
@@ -26,8 +25,7 @@ export function auditHashPath({
         summary: "Compute the HMAC of a value.",
         handler: (context, fields) => {
           const input = fields.get("input");
-          if (input === undefined || input === "")
-            throw new LogicalError("invalid_request", 'the "input" parameter is empty');
+          if (input === undefined || input === "") throw invalid('the "input" parameter is empty');
           const at = devicePath(fields.get("path"));
           const { devices } = auditTable.settings(context.transaction);
           const old = importedHashes({ namespaceKeys }, context.transaction, { device: at, input });

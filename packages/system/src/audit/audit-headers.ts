@@ -1,7 +1,7 @@
 /** `sys/config/auditing/request-headers`: the request headers that are audited. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, refused } from "@strongroom/logical";
+import { invalid, refused } from "@strongroom/logical";
 import { canonicalHeaderName } from "../config/header-name.ts";
 
 const MAX_HEADERS = 64;
@@ -18,7 +18,6 @@ export function auditHeadersPath({ auditTable }: Pick<CoreServices, "auditTable"
   return defineSystemPath({
     pattern: "config/auditing/request-headers",
     access: "sudo",
-    run: "transaction",
     reply: "top-level",
     fields: {},
     operations: {
@@ -46,7 +45,6 @@ export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">
     caseless: true,
     keepsSpelling: true,
     access: "sudo",
-    run: "transaction",
     reply: "top-level",
     fields: {
       header: { type: "string", description: "The header; case-insensitive." },
@@ -71,10 +69,7 @@ export function auditHeaderPath({ auditTable }: Pick<CoreServices, "auditTable">
           const name = nameOf(fields.get("header"));
           const hmac = fields.get("hmac");
           if (!hmac && CREDENTIALS.has(name)) {
-            throw new LogicalError(
-              "invalid_request",
-              `${name} carries a credential: it is recorded with hmac=true only`,
-            );
+            throw invalid(`${name} carries a credential: it is recorded with hmac=true only`);
           }
           auditTable.change(context.transaction, (state) => {
             const others = state.headers.filter((header) => header.name !== name);

@@ -9,8 +9,6 @@ export function auditHeadsPath({ dependencies: { barrier } }: Pick<CoreServices,
   return defineSystemPath({
     pattern: "audit-heads",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

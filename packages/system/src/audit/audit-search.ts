@@ -33,7 +33,6 @@ export function auditSearchPath(services: ReviewServices & Pick<CoreServices, "s
     access: "authenticated",
     checkedAs: "sys/audit-tail",
     run: "effect",
-    reply: "envelope",
     fields: {
       path: {
         type: "string",

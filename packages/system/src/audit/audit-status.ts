@@ -6,7 +6,6 @@ export function auditStatusPath({ dependencies }: Pick<CoreServices, "dependenci
     pattern: "audit-status",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

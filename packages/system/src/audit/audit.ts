@@ -10,10 +10,11 @@ import {
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath, withoutTrailingSlash } from "@strongroom/core/endpoint";
 import {
+  invalid,
+  invalidField,
   type JsonMember,
   type JsonNode,
   type JsonValue,
-  LogicalError,
   publicAddress,
   refused,
   type TextPlace,
@@ -34,7 +35,6 @@ export function auditPath({ auditTable }: Pick<CoreServices, "auditTable">): Sys
         auditTable.settings(tx).devices.length > 0 ? uncheckedIn(threads, DEVICE_CONDITIONS) : [],
     },
     access: "sudo",
-    run: "transaction",
     reply: "top-level",
     fields: {},
     operations: {
@@ -63,8 +63,6 @@ export function auditDevicePath({
     form: { required: ["type"], common: ["options", "description"] },
     names: { path: withoutTrailingSlash },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "The device's name, such as file." },
       type: {
@@ -103,14 +101,12 @@ export function auditDevicePath({
             await dependencies.auditDevices.probe(type, options);
           } catch (error) {
             if (error instanceof DeviceOptionError) throw error;
-            throw new LogicalError(
-              "invalid_request",
+            throw invalid(
               `the device does not accept records (${asError(error).message}); the option skip_test=true enables it anyway`,
             );
           }
         },
-        handler: (context, fields) => {
-          const { transaction, nowMs, entropy } = context;
+        handler: ({ transaction, nowMs, entropy }, fields) => {
           const at = devicePath(fields.get("path"));
           const { type, options } = deviceOf(fields.get("type"), fields.get("options"));
           const device: DeviceConfig = {
@@ -124,8 +120,8 @@ export function auditDevicePath({
           };
           auditTable.change(transaction, (state) => {
             const taken = state.devices.find(({ path }) => path.startsWith(at) || at.startsWith(path));
-            if (taken !== undefined) throw conflict(`path already in use: ${taken.path}`);
-            if (state.devices.length >= MAX_DEVICES) throw conflict(`there are ${MAX_DEVICES} audit devices already`);
+            if (taken !== undefined) throw refused(`path already in use: ${taken.path}`);
+            if (state.devices.length >= MAX_DEVICES) throw refused(`there are ${MAX_DEVICES} audit devices already`);
             return { ...state, devices: [...state.devices, device] };
           });
           return { kind: "empty" };
@@ -133,8 +129,7 @@ export function auditDevicePath({
       },
       delete: {
         summary: "Disable an audit device.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const at = devicePath(fields.get("path"));
           if (auditTable.settings(transaction).devices.every(({ path }) => path !== at)) return { kind: "empty" };
           auditTable.change(transaction, (state) => ({
@@ -171,7 +166,7 @@ function deviceOf(
   type: string,
   options: JsonNode | undefined,
 ): { readonly type: string; readonly options: Readonly<Record<string, string>> } {
-  if (type === "") throw new LogicalError("invalid_request", "audit device type must be specified as a string");
+  if (type === "") throw invalid("audit device type must be specified as a string");
   const given = Object.fromEntries((options === undefined ? [] : optionMembers(options)).map(asTexts));
   parseDevice(type, given);
   return { type, options: given };
@@ -179,14 +174,14 @@ function deviceOf(
 
 function optionMembers(options: JsonNode): readonly JsonMember[] {
   if (options.isNull()) return [];
-  if (!options.isObject()) throw new LogicalError("invalid_field", "options must be an object");
+  if (!options.isObject()) throw invalidField("options must be an object");
   return options.members();
 }
 
 /** Clients send `true` as well as `"true"`. */
 function asTexts({ key, value }: JsonMember): readonly [string, string] {
   const text = value.asString() ?? value.asNumberText() ?? value.asBoolean()?.toString();
-  if (text === undefined) throw new LogicalError("invalid_field", "each option must be a string, number or boolean");
+  if (text === undefined) throw invalidField("each option must be a string, number or boolean");
   return [key, text];
 }
 
@@ -194,11 +189,7 @@ function asTexts({ key, value }: JsonMember): readonly [string, string] {
 export function devicePath(text: string | undefined): string {
   const path = (text ?? "").replace(/\/$/, "");
   if (path.length > MAX_PATH_LENGTH || !PATH.test(path) || path.split("/").some((part) => /^\.+$/.test(part))) {
-    throw new LogicalError("invalid_request", "the path of an audit device consists of letters, digits, -, _ and .");
+    throw invalid("the path of an audit device consists of letters, digits, -, _ and .");
   }
   return `${path}/`;
-}
-
-function conflict(message: string): LogicalError {
-  return refused(message);
 }

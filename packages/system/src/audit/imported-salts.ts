@@ -21,8 +21,6 @@ export function importedSaltPath({ namespaceKeys }: Services): SystemPath {
     pattern: "move/audit-salt",
     effect: "setting",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       device: { type: "string", description: "The path of the audit device at the old server." },
       salt: { type: "string", secret: true, description: "Its salt.", default: "" },

@@ -49,7 +49,6 @@ export function storedBackupsPath(services: Services): SystemPath {
     pattern: "storage/raft/snapshot-auto/backups/:name",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: { name: { type: "string", description: "The schedule's name.", default: "" } },
     operations: {
       read: {

@@ -14,7 +14,6 @@ type Services = Pick<CoreServices, "dependencies" | "schedules">;
 
 /** An earlier release would ignore the CA of a store. */
 const PRIVATE_CAS = 9;
-const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
 
 export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
   return [schedulesPath(services), schedulePath(services), statusPath(services)];
@@ -22,8 +21,8 @@ export function snapshotAutoPaths(services: Services): readonly SystemPath[] {
 
 function schedulesPath({ schedules }: Pick<CoreServices, "schedules">): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config",
+    access: "sudo",
     fields: {},
     operations: {
       list: {
@@ -38,8 +37,8 @@ function schedulesPath({ schedules }: Pick<CoreServices, "schedules">): SystemPa
 
 function schedulePath({ schedules, dependencies: { backups } }: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/config/:name",
+    access: "sudo",
     object: {
       noun: "backup schedule",
       list: "storage/raft/snapshot-auto/config",
@@ -96,8 +95,8 @@ function schedulePath({ schedules, dependencies: { backups } }: Services): Syste
 
 function statusPath({ schedules, dependencies }: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "storage/raft/snapshot-auto/status/:name",
+    access: "sudo",
     conditions: backupConditions({ schedules, dependencies }),
     fields: { name: SCHEDULE_FIELDS.name },
     operations: {

@@ -23,7 +23,6 @@ function uploadPath({
     effect: "session",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     body: "streamed",
     fields: {},
     operations: {
@@ -57,8 +56,6 @@ function loadedPath({
     pattern: "storage/raft/snapshot-load/:snapshot_id",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       snapshot_id: { type: "string", description: "The id of the loaded snapshot.", default: "" },
       force: { type: "bool", description: "Accepted for Vault's clients. An unload never waits." },
@@ -94,7 +91,6 @@ function loadFromStorePath(services: Services): SystemPath {
     effect: { class: "session", also: "storage/raft/snapshot-load" },
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: {
       name: { type: "string", description: "The schedule's name.", default: "" },
       url: {

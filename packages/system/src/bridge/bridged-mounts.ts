@@ -64,20 +64,8 @@ export function workOf(
   { namespace, info }: BridgedMount,
   signal: AbortSignal = request.signal ?? new AbortController().signal,
 ): EngineTransactions {
-  const { store, entropy, timers, logger } = dependencies;
-  const commands = requestCommands(store, namespace, { deadlineMs: request.deadlineMs, signal, pacer });
-  return new EngineWork({
-    mounts,
-    passwordPolicies,
-    entropy,
-    timers,
-    logger,
-    mount: info,
-    signal,
-    pacer,
-    commands,
-    store,
-  });
+  const commands = requestCommands(dependencies.store, namespace, { deadlineMs: request.deadlineMs, signal, pacer });
+  return new EngineWork({ ...dependencies, mounts, passwordPolicies, mount: info, signal, pacer, commands });
 }
 
 /** Compares the mounts that have an open bridge. Returns their problems by path. */

@@ -21,7 +21,6 @@ import { IMPORT_GAPS } from "./move-conditions.ts";
 /** A gap changes two rows, and a command has room for about 4,000. */
 const GAPS_PER_COMMAND = 500;
 const MAX_TEXT_LENGTH = 8192;
-const ENDPOINT = { access: "sudo", reply: "envelope" } as const;
 
 export function gapPaths(services: Services): readonly SystemPath[] {
   return [listPath(services), storePath(services), dismissPath(services)];
@@ -29,8 +28,8 @@ export function gapPaths(services: Services): readonly SystemPath[] {
 
 function listPath(services: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "import-record/gaps/list",
+    access: "sudo",
     effect: "none",
     run: "effect",
     fields: {},
@@ -61,10 +60,9 @@ function listPath(services: Services): SystemPath {
 
 function storePath(services: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "import-record/gaps/store",
+    access: "sudo",
     effect: "session",
-    run: "transaction",
     fields: {
       source: { type: "string", description: "The server that was imported from.", default: "" },
       open: { type: "json", size: "body", description: "Objects with path, reason and mended_by." },
@@ -96,8 +94,8 @@ function storePath(services: Services): SystemPath {
 
 function dismissPath(services: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "import-record/gaps/dismiss",
+    access: "sudo",
     effect: "session",
     run: "effect",
     fields: {

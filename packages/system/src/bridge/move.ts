@@ -21,7 +21,6 @@ interface Proof {
 
 const PROOF_PATH = "core/move-proof";
 const PROOF = new JsonRow<Proof>("the proof of a move", { version: 1 });
-const ENDPOINT = { access: "sudo", run: "transaction", reply: "envelope" } as const;
 
 export function movePaths(services: Services): readonly SystemPath[] {
   return [statePath(services), proofPath(services), cutOverPath(services)];
@@ -29,8 +28,8 @@ export function movePaths(services: Services): readonly SystemPath[] {
 
 function statePath({ namespaceKeys }: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "move",
+    access: "sudo",
     effect: "access",
     conditions: {
       kinds: [MOVE_OPEN],
@@ -109,8 +108,8 @@ function statePath({ namespaceKeys }: Services): SystemPath {
 
 function proofPath({ namespaceKeys }: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "move/proof",
+    access: "sudo",
     effect: "setting",
     fields: {
       snapshot_index: { type: "int", description: "The Raft index of the snapshot.", default: 0 },
@@ -156,8 +155,8 @@ function proofPath({ namespaceKeys }: Services): SystemPath {
 
 function cutOverPath({ namespaceKeys }: Services): SystemPath {
   return defineSystemPath({
-    ...ENDPOINT,
     pattern: "move/cut-over",
+    access: "sudo",
     effect: { class: "access", also: "move" },
     fields: {},
     operations: {

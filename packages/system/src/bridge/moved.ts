@@ -18,7 +18,7 @@ import { ALIASES_FORM, CUBBYHOLE_FORM, type ItemForm, LEASE_FORM, SECRET_ID_FORM
 /** All rows of a request are one command. */
 const ITEMS_MAX = 250;
 const ENTRIES_PER_PAGE = 2000;
-const ENDPOINT = { access: "sudo", move: "open", run: "transaction", reply: "envelope", idempotent: true } as const;
+const ENDPOINT = { access: "sudo", move: "open", idempotent: true } as const;
 
 const NAMING = {
   name: { type: "string", size: "medium", description: "Names it in the ledger, in all imports.", default: "" },

@@ -65,7 +65,7 @@ const OPEN_FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-const ENDPOINT = { access: "sudo", run: "effect", reply: "envelope" } as const;
+const ENDPOINT = { access: "sudo", run: "effect" } as const;
 
 export function bridgeOpenPaths(services: Services): readonly SystemPath[] {
   return [

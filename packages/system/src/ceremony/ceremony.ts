@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import type { CeremonyView } from "@strongroom/seal";
 import { ceremonyBody } from "./ceremony-body.ts";
@@ -16,7 +16,6 @@ export function ceremoniesPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "ceremony",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {
@@ -57,7 +56,7 @@ export function ceremonyPath({ dependencies }: Pick<CoreServices, "dependencies"
             fields.get("after"),
             fields.get("wait"),
           ];
-          if (after < 0) throw new LogicalError("invalid_request", "after must not be negative");
+          if (after < 0) throw invalid("after must not be negative");
           const waitMs = Math.min(wait, WAIT_SECONDS_MAX) * 1000;
           const deadlineMs = Math.min(context.request.deadlineMs, clock.monotonicMs() + waitMs);
           const { signal } = context.request;
@@ -90,7 +89,7 @@ export function ceremonyWatchPath(): SystemPath {
       read: {
         summary: "Watch a ceremony over a WebSocket.",
         handler: () => {
-          throw new LogicalError("invalid_request", "this endpoint is a WebSocket; use sys/ceremony/:id without one");
+          throw invalid("this endpoint is a WebSocket; use sys/ceremony/:id without one");
         },
       },
     },

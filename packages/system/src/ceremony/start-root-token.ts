@@ -1,7 +1,8 @@
 /** `sys/ceremony/generate-root`: starts the generation of a root token with a key share in place of a token. */
 import { SealedError } from "@strongroom/barrier";
+import { readLocally } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 import { decodeSealRecord, findCommitment, WrongShareError } from "@strongroom/seal";
 import { SEAL_RECORD_KEY } from "@strongroom/storage";
@@ -18,14 +19,9 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
 
   /** Throws `WrongShareError` unless this node's seal has a commitment to the share. */
   const checkShare = (share: Uint8Array): void => {
-    const snapshot = store.localSnapshot();
-    try {
-      const row = present(snapshot.get(SEAL_RECORD_KEY), "an unsealed cluster has a seal");
-      const record = decodeSealRecord(row.value);
-      if (findCommitment(share, record, record.commitments) === undefined) throw new WrongShareError();
-    } finally {
-      snapshot.release();
-    }
+    const row = readLocally(store, (tx) => tx.peek(SEAL_RECORD_KEY));
+    const record = decodeSealRecord(present(row, "an unsealed cluster has a seal").value);
+    if (findCommitment(share, record, record.commitments) === undefined) throw new WrongShareError();
   };
 
   return defineSystemPath({
@@ -55,7 +51,7 @@ export function startRootTokenPath({ dependencies }: Pick<CoreServices, "depende
           const more = fields.get("more_keys");
           const others = more?.kind === "array" ? more.elements() : [];
           if ((more !== undefined && more.kind !== "array") || others.length >= SHARES_MAX)
-            throw new LogicalError("invalid_request", `'more_keys' must be a list of fewer than ${SHARES_MAX} shares`);
+            throw invalid(`'more_keys' must be a list of fewer than ${SHARES_MAX} shares`);
           const shares: Uint8Array[] = [];
           try {
             for (const node of [fields.get("key"), ...others]) shares.push(shareOf(node));

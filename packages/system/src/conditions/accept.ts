@@ -16,8 +16,6 @@ export function acceptPath({ dependencies }: Pick<CoreServices, "dependencies">,
     pattern: "conditions/accept/:kind",
     effect: "setting",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       kind: { type: "string", description: "The kind of an open condition.", required: true },
       reason: { type: "string", description: `The reason, in at most ${MAX_REASON_LENGTH} characters.`, default: "" },

@@ -11,8 +11,6 @@ export function conditionsPath(
   return defineSystemPath({
     pattern: "conditions",
     access: "authenticated",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     publicPart: {
       withoutToken: true,

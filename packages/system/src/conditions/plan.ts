@@ -15,8 +15,6 @@ export function planPath({ dependencies }: Pick<CoreServices, "dependencies">): 
     pattern: "plan",
     object: { noun: "plan of the cluster", stays: "It describes the machines of its own cluster" },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     conditions: planConditions(dependencies),
     fields: {
       voters: { type: "int", description: `The number of voters, at most ${MAX_VOTERS}. 0 allows any.` },

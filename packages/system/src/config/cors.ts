@@ -32,7 +32,6 @@ export function corsPath({ dependencies: { barrier } }: Pick<CoreServices, "depe
     object: { noun: "CORS settings" },
     effect: { sharesRows: "one row holds these settings and the console's headers" },
     access: "sudo",
-    run: "transaction",
     reply: "top-level",
     fields: {
       allowed_origins: {

@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { SUBSYSTEMS } from "@strongroom/core/node";
-import { LogicalError } from "@strongroom/logical";
+import { invalid, LogicalError } from "@strongroom/logical";
 
 export function reloadPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
   const names = SUBSYSTEMS.join(", ");
@@ -11,7 +11,6 @@ export function reloadPath({ dependencies }: Pick<CoreServices, "dependencies">)
     effect: "session",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: { subsystem: { type: "string", description: `The subsystem to reload: one of ${names}.` } },
     operations: {
       update: {
@@ -21,7 +20,7 @@ export function reloadPath({ dependencies }: Pick<CoreServices, "dependencies">)
           if (subsystem === undefined)
             throw new LogicalError("unsupported_path", `unsupported path: the subsystems are ${names}`);
           if (await dependencies.process.reload(subsystem)) return { kind: "empty" };
-          throw new LogicalError("invalid_request", `cannot reload ${subsystem}: the node's log has the reason`);
+          throw invalid(`cannot reload ${subsystem}: the node's log has the reason`);
         },
       },
     },

@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { changeBrowserSettings, readBrowserSettings } from "@strongroom/core/node";
-import { LogicalError, listResponse, refused } from "@strongroom/logical";
+import { invalid, invalidField, listResponse, refused } from "@strongroom/logical";
 import { canonicalHeaderName } from "./header-name.ts";
 
 const MAX_HEADERS = 32;
@@ -15,8 +15,6 @@ export function uiHeadersPath({ dependencies: { barrier } }: Pick<CoreServices, 
   return defineSystemPath({
     pattern: "config/ui/headers",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -39,8 +37,6 @@ export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "
     caseless: true,
     keepsSpelling: true,
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       header: { type: "string", description: "The header; case-insensitive." },
       values: { type: "string-slice", size: "medium", description: "The values of the header." },
@@ -62,9 +58,9 @@ export function uiHeaderPath({ dependencies: { barrier } }: Pick<CoreServices, "
         handler: ({ transaction }, fields) => {
           const name = canonicalHeaderName(fields.get("header"));
           const values = fields.get("values") ?? [];
-          if (RESERVED.test(name)) throw new LogicalError("invalid_request", `the header ${name} cannot be set`);
+          if (RESERVED.test(name)) throw invalid(`the header ${name} cannot be set`);
           if (!VALUE.test(values.join(", "))) {
-            throw new LogicalError("invalid_field", "values must have 1 to 4096 printable ASCII characters together");
+            throw invalidField("values must have 1 to 4096 printable ASCII characters together");
           }
           const others = readBrowserSettings(transaction, barrier).pageHeaders.filter((header) => header.name !== name);
           if (others.length >= MAX_HEADERS) {

@@ -51,8 +51,6 @@ export function consumerReportsPath(services: Services, systems: () => readonly 
     effect: "session",
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     sparesUses: true,
     requestHeaders: [CONSUMER_HEADER],
     fields: {

@@ -55,8 +55,6 @@ export function consumersPath(services: Services, systems: () => readonly System
     effect: "setting",
     access: "policy",
     follows: "path",
-    run: "transaction",
-    reply: "envelope",
     omitsAuditedData: true,
     fields: {
       path: { type: "string", description: "A mount with a secret, folder or static role, such as secret/app." },

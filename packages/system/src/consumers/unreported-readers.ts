@@ -27,7 +27,6 @@ export function unreportedReadersPath(services: Services): SystemPath {
     access: "authenticated",
     checkedAs: "sys/audit-tail",
     run: "effect",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "A mount with a secret, folder or static role, such as secret/app." },
       since: { type: "string", description: "A duration before now, a date, or a time in RFC 3339.", default: "24h" },

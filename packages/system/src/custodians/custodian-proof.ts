@@ -1,7 +1,7 @@
 /** `sys/custodians/proof`: a custodian proves that a share still exists. The share stays where it is. */
 
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { equalBytes, fromHex, toHex } from "@strongroom/runtime";
 import { isShareProof, WrongShareError } from "@strongroom/seal";
 import { custodiansBody, readCustody, writeCustodians } from "./custodians.ts";
@@ -14,8 +14,6 @@ export function custodianProofPath(): SystemPath {
     pattern: "custodians/proof",
     effect: "setting",
     access: "login",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       commitment: { type: "string", description: "The share's public key, in hexadecimal." },
       signature: {
@@ -40,7 +38,7 @@ export function custodianProofPath(): SystemPath {
           const [commitment, signature] = [bytesOf(fields.get("commitment")), bytesOf(fields.get("signature"))];
           const timeMs = fields.get("time") ?? 0;
           if (timeMs > nowMs || nowMs - timeMs > PROOF_TTL_MS) {
-            throw new LogicalError("invalid_request", "the challenge has expired; request another one");
+            throw invalid("the challenge has expired; request another one");
           }
           const { record, custodians } = readCustody(transaction);
           const index = record.commitments.findIndex((known) => equalBytes(known, commitment));
@@ -63,7 +61,7 @@ export function custodianProofPath(): SystemPath {
 
 function bytesOf(text: string | undefined): Uint8Array {
   if (text === undefined || !/^([0-9a-f]{2})+$/i.test(text)) {
-    throw new LogicalError("invalid_request", "commitment and signature must be given in hexadecimal");
+    throw invalid("commitment and signature must be given in hexadecimal");
   }
   return fromHex(text.toLowerCase());
 }

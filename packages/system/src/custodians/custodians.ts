@@ -45,8 +45,6 @@ export function custodiansPath(): SystemPath {
     pattern: "custodians",
     effect: "setting",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       custodians: { type: "string-slice", description: "A label for each share, in their order; empty for none." },
     },

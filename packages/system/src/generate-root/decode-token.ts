@@ -2,7 +2,7 @@
 
 import { textJson } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 
 export function decodeTokenPath(): SystemPath {
@@ -11,7 +11,6 @@ export function decodeTokenPath(): SystemPath {
     effect: "none",
     access: "open",
     run: "effect",
-    reply: "envelope",
     fields: {
       encoded_token: { type: "string", secret: true, description: "The encoded token, in base64." },
       otp: { type: "string", secret: true, description: "The one-time password with which it was generated." },
@@ -23,12 +22,10 @@ export function decodeTokenPath(): SystemPath {
           const encoded = Buffer.from(fields.get("encoded_token") ?? "", "base64");
           const otp = utf8(fields.get("otp") ?? "");
           if (encoded.length === 0 || encoded.length !== otp.length) {
-            throw new LogicalError("invalid_request", "encoded_token and otp must be given and have the same length");
+            throw invalid("encoded_token and otp must be given and have the same length");
           }
           const token = Uint8Array.from(encoded, (byte, i) => byte ^ (otp[i] as number));
-          if (!token.every(isTokenCharacter)) {
-            throw new LogicalError("invalid_request", "this is not the one-time password of this token");
-          }
+          if (!token.every(isTokenCharacter)) throw invalid("this is not the one-time password of this token");
           return { kind: "data", data: { token: textJson(token) } };
         },
       },

@@ -2,7 +2,7 @@
 
 import { randomBase62 } from "@strongroom/core/common";
 import { SERVICE_TOKEN_CHARACTERS } from "@strongroom/core/token";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { type Entropy, fromUtf8, utf8 } from "@strongroom/runtime";
 import { parsePgpKey, type TokenEncoding } from "@strongroom/seal";
 
@@ -32,12 +32,12 @@ export async function tokenEncodingOf(
   // Vault's client sends both, one of them empty.
   const given = otp === "" ? undefined : otp;
   if (pgpKey !== undefined && pgpKey !== "") {
-    if (given !== undefined) throw new LogicalError("invalid_request", "give otp or pgp_key, not both");
+    if (given !== undefined) throw invalid("give otp or pgp_key, not both");
     return { encoding: { type: "pgp", key: await parsePgpKey(pgpKey) }, otp: "" };
   }
   const password = given === undefined ? randomBase62(entropy, SERVICE_TOKEN_CHARACTERS) : utf8(given);
   if (password.length !== SERVICE_TOKEN_CHARACTERS) {
-    throw new LogicalError("invalid_request", `otp must have ${SERVICE_TOKEN_CHARACTERS} characters`);
+    throw invalid(`otp must have ${SERVICE_TOKEN_CHARACTERS} characters`);
   }
   return { encoding: { type: "otp", otp: password }, otp: given === undefined ? fromUtf8(password) : "" };
 }

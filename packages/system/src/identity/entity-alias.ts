@@ -23,7 +23,7 @@ import { IMPORTED_ID, importedId } from "@strongroom/logical/bridge";
 import { present } from "@strongroom/runtime";
 import { chosenId } from "../tools/chosen-id.ts";
 import { bindingCheck } from "./binding-check.ts";
-import { aliasBody, recordBody } from "./identity-body.ts";
+import { aliasBody, mountMembers, recordBody } from "./identity-body.ts";
 import { changesOf } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, requireIdentityVersion } from "./identity-fields.ts";
 import { aliasNameAt } from "./mount-alias.ts";
@@ -83,8 +83,6 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       pattern,
       effect: effectOf(services),
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: declared,
       operations: {
         update: {
@@ -99,8 +97,6 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       pattern: `${pattern}/id`,
       effect: { sameAs: "entity-alias/id" },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -112,15 +108,12 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
               const entity = entities.byAliasId(transaction, id);
               const alias = entity?.aliases.find((each) => each.id === id);
               if (entity === undefined || alias === undefined) return undefined;
-              const { mount_accessor, mount_path, mount_type } = aliasBody(table, alias, entity.id);
               return {
                 canonical_id: entity.id,
                 custom_metadata: recordBody(alias.customMetadata),
                 local: false,
                 metadata: recordBody(alias.metadata),
-                mount_accessor: present(mount_accessor, "an alias has a mount"),
-                mount_path: present(mount_path, "an alias has a mount"),
-                mount_type: present(mount_type, "an alias has a mount"),
+                ...mountMembers(table, alias),
                 name: alias.name,
               };
             });
@@ -135,8 +128,6 @@ function pathsAt(services: Services, pattern: string): readonly SystemPath[] {
       ...(pattern === "entity-alias" && { object: { noun: "alias", list: "entity-alias/id" } }),
       effect: effectOf(services),
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: declared,
       operations: {
         read: {

@@ -1,7 +1,7 @@
 /** The brief list of entities, which a client searches and pages by the names under which it knows people. */
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Entity } from "@strongroom/core/identity";
-import { type FieldSchemas, type Fields, LogicalError, type LogicalResponse, refused } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, invalidField, type LogicalResponse, refused } from "@strongroom/logical";
 import { type AuthMounts, authMountsOf, loginNamesOf, personOf } from "../clients/login-names.ts";
 import { LIST_FIELDS } from "./identity-fields.ts";
 
@@ -94,7 +94,7 @@ function bytesOf({ name, logins, order }: Match): number {
 }
 
 function pageOf(matches: readonly Match[], after: string, limit: number): LogicalResponse {
-  if (limit < 0) throw new LogicalError("invalid_field", "limit cannot be negative");
+  if (limit < 0) throw invalidField("limit cannot be negative");
   const start = after === "" ? 0 : matches.findIndex(({ id }) => id === after) + 1;
   if (after !== "" && start === 0) throw refused('"after" is not in the list: begin again with the first page');
   const page = matches.slice(start, limit === 0 ? undefined : start + limit);

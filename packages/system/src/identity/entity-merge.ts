@@ -25,8 +25,6 @@ export function entityMergePath(services: Pick<CoreServices, "dependencies" | "i
       ],
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       from_entity_ids: { type: "comma-string-slice", refersTo: "entity", description: "The entities that end." },
       to_entity_id: { type: "string", refersTo: "entity", description: "The entity that stays.", default: "" },

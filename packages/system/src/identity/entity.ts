@@ -6,7 +6,7 @@ import { type Entity, freeName, PLAIN_ENTITY } from "@strongroom/core/identity";
 import {
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   metadataOf,
   noEffect,
@@ -15,7 +15,7 @@ import {
 import { differsFrom, entityDigest, requireCas } from "./check-and-set.ts";
 import { briefEntities, ENTITY_LIST_FIELDS } from "./entity-brief.ts";
 import { briefAlias, entityBody } from "./identity-body.ts";
-import { namesIn } from "./identity-effects.ts";
+import { namedByFields, namesIn } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
@@ -44,15 +44,8 @@ export function entityPaths(
   return [
     defineSystemPath({
       pattern: "entity",
-      effect: {
-        class: "access",
-        sameAs: "entity/id/:id",
-        names: ({ transaction }, fields) =>
-          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", sameAs: "entity/id/:id", names: namedByFields(entities) },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...SETTINGS,
         name: NAME,
@@ -80,8 +73,6 @@ export function entityPaths(
     defineSystemPath({
       pattern: "entity/id",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: ENTITY_LIST_FIELDS,
       operations: {
         list: {
@@ -107,14 +98,8 @@ export function entityPaths(
     defineSystemPath({
       pattern: "entity/id/:id",
       object: { noun: "entity", list: "entity/id" },
-      effect: {
-        class: "access",
-        names: ({ transaction }, fields) =>
-          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", names: namedByFields(entities) },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { ...SETTINGS, name: NAME, id: ID },
       operations: {
         read: {
@@ -140,8 +125,6 @@ export function entityPaths(
     defineSystemPath({
       pattern: "entity/name",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -166,8 +149,6 @@ export function entityPaths(
       caseless: true,
       keepsSpelling: true,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...SETTINGS,
         name: { type: "string", description: "The entity's name, in any case." },
@@ -216,8 +197,6 @@ export function entityPaths(
           (fields.get("entity_ids") ?? []).flatMap((id) => namesIn(entities, transaction, { id })),
       },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         entity_ids: {
           type: "comma-string-slice",
@@ -230,7 +209,7 @@ export function entityPaths(
           summary: "Delete several entities.",
           handler: (context, fields) => {
             const ids = fields.get("entity_ids") ?? [];
-            if (ids.length === 0) throw new LogicalError("invalid_request", "missing entity ids to delete");
+            if (ids.length === 0) throw invalid("missing entity ids to delete");
             return remove(services, context, ids);
           },
         },

@@ -68,8 +68,6 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
       pattern: "group-alias",
       effect: effectOf(services),
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: WITH_ID,
       operations: {
         update: {
@@ -83,8 +81,6 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "group-alias/id",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -109,8 +105,6 @@ export function groupAliasPaths(services: Services): readonly SystemPath[] {
       object: { noun: "group alias", list: "group-alias/id" },
       effect: effectOf(services),
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: WITH_ID,
       operations: {
         read: {

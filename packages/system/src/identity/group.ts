@@ -6,7 +6,7 @@ import type { Group, GroupStore } from "@strongroom/core/identity";
 import {
   type FieldSchemas,
   type Fields,
-  LogicalError,
+  invalid,
   type LogicalResponse,
   metadataOf,
   noEffect,
@@ -17,7 +17,7 @@ import type { Transaction } from "@strongroom/storage";
 import { differsFrom, requireCas } from "./check-and-set.ts";
 import { ACCESS_FIELDS, accessOf } from "./group-access.ts";
 import { briefAlias, groupBody } from "./identity-body.ts";
-import { namesIn } from "./identity-effects.ts";
+import { namedByFields, namesIn } from "./identity-effects.ts";
 import { LIST_FIELDS, listPage, policiesOf, requireIdentityVersion } from "./identity-fields.ts";
 
 const SETTINGS = {
@@ -55,15 +55,8 @@ export function groupPaths(
   return [
     defineSystemPath({
       pattern: "group",
-      effect: {
-        class: "access",
-        sameAs: "group/id/:id",
-        names: ({ transaction }, fields) =>
-          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", sameAs: "group/id/:id", names: namedByFields(groups) },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...SETTINGS,
         name: NAME,
@@ -91,8 +84,6 @@ export function groupPaths(
     defineSystemPath({
       pattern: "group/id",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -119,14 +110,8 @@ export function groupPaths(
     defineSystemPath({
       pattern: "group/id/:id",
       object: { noun: "group", list: "group/id" },
-      effect: {
-        class: "access",
-        names: ({ transaction }, fields) =>
-          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", names: namedByFields(groups) },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { ...SETTINGS, name: NAME, id: { type: "string", description: "The group's id." } },
       operations: {
         read: {
@@ -153,8 +138,6 @@ export function groupPaths(
     defineSystemPath({
       pattern: "group/name",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -189,8 +172,6 @@ export function groupPaths(
       caseless: true,
       keepsSpelling: true,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...SETTINGS,
         name: { type: "string", description: "The group's name, in any case." },
@@ -250,7 +231,7 @@ async function write(
   const type = typeOf(settings.get("type"), known);
   const entityIds = settings.get("member_entity_ids");
   if (type === "external" && entityIds !== undefined && entityIds.length > 0) {
-    throw new LogicalError("invalid_request", "member entities can't be set manually for external groups");
+    throw invalid("member entities can't be set manually for external groups");
   }
   const memberGroupIds = settings.get("member_group_ids");
   const [metadata, policies] = [settings.get("metadata"), settings.get("policies")];
@@ -303,7 +284,7 @@ export function newGroup(
 
 export function typeOf(given: string, known: Group | undefined): Group["type"] {
   if (given !== "" && given !== "internal" && given !== "external") {
-    throw new LogicalError("invalid_request", `invalid group type ${JSON.stringify(given)}`);
+    throw invalid(`invalid group type ${JSON.stringify(given)}`);
   }
   if (known !== undefined && given !== "" && given !== known.type) {
     throw refused("group type cannot be changed");

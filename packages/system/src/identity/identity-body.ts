@@ -128,7 +128,7 @@ export function briefAlias(table: MountTable, alias: Pick<Alias, "id" | "name" |
 }
 
 /** The path and type are empty if the auth method was disabled. */
-function mountMembers(table: MountTable, { mountAccessor }: Pick<Alias, "mountAccessor">): JsonMembers {
+export function mountMembers(table: MountTable, { mountAccessor }: Pick<Alias, "mountAccessor">): JsonMembers {
   const mount = authMountOf(table, mountAccessor);
   return { mount_accessor: mountAccessor, mount_path: mount?.path ?? "", mount_type: mount?.type ?? "" };
 }

@@ -1,4 +1,6 @@
 /** The names of entities and groups, so that a gate on the path with the name also covers that with the ID. */
+
+import type { SystemTouchContext } from "@strongroom/core/endpoint";
 import { NEW_NAME, type ObjectName, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
@@ -26,4 +28,11 @@ export function changesOf(kind: "entity" | "group", ids: readonly (string | unde
   return ids.flatMap((id) =>
     id === undefined ? [] : { operation: "update", path: `identity/${kind}/id/${id || NEW_NAME}` },
   );
+}
+
+/** Returns `names` for the effect of a route with the fields `id` and `name`. */
+export function namedByFields(
+  store: Store,
+): (context: SystemTouchContext, fields: { get(name: "id" | "name"): string | undefined }) => readonly ObjectName[] {
+  return ({ transaction }, fields) => namesIn(store, transaction, { id: fields.get("id"), name: fields.get("name") });
 }

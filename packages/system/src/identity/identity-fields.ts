@@ -3,19 +3,23 @@
 import type { CoreServices } from "@strongroom/core/endpoint";
 import { IDENTITIES } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { canonicalPolicyName, LogicalError, type LogicalResponse, type Pacer, refused } from "@strongroom/logical";
+import {
+  canonicalPolicyName,
+  invalid,
+  invalidField,
+  type LogicalResponse,
+  type Pacer,
+  refused,
+} from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 
 /** Details of more entries than these would fill the server's memory. */
 const MAX_DETAILED = 10_000;
 
-export const LIST_FIELDS: {
-  readonly after: { readonly type: "string"; readonly description: string; readonly default: string };
-  readonly limit: { readonly type: "int"; readonly description: string; readonly default: number };
-} = {
+export const LIST_FIELDS = {
   after: { type: "string", description: "Return only keys after this one.", default: "" },
   limit: { type: "int", description: "Maximum number of keys (default: all).", default: 0 },
-};
+} as const;
 
 /** Older members of the cluster would ignore what identities restrict. Throws `LogicalError` while there are any. */
 export async function requireIdentityVersion({ dependencies }: Pick<CoreServices, "dependencies">): Promise<void> {
@@ -32,7 +36,7 @@ export async function requireIdentityVersion({ dependencies }: Pick<CoreServices
  */
 export function policiesOf(given: readonly string[]): readonly string[] {
   const policies = [...new Set(given.map(canonicalPolicyName))].filter((name) => name !== "");
-  if (policies.includes(ROOT_POLICY)) throw new LogicalError("invalid_request", "policies cannot contain root");
+  if (policies.includes(ROOT_POLICY)) throw invalid("policies cannot contain root");
   return policies.sort();
 }
 
@@ -44,7 +48,7 @@ export async function listPage(
   detail?: (key: string) => JsonMembers | undefined | Promise<JsonMembers | undefined>,
   maxDetailed: number = MAX_DETAILED,
 ): Promise<LogicalResponse> {
-  if (limit < 0) throw new LogicalError("invalid_field", "limit cannot be negative");
+  if (limit < 0) throw invalidField("limit cannot be negative");
   const rest = after === "" ? keys : keys.filter((key) => key > after);
   const page = limit === 0 ? rest : rest.slice(0, limit);
   if (page.length === 0) return { kind: "not-found" };

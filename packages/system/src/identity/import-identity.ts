@@ -6,7 +6,7 @@ import { invalid, refused } from "@strongroom/logical";
 import { isImportableId } from "@strongroom/logical/bridge";
 import { chosenId } from "../tools/chosen-id.ts";
 import { newGroup, typeOf } from "./group.ts";
-import { namesIn } from "./identity-effects.ts";
+import { namedByFields } from "./identity-effects.ts";
 import { requireIdentityVersion } from "./identity-fields.ts";
 
 const FIELDS = {
@@ -30,15 +30,8 @@ export function importIdentityPaths(
   return [
     defineSystemPath({
       pattern: "import/entity",
-      effect: {
-        class: "access",
-        also: "entity/id/:id",
-        names: ({ transaction }, fields) =>
-          namesIn(entities, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", also: "entity/id/:id", names: namedByFields(entities) },
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...FIELDS,
         disabled: { type: "bool", description: "Refuse all tokens of the entity.", default: false },
@@ -65,15 +58,8 @@ export function importIdentityPaths(
     }),
     defineSystemPath({
       pattern: "import/group",
-      effect: {
-        class: "access",
-        also: "group/id/:id",
-        names: ({ transaction }, fields) =>
-          namesIn(groups, transaction, { id: fields.get("id"), name: fields.get("name") }),
-      },
+      effect: { class: "access", also: "group/id/:id", names: namedByFields(groups) },
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         ...FIELDS,
         type: { type: "string", description: "The type: internal (default) or external.", default: "" },

@@ -1,13 +1,7 @@
 /** `identity/lookup`: finds an entity or a group by its name, id or alias. */
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
-import {
-  type FieldSchemas,
-  type Fields,
-  LogicalError,
-  type LogicalResponse,
-  type ObjectName,
-} from "@strongroom/logical";
+import { type FieldSchemas, type Fields, invalid, type LogicalResponse, type ObjectName } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { entityBody, groupBody } from "./identity-body.ts";
 import { aliasNameAt } from "./mount-alias.ts";
@@ -74,8 +68,6 @@ export function lookupPaths(
         names: (context, fields) => namesOf(find(entities, context, fields)),
       },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: FIELDS,
       operations: {
         update: {
@@ -101,8 +93,6 @@ export function lookupPaths(
         names: (context, fields) => namesOf(find(groups, context, fields)),
       },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: FIELDS,
       operations: {
         update: {
@@ -131,7 +121,7 @@ function namesOf(found: { readonly id: string; readonly name: string } | undefin
 function queryOf(fields: Fields<typeof FIELDS>): Query {
   const [value, accessor] = [fields.get("alias_name"), fields.get("alias_mount_accessor")];
   if ((value === "") !== (accessor === "")) {
-    throw new LogicalError("invalid_request", "both 'alias_name' and 'alias_mount_accessor' needs to be set");
+    throw invalid("both 'alias_name' and 'alias_mount_accessor' needs to be set");
   }
   const queries: readonly Query[] = [
     { by: "name", value: fields.get("name"), accessor },
@@ -140,8 +130,8 @@ function queryOf(fields: Fields<typeof FIELDS>): Query {
     { by: "alias", value, accessor },
   ];
   const [query, ...others] = queries.filter((each) => each.value !== "");
-  if (query === undefined) throw new LogicalError("invalid_request", "query parameter not supplied");
+  if (query === undefined) throw invalid("query parameter not supplied");
   if (others.length === 0) return query;
   const conflict = "query parameter conflict; please supply distinct set of query parameters";
-  throw new LogicalError("invalid_request", conflict);
+  throw invalid(conflict);
 }

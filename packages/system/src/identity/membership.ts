@@ -6,11 +6,9 @@ import { bindingCheck } from "./binding-check.ts";
 import { MAX_MEMBERSHIP_SECONDS, requireApprovalsVersion } from "./group-access.ts";
 import { changesOf } from "./identity-effects.ts";
 
-export function membershipPath(
-  services: Pick<CoreServices, "clusterVersion" | "identities" | "policies">,
-): readonly SystemPath[] {
+export function membershipPath(services: Pick<CoreServices, "clusterVersion" | "identities" | "policies">): SystemPath {
   const { groups, entities } = services.identities;
-  const path = defineSystemPath({
+  return defineSystemPath({
     pattern: "membership/:group_id/:entity_id",
     effect: {
       class: "access",
@@ -18,8 +16,6 @@ export function membershipPath(
       touches: (_context, fields) => changesOf("group", [fields.get("group_id")]),
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       group_id: { type: "string", description: "The ID of an internal group.", default: "" },
       entity_id: { type: "string", description: "The ID of the entity.", default: "" },
@@ -68,5 +64,4 @@ export function membershipPath(
     description:
       "The client must also be allowed to change the group. The end also ends the watches, leases and standing access that depended on it.",
   });
-  return [path];
 }

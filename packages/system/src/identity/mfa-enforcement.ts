@@ -20,8 +20,6 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "mfa/login-enforcement",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -49,8 +47,6 @@ export function mfaEnforcementPaths(services: Services): readonly SystemPath[] {
         common: ["auth_method_accessors", "identity_group_ids", "identity_entity_ids"],
       },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The enforcement's name.", default: "" },
         mfa_method_ids: { type: "comma-string-slice", description: "Methods, one of which a login needs." },

@@ -6,16 +6,11 @@ import { authMountOf } from "./identity-body.ts";
 /** Matches only the enforcements that name the entity or one of its groups. */
 const NO_MOUNT = { accessor: "", type: "" };
 
-export function mfaEnrolmentPath({
-  identities,
-  mounts,
-}: Pick<CoreServices, "identities" | "mounts">): readonly SystemPath[] {
+export function mfaEnrolmentPath({ identities, mounts }: Pick<CoreServices, "identities" | "mounts">): SystemPath {
   const { entities, groups, mfa } = identities;
-  const path = defineSystemPath({
+  return defineSystemPath({
     pattern: "mfa/enrolment/:entity_id",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { entity_id: { type: "string", description: "The ID of the entity.", default: "" } },
     operations: {
       read: {
@@ -51,5 +46,4 @@ export function mfaEnrolmentPath({
       '"enrolled" is true if the entity has a secret for the method, and "enforced" if one of its logins asks for the method. ' +
       "The list includes the methods that an enclosing namespace enforces.",
   });
-  return [path];
 }

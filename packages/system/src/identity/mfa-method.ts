@@ -24,14 +24,13 @@ export const METHOD_ID = { type: "string", description: "The method's id.", defa
 
 const METHOD_NAME = { type: "string", description: "A name that clients can use instead of the id." } as const;
 const EFFECT = { class: "access", sharesRows: "one row has all methods and enforcements" } as const;
-const ACCESS = { access: "policy", run: "transaction", reply: "envelope" } as const;
 
 /** The list and the reads that span all types. */
 export function mfaMethodPaths(services: Pick<CoreServices, "identities">): readonly SystemPath[] {
   return [
     defineSystemPath({
-      ...ACCESS,
       pattern: "mfa/method",
+      access: "policy",
       fields: {},
       operations: {
         list: { summary: "List all MFA methods.", handler: (context) => listed(context, methodsOf(services, context)) },
@@ -40,8 +39,8 @@ export function mfaMethodPaths(services: Pick<CoreServices, "identities">): read
       description: "A method is identified by its ID. Its secrets are not shown.",
     }),
     defineSystemPath({
-      ...ACCESS,
       pattern: "mfa/method/:method_id",
+      access: "policy",
       fields: { method_id: METHOD_ID },
       operations: {
         read: {
@@ -76,8 +75,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
   };
   return [
     defineSystemPath({
-      ...ACCESS,
       pattern: `mfa/method/${type}`,
+      access: "policy",
       effect: { ...EFFECT, sameAs: `mfa/method/${type}/:method_id` },
       fields: { ...settings, imported_id: IMPORTED_ID },
       form,
@@ -99,8 +98,8 @@ export function methodTypePaths<S extends FieldSchemas, M extends MfaMethod>(
       description: "The response contains the id of the new method.",
     }),
     defineSystemPath({
-      ...ACCESS,
       pattern: `mfa/method/${type}/:method_id`,
+      access: "policy",
       object: { noun: `${title} method`, list: `mfa/method/${type}`, dropsSecrets: true },
       effect: EFFECT,
       fields: { ...settings, method_id: METHOD_ID },

@@ -96,8 +96,6 @@ function secretPaths(services: Services): readonly SystemPath[] {
       effect: "access",
       returnsSecrets: ["barcode", "url"],
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { method_id: METHOD_ID },
       operations: {
         update: {
@@ -117,8 +115,6 @@ function secretPaths(services: Services): readonly SystemPath[] {
       effect: { class: "access", also: "mfa/method/totp/generate" },
       returnsSecrets: ["barcode", "url"],
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { method_id: METHOD_ID, entity_id: entity },
       operations: {
         update: {
@@ -136,8 +132,6 @@ function secretPaths(services: Services): readonly SystemPath[] {
       pattern: "mfa/method/totp/admin-destroy",
       effect: { class: "access", also: "mfa/method/totp/generate" },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { method_id: METHOD_ID, entity_id: entity },
       operations: {
         update: {
@@ -157,8 +151,6 @@ function secretPaths(services: Services): readonly SystemPath[] {
       effect: { class: "access", also: "mfa/method/totp/generate" },
       move: "open",
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: { ...ENROLMENT, method_id: METHOD_ID, entity_id: entity },
       operations: {
         update: {

@@ -3,15 +3,13 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { Passcodes } from "@strongroom/core/identity";
 import { completeLogin } from "@strongroom/core/token";
-import { type JsonNode, LogicalError } from "@strongroom/logical";
+import { invalid, type JsonNode, LogicalError } from "@strongroom/logical";
 
 export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mounts" | "tokens">): SystemPath {
   return defineSystemPath({
     pattern: "mfa/validate",
     effect: "session",
     access: "login",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       mfa_request_id: {
         type: "string",
@@ -31,9 +29,9 @@ export function mfaValidatePath(services: Pick<CoreServices, "identities" | "mou
         handler: (context, fields) => {
           const { transaction, request, entropy, nowMs } = context;
           const id = fields.get("mfa_request_id");
-          if (id === "") throw new LogicalError("invalid_request", "missing request ID");
+          if (id === "") throw invalid("missing request ID");
           const passcodes = passcodesOf(fields.get("mfa_payload"));
-          if (passcodes.size === 0) throw new LogicalError("invalid_request", "missing mfa_payload");
+          if (passcodes.size === 0) throw invalid("missing mfa_payload");
           const outcome = completeLogin(transaction, services, {
             id,
             passcodes,

@@ -2,7 +2,7 @@
  * Waits until the leader has undone the effects of revoked leases, on whichever node got the request: the leases' rows
  * show the progress. Their end was committed before, so nothing is lost if the wait ends early.
  */
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { StrongroomError, sleep } from "@strongroom/runtime";
 import {
   KEY_KIND,
@@ -51,9 +51,7 @@ export async function awaitRevocation(
       const seen = changes.next();
       const { result } = await runTransaction(store, look, { mode: "read", ...wait });
       if (result.state === "done") return;
-      if (result.state === "failed") {
-        throw new LogicalError("invalid_request", `failed to revoke: ${result.error}; retrying`);
-      }
+      if (result.state === "failed") throw invalid(`failed to revoke: ${result.error}; retrying`);
       if ((await seen) === "deadline") throw new RevocationPendingError();
       wait.signal?.throwIfAborted();
       await pause(store, Math.min((clock.monotonicMs() - startMs) * PAUSE_SHARE, MAX_PAUSE_MS));

@@ -3,7 +3,7 @@
 import { secondsLeft } from "@strongroom/core/common";
 import type { FoundLease, LeaseEntry, LeaseRef, Leases } from "@strongroom/core/lease";
 import type { JsonMembers } from "@strongroom/core/request";
-import { formatTimestamp, LogicalError, type Normalizer } from "@strongroom/logical";
+import { formatTimestamp, invalid, type Normalizer } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import type { Revocation } from "./await-revocation.ts";
 
@@ -18,8 +18,8 @@ export const LEASE_ID_IN_PATH: {
 /** Reads the id from the path or the body. Throws `LogicalError`. */
 export function leaseIdOf(inPath: string | undefined, inBody: string | undefined): string {
   const leaseId = (inPath || inBody || "").trim();
-  if (leaseId === "") throw new LogicalError("invalid_request", "lease_id must be specified");
-  if (leaseId.length > MAX_ID_LENGTH) throw new LogicalError("invalid_request", "invalid lease");
+  if (leaseId === "") throw invalid("lease_id must be specified");
+  if (leaseId.length > MAX_ID_LENGTH) throw invalid("invalid lease");
   return leaseId;
 }
 

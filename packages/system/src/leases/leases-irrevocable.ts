@@ -4,7 +4,7 @@ import { namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { addLeaseTask, DUE_LEASES, irrevocableRange, mountUuidOf } from "@strongroom/core/lease";
 import type { MountEntry } from "@strongroom/core/mounts";
-import { type FieldSchemas, type JsonValue, LogicalError } from "@strongroom/logical";
+import { type FieldSchemas, invalid, type JsonValue } from "@strongroom/logical";
 import type { KeyedRow, Transaction } from "@strongroom/storage";
 import { leaseConditions } from "./lease-conditions.ts";
 import { visitRetried } from "./retried-leases.ts";
@@ -24,8 +24,6 @@ export function leasesPath(services: Pick<CoreServices, "leases" | "mounts" | "n
     pattern: "leases",
     conditions: leaseConditions(services),
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       ...FIELDS,
       limit: { type: "int", description: "Maximum number of leases to return.", default: MAX_LISTED },
@@ -69,8 +67,6 @@ export function leasesCountPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "leases/count",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       read: {
@@ -102,14 +98,11 @@ export function leasesTidyPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "leases/tidy",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       update: {
         summary: "Check all leases.",
-        handler: (context) => {
-          const { transaction, entropy } = context;
+        handler: ({ transaction, entropy }) => {
           addLeaseTask(transaction, dependencies.barrier, { type: "tidy" }, entropy);
           const warnings = ["The leases are being checked in the background. The leader's log shows the result."];
           return { kind: "empty", status: 202, warnings };
@@ -138,7 +131,7 @@ function mountsInView(
 }
 
 function checkType(type: string): void {
-  if (type !== "irrevocable") throw new LogicalError("invalid_request", 'unknown type; the only one is "irrevocable"');
+  if (type !== "irrevocable") throw invalid('unknown type; the only one is "irrevocable"');
 }
 
 async function parkedWarnings(tx: Transaction, visible: ReadonlyMap<string, MountEntry>): Promise<string[]> {

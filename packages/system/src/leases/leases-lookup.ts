@@ -18,14 +18,11 @@ export function leasesLookupPath(services: Services): SystemPath {
     effect: "none",
     access: "policy",
     follows: "lease",
-    run: "transaction",
-    reply: "envelope",
     fields: { lease_id: { type: "string", meaning: "trimmed", size: "medium", description: "The ID of the lease." } },
     operations: {
       update: {
         summary: "Show one lease.",
-        handler: (context, fields) => {
-          const { transaction, nowMs } = context;
+        handler: ({ transaction, nowMs }, fields) => {
           const found = leases.manager.find(transaction, leaseIdOf(undefined, fields.get("lease_id")), "write");
           if (found === undefined) throw unknownLease();
           return { kind: "data", data: leaseBody(found, nowMs) };
@@ -33,8 +30,7 @@ export function leasesLookupPath(services: Services): SystemPath {
       },
       list: {
         summary: "List the first path segments of all lease IDs; needs sudo.",
-        handler: async (context) => {
-          const { sudo, transaction } = context;
+        handler: async ({ sudo, transaction }) => {
           if (!sudo) throw deniedByPolicy();
           return listResponse(await children(services, transaction, ""));
         },
@@ -51,8 +47,6 @@ export function leasesListPath(services: Services): SystemPath {
     pattern: "leases/lookup/*prefix",
     access: "sudo",
     mountedPath: "prefix",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       prefix: { type: "string", description: "The beginning of the lease IDs, up to a slash." },
     } satisfies FieldSchemas,

@@ -5,7 +5,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { boundWarning, secondsUntil } from "@strongroom/core/identity";
 import type { FoundLease } from "@strongroom/core/lease";
 import { EngineWork, type Mount, withDeadline } from "@strongroom/core/mounts";
-import { beforeCutOver, type FieldSchemas, type HeldLease, type LogicalError, refused } from "@strongroom/logical";
+import { beforeCutOver, type FieldSchemas, type HeldLease, refused } from "@strongroom/logical";
 import { LEASE_ID_IN_PATH, leaseIdOf } from "./lease-body.ts";
 import { noSuchLease } from "./leases-lookup.ts";
 
@@ -38,8 +38,6 @@ function pathOf(services: Services, pattern: string): SystemPath {
     access: "policy",
     follows: "lease",
     ...(pattern.includes("*") && LEASE_ID_IN_PATH),
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       update: {
@@ -51,7 +49,7 @@ function pathOf(services: Services, pattern: string): SystemPath {
             found?.entry.state === "live" &&
             services.leases.manager.awaitsCutOver(context.transaction, found.entry)
           ) {
-            throw refusal(beforeCutOver("renews this lease"));
+            throw refused(beforeCutOver("renews this lease"));
           }
           const renewable = checked(found, context.nowMs);
           const warnings = await renew(services, context, renewable, fields.get("increment"));
@@ -112,22 +110,12 @@ function extendAfterCommit(
   { backend, info }: Mount,
   lease: HeldLease,
 ): void {
-  const { store, clock, timers, entropy, logger } = dependencies;
+  const { clock, timers } = dependencies;
+  const { pacer } = context;
   const { deadlineMs, signal } = context.request;
   context.doAfterCommit((commands) =>
     withDeadline({ clock, timers, deadlineMs, signal }, async (limited) => {
-      const parts = {
-        mounts,
-        passwordPolicies,
-        entropy,
-        timers,
-        logger,
-        mount: info,
-        signal: limited,
-        pacer: context.pacer,
-        commands,
-        store,
-      };
+      const parts = { ...dependencies, mounts, passwordPolicies, mount: info, signal: limited, pacer, commands };
       await backend.extend?.(new EngineWork(parts), lease);
     }),
   );
@@ -136,12 +124,8 @@ function extendAfterCommit(
 /** Returns the lease if it can be renewed. Throws `LogicalError`. */
 function checked(found: FoundLease | undefined, nowMs: number): FoundLease {
   if (found === undefined || found.entry.state !== "live") throw noSuchLease();
-  if (found.entry.expireTimeMs <= nowMs) throw refusal("lease expired");
-  if (found.entry.kind === "token") throw refusal("tokens cannot be renewed through this endpoint");
-  if (!found.entry.renewable) throw refusal("lease is not renewable");
+  if (found.entry.expireTimeMs <= nowMs) throw refused("lease expired");
+  if (found.entry.kind === "token") throw refused("tokens cannot be renewed through this endpoint");
+  if (!found.entry.renewable) throw refused("lease is not renewable");
   return found;
-}
-
-function refusal(words: string): LogicalError {
-  return refused(words);
 }

@@ -9,7 +9,7 @@ import { type CoreServices, defineSystemPath, type SystemContext, type SystemPat
 import { type LeasePrefix, prefixesOf } from "@strongroom/core/lease";
 import { isAuthMount } from "@strongroom/core/mounts";
 import { hasCutoffs, pathSubject } from "@strongroom/core/token";
-import { type FieldSchemas, LogicalError, type Touch } from "@strongroom/logical";
+import { type FieldSchemas, invalid, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { awaitRevocation } from "./await-revocation.ts";
 import { revocationOf } from "./lease-body.ts";
@@ -52,8 +52,6 @@ function pathOf(services: Services, pattern: string, force: boolean): SystemPath
       touches: (_context, fields) => touchesOf(fields.get("prefix") ?? "", force),
     },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     mountedPath: "prefix",
     fields: FIELDS,
@@ -129,7 +127,7 @@ function order(
   { prefix, force }: { readonly prefix: string; readonly force: boolean },
 ): Order {
   const { leases, mounts, tokens } = services;
-  if (prefix === "") throw new LogicalError("invalid_request", "a prefix must be specified");
+  if (prefix === "") throw invalid("a prefix must be specified");
   (force ? leases.metrics.forcedRevocations : leases.metrics.prefixRevocations).add();
   const one = prefix.endsWith("/") ? undefined : leases.manager.find(transaction, prefix, "write");
   if (one !== undefined) {
@@ -146,9 +144,7 @@ function order(
     covered.push(...prefixes.slice(0, MAX_MOUNTS));
     if (!isComplete || prefixes.length > MAX_MOUNTS) warnings.push(OTHER_SPELLINGS);
   }
-  if (covered.length > MAX_MOUNTS) {
-    throw new LogicalError("invalid_request", `the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
-  }
+  if (covered.length > MAX_MOUNTS) throw invalid(`the prefix covers more than ${MAX_MOUNTS} mounts; give a longer one`);
   const logins = covered.filter(({ mount }) => isAuthMount(mount)).map(pathSubject);
   if (logins.length > 0) {
     if (hasCutoffs(transaction)) tokens.cutoffs.set(transaction, logins, nowMs);

@@ -39,8 +39,6 @@ function pathOf({ leases, dependencies }: Services, pattern: string): SystemPath
     access: "policy",
     follows: "lease",
     ...(pattern.includes("*") && LEASE_ID_IN_PATH),
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     fields: FIELDS,
     operations: {

@@ -13,8 +13,6 @@ export function internalUiMountsPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "internal/ui/mounts",
     access: "login",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {
@@ -22,15 +20,10 @@ export function internalUiMountsPath(services: Services): SystemPath {
         handler: (context) => {
           const seen = visibleMounts(services, context);
           const table = services.mounts.table(context.transaction, "read");
+          const fullBody = (entry: MountEntry): JsonMembers => mountBody(withLifetimes(table, entry));
           const bodies = (category: MountCategory): JsonMembers => {
             const prefix = category === "auth" ? AUTH_PREFIX : "";
-            const entries = seen[category];
-            return seen.known
-              ? mountBodies(
-                  entries.map((entry) => withLifetimes(table, entry)),
-                  prefix,
-                )
-              : briefBodies(entries, prefix);
+            return mountBodies(seen[category], prefix, seen.known ? fullBody : briefBody);
           };
           return { kind: "data", data: { auth: bodies("auth"), secret: bodies("secret") } };
         },
@@ -76,14 +69,8 @@ function withLifetimes(table: MountTable, entry: MountEntry): MountEntry {
   return { ...entry, defaultLeaseTtlSeconds, maxLeaseTtlSeconds };
 }
 
-function briefBodies(entries: readonly MountEntry[], prefix: string): JsonMembers {
-  const sorted = entries.toSorted((a, b) => (a.path < b.path ? -1 : 1));
-  const brief = ({ type, description, options }: MountEntry): JsonMembers => ({
-    description,
-    options: Object.keys(options).length === 0 ? null : options,
-    type,
-  });
-  return Object.fromEntries(sorted.map((entry) => [entry.path.slice(prefix.length), brief(entry)]));
+function briefBody({ type, description, options }: MountEntry): JsonMembers {
+  return { description, options: Object.keys(options).length === 0 ? null : options, type };
 }
 
 export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mounts" | "policies">): SystemPath {
@@ -91,8 +78,6 @@ export function internalUiMountPath({ mounts, policies }: Pick<CoreServices, "mo
     pattern: "internal/ui/mounts/*path",
     access: "authenticated",
     follows: "path",
-    run: "transaction",
-    reply: "envelope",
     fields: { path: { type: "string", description: "A path at or below the mount." } },
     operations: {
       read: {

@@ -1,6 +1,6 @@
 /** The format of mounts in responses, in Vault's order of keys. */
 
-import { type AUTH_PREFIX, isAuthMount, type MountEntry, type MountView } from "@strongroom/core/mounts";
+import { isAuthMount, type MountEntry, type MountView } from "@strongroom/core/mounts";
 import type { JsonMembers } from "@strongroom/core/request";
 import type { JsonValue, UserLockout } from "@strongroom/logical";
 
@@ -13,13 +13,7 @@ export function mountBody(entry: MountEntry): JsonMembers {
       force_no_cache: entry.forceNoCache,
       max_lease_ttl: entry.maxLeaseTtlSeconds,
       ...settings(entry),
-      ...(Object.keys(entry.userLockout).length === 0
-        ? {}
-        : {
-            user_lockout_config: named(entry.userLockout, (name) =>
-              name === "counter_reset" ? "lockout_counter_reset_duration" : `lockout_${name}`,
-            ),
-          }),
+      ...(Object.keys(entry.userLockout).length > 0 && { user_lockout_config: named(entry.userLockout, "lockout") }),
     },
     deprecation_status: "supported",
     description: entry.description,
@@ -36,9 +30,13 @@ export function mountBody(entry: MountEntry): JsonMembers {
 }
 
 /** Sorted by path; `prefix` is removed from the paths. */
-export function mountBodies(entries: readonly MountEntry[], prefix: "" | typeof AUTH_PREFIX = ""): JsonMembers {
+export function mountBodies(
+  entries: readonly MountEntry[],
+  prefix: string,
+  bodyOf: typeof mountBody = mountBody,
+): JsonMembers {
   const sorted = entries.toSorted((a, b) => (a.path < b.path ? -1 : 1));
-  return Object.fromEntries(sorted.map((entry) => [entry.path.slice(prefix.length), mountBody(entry)]));
+  return Object.fromEntries(sorted.map((entry) => [entry.path.slice(prefix.length), bodyOf(entry)]));
 }
 
 /** The response of `…/tune`: the effective TTLs, whatever set them. */
@@ -51,9 +49,7 @@ export function tuneBody({ entry, info }: MountView): JsonMembers {
     max_lease_ttl: maxLeaseTtlSeconds,
     ...(Object.keys(entry.options).length === 0 ? {} : { options: entry.options }),
     ...settings(entry),
-    ...named(entry.userLockout, (name) =>
-      name === "counter_reset" ? "user_lockout_counter_reset_duration" : `user_lockout_${name}`,
-    ),
+    ...named(entry.userLockout, "user_lockout"),
   };
 }
 
@@ -74,16 +70,13 @@ function settings(entry: MountEntry): JsonMembers {
   };
 }
 
-function named(
-  lockout: UserLockout,
-  nameOf: (name: "threshold" | "duration" | "counter_reset" | "disable") => string,
-): JsonMembers {
+function named(lockout: UserLockout, prefix: "lockout" | "user_lockout"): JsonMembers {
   const { thresholdCount, durationSeconds, counterResetSeconds, disabled } = lockout;
   const members: [string, JsonValue | undefined][] = [
-    [nameOf("counter_reset"), counterResetSeconds],
-    [nameOf("disable"), disabled],
-    [nameOf("duration"), durationSeconds],
-    [nameOf("threshold"), thresholdCount],
+    [`${prefix}_counter_reset_duration`, counterResetSeconds],
+    [`${prefix}_disable`, disabled],
+    [`${prefix}_duration`, durationSeconds],
+    [`${prefix}_threshold`, thresholdCount],
   ];
   return Object.fromEntries(members.filter((member): member is [string, JsonValue] => member[1] !== undefined));
 }

@@ -3,7 +3,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { AUTH_PREFIX, isAuthMount, type MountEntry, type MountTableState, TOKEN_MOUNT } from "@strongroom/core/mounts";
 import type { NamespaceStore } from "@strongroom/core/namespaces";
-import { isMountPath, LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
+import { invalid, isMountPath, LogicalError, type Operation, refused, type Touch } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 
 export type MountCategory = "secret" | "auth";
@@ -42,10 +42,10 @@ export function otherSpelling(
 export function checkReserved(category: MountCategory, at: string, what: "mount" | "unmount" | "remount"): void {
   if (at === TOKEN_MOUNT.path) {
     if (what === "mount") checkFree([], at);
-    throw new LogicalError("invalid_request", `token credential backend cannot be ${UNDOING[what]}`);
+    throw invalid(`token credential backend cannot be ${UNDOING[what]}`);
   }
   const strange = isAuthMount({ path: at }) ? category !== "auth" : RESERVED.some((name) => at.startsWith(name));
-  if (strange) throw new LogicalError("invalid_request", `cannot ${what} "${at}"`);
+  if (strange) throw invalid(`cannot ${what} "${at}"`);
 }
 
 /** Throws `LogicalError` if the path leads into a child namespace. A new child raises the mount table's epoch. */
@@ -60,7 +60,7 @@ const UNDOING = { mount: "mounted", unmount: "disabled", remount: "moved" } as c
 
 /** Throws `LogicalError` for paths that are not ordinary mounts: the server's own and the tokens' cubbyholes. */
 export function checkTunable(at: string): void {
-  if (RESERVED.some((name) => at.startsWith(name))) throw new LogicalError("invalid_request", `cannot tune "${at}"`);
+  if (RESERVED.some((name) => at.startsWith(name))) throw invalid(`cannot tune "${at}"`);
 }
 
 /** Returns the table with a new mount. Throws `LogicalError` if there is a mount at, above or below the path. */

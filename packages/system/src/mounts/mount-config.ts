@@ -6,8 +6,8 @@ import {
   type FieldSchema,
   type FieldSchemas,
   type Fields,
+  invalidField,
   type JsonNode,
-  LogicalError,
   type Meaning,
   noEffect,
   objectFields,
@@ -112,6 +112,7 @@ const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
 const MAX_ITEM_LENGTH = 256;
 
 export type ConfigFields = Fields<typeof CONFIG_FIELDS>;
+type HeaderList = "passthrough_request_headers" | "allowed_response_headers";
 
 /** The member `config` of a body. */
 export function configOf(node: JsonNode | undefined): ConfigFields {
@@ -139,7 +140,7 @@ export function withConfig(entry: MountEntry, config: ConfigFields): MountEntry 
     ...authConfig(entry, config),
   };
   if (changed.maxLeaseTtlSeconds !== 0 && changed.defaultLeaseTtlSeconds > changed.maxLeaseTtlSeconds) {
-    throw new LogicalError("invalid_field", "given default lease TTL greater than given max lease TTL");
+    throw invalidField("given default lease TTL greater than given max lease TTL");
   }
   return changed;
 }
@@ -151,14 +152,11 @@ function authConfig(entry: MountEntry, config: ConfigFields): Pick<MountEntry, "
   const lockout = given?.members().length === 0 ? undefined : given;
   if (!isAuthMount(entry)) {
     if (type === "" && lockout === undefined) return { tokenType, userLockout };
-    throw new LogicalError("invalid_field", "token_type and user_lockout_config are for auth methods only");
+    throw invalidField("token_type and user_lockout_config are for auth methods only");
   }
   if (type !== "" && entry.path === TOKEN_MOUNT.path) {
     // Clients choose the type of each token themselves.
-    throw new LogicalError(
-      "invalid_field",
-      "auth/token has no token_type: each request or token role chooses the type",
-    );
+    throw invalidField("auth/token has no token_type: each request or token role chooses the type");
   }
   return {
     tokenType:
@@ -169,14 +167,12 @@ function authConfig(entry: MountEntry, config: ConfigFields): Pick<MountEntry, "
 
 function readLockout(node: JsonNode): UserLockout {
   const { fields, unknown } = objectFields(LOCKOUT_FIELDS, node);
-  if (unknown.length > 0) throw new LogicalError("invalid_field", "user_lockout_config has a member that is not known");
+  if (unknown.length > 0) throw invalidField("user_lockout_config has a member that is not known");
   const thresholdCount = fields.get("lockout_threshold");
   const durationSeconds = fields.get("lockout_duration");
   const counterResetSeconds = fields.get("lockout_counter_reset_duration") ?? fields.get("lockout_counter_reset");
   const disabled = fields.get("lockout_disable");
-  if (thresholdCount !== undefined && thresholdCount < 0) {
-    throw new LogicalError("invalid_field", "lockout_threshold must not be negative");
-  }
+  if (thresholdCount !== undefined && thresholdCount < 0) throw invalidField("lockout_threshold must not be negative");
   return {
     ...(thresholdCount === undefined ? {} : { thresholdCount }),
     ...(durationSeconds === undefined ? {} : { durationSeconds }),
@@ -196,40 +192,31 @@ function leaseTtl(config: ConfigFields, name: "default_lease_ttl" | "max_lease_t
   if (text === "") return undefined;
   if (text === "system") return 0;
   const seconds = parseDuration(text);
-  if (seconds === undefined || seconds < 0) throw new LogicalError("invalid_field", `${name} must be a duration`);
+  if (seconds === undefined || seconds < 0) throw invalidField(`${name} must be a duration`);
   return seconds;
 }
 
 function list(
   config: ConfigFields,
-  name:
-    | "passthrough_request_headers"
-    | "allowed_response_headers"
-    | "audit_non_hmac_request_keys"
-    | "audit_non_hmac_response_keys",
+  name: HeaderList | "audit_non_hmac_request_keys" | "audit_non_hmac_response_keys",
 ): readonly string[] | undefined {
   const items = config.get(name);
   if (items === undefined) return undefined;
   const kept = [...new Set(items.filter((item) => item !== ""))];
   if (kept.length > MAX_LIST || kept.some((item) => item.length > MAX_ITEM_LENGTH)) {
-    throw new LogicalError("invalid_field", `${name} holds at most ${MAX_LIST} names of ${MAX_ITEM_LENGTH} characters`);
+    throw invalidField(`${name} holds at most ${MAX_LIST} names of ${MAX_ITEM_LENGTH} characters`);
   }
   return kept;
 }
 
-function headerNames(
-  config: ConfigFields,
-  name: "passthrough_request_headers" | "allowed_response_headers",
-): readonly string[] | undefined {
+function headerNames(config: ConfigFields, name: HeaderList): readonly string[] | undefined {
   const names = list(config, name);
-  if (names?.every((item) => HEADER_NAME.test(item)) === false) {
-    throw new LogicalError("invalid_field", `${name} holds names of headers`);
-  }
+  if (names?.every((item) => HEADER_NAME.test(item)) === false) throw invalidField(`${name} holds names of headers`);
   return names;
 }
 
 function oneOf<const T extends string>(choices: readonly T[], value: string, problem: string): T {
   const choice = choices.find((candidate) => candidate === value);
-  if (choice === undefined) throw new LogicalError("invalid_field", problem);
+  if (choice === undefined) throw invalidField(problem);
   return choice;
 }

@@ -19,15 +19,7 @@ const FIELDS = {
   ...CONFIG_FIELDS,
 } as const satisfies FieldSchemas;
 
-export function mountTunePath(services: Services): SystemPath {
-  return pathOf(services, "secret");
-}
-
-export function authMountTunePath(services: Services): SystemPath {
-  return pathOf(services, "auth");
-}
-
-function pathOf(services: Services, category: MountCategory): SystemPath {
+export function mountTunePath(services: Services, category: MountCategory): SystemPath {
   const { mounts } = services;
   return defineSystemPath({
     pattern: category === "auth" ? "auth/*path/tune" : "mounts/*path/tune",
@@ -39,22 +31,19 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
     },
     form: { common: ["description", "default_lease_ttl", "max_lease_ttl"] },
     access: category === "auth" ? "sudo" : "policy",
-    run: "transaction",
     reply: "top-level",
     fields: FIELDS,
     operations: {
       read: {
         summary: "Show the current settings.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const { entry, info } = findView(mounts.table(transaction, "read"), category, fields);
           return { kind: "data", data: tuneBody({ entry: mounts.shown(entry), info }) };
         },
       },
       update: {
         summary: "Change settings; the others are kept.",
-        handler: async (context, fields) => {
-          const { transaction } = context;
+        handler: async ({ transaction }, fields) => {
           const { entry } = findView(mounts.table(transaction, "write"), category, fields);
           checkTunable(entry.path);
           await tune(services, transaction, entry, fields);

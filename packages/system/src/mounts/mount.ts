@@ -19,7 +19,7 @@ import {
   type Mounts,
   PLAIN_MOUNT,
 } from "@strongroom/core/mounts";
-import { type FieldSchemas, invalid, LogicalError, noEffect, refused } from "@strongroom/logical";
+import { type FieldSchemas, invalid, noEffect, refused } from "@strongroom/logical";
 import { IMPORTED_ID } from "@strongroom/logical/bridge";
 import { toHex } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
@@ -77,15 +77,7 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function mountPath(services: Services): SystemPath {
-  return pathOf(services, "secret");
-}
-
-export function authMountPath(services: Services): SystemPath {
-  return pathOf(services, "auth");
-}
-
-function pathOf(services: Services, category: MountCategory): SystemPath {
+export function mountPath(services: Services, category: MountCategory): SystemPath {
   const { mounts, namespaces, dependencies } = services;
   const auth = category === "auth";
   // A rule that denies kv also stops kv-v2, while one that allows kv-v2 does not allow kv.
@@ -106,7 +98,6 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
     names: { path: withoutTrailingSlash },
     // Enabling an auth method decides who can log in.
     access: auth ? "sudo" : "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {
       ...FIELDS,
@@ -116,8 +107,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
     operations: {
       read: {
         summary: "Show one mount.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const at = mountPathOf(category, fields.get("path"));
           // Clients read auth methods below `sys/mounts/auth/`, because that needs no sudo.
           const found = at.startsWith(AUTH_PREFIX) ? "auth" : category;
@@ -137,7 +127,7 @@ function pathOf(services: Services, category: MountCategory): SystemPath {
           checkReserved(category, at, "mount");
           checkOutsideChildren(namespaces, transaction, at);
           const type = fields.get("type") || fields.get("plugin_name") || "";
-          if (type === "") throw new LogicalError("invalid_request", "backend type must be specified as a string");
+          if (type === "") throw invalid("backend type must be specified as a string");
           const resolved = mounts.resolveType(category, type, fields.get("options") ?? new Map());
           const needed = dependencies.backends.find(
             (each) => each.category === category && each.type === resolved.type,

@@ -6,20 +6,11 @@ import { mountEntries } from "./mount.ts";
 import { mountBodies } from "./mount-body.ts";
 import type { MountCategory } from "./mount-change.ts";
 
-export function mountsPath(services: Pick<CoreServices, "mounts">): SystemPath {
-  return pathOf(services, "secret");
-}
-
-export function authMountsPath(services: Pick<CoreServices, "mounts">): SystemPath {
-  return pathOf(services, "auth");
-}
-
-function pathOf({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
+export function mountsPath({ mounts }: Pick<CoreServices, "mounts">, category: MountCategory): SystemPath {
   const auth = category === "auth";
   return defineSystemPath({
     pattern: auth ? "auth" : "mounts",
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {},
     operations: {

@@ -11,8 +11,6 @@ export function reloadBackendPath({ mounts }: Pick<CoreServices, "mounts">): Sys
     pattern: "plugins/reload/backend",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       plugin: { type: "string", description: "The type of the mounts to reload, such as transit.", default: "" },
       mounts: { type: "comma-string-slice", description: "The paths of the mounts to reload." },

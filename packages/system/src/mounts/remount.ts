@@ -6,7 +6,7 @@
 import { randomUuid } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { AUTH_PREFIX } from "@strongroom/core/mounts";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { requireSharesRestricted } from "../shares/moved-mount.ts";
 import {
   checkOutsideChildren,
@@ -24,7 +24,6 @@ export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces"
     pattern: "remount",
     effect: "setting",
     access: "sudo",
-    run: "transaction",
     reply: "top-level",
     fields: {
       from: {
@@ -41,19 +40,13 @@ export function remountPath(services: Pick<CoreServices, "mounts" | "namespaces"
     operations: {
       update: {
         summary: "Move a mount.",
-        handler: async (context, fields) => {
-          const { transaction, entropy } = context;
+        handler: async ({ transaction, entropy }, fields) => {
           const from = placeOf(fields.get("from"));
           const to = placeOf(fields.get("to"));
           if (from.category !== to.category) {
-            throw new LogicalError(
-              "invalid_request",
-              "auth methods must stay below auth/, and secrets engines outside of it",
-            );
+            throw invalid("auth methods must stay below auth/, and secrets engines outside of it");
           }
-          if (from.path === to.path) {
-            throw new LogicalError("invalid_request", "invalid destination mount: path is the same as the source's");
-          }
+          if (from.path === to.path) throw invalid("invalid destination mount: path is the same as the source's");
           checkReserved(from.category, from.path, "remount");
           checkReserved(to.category, to.path, "mount");
           for (const { path } of [from, to]) checkOutsideChildren(namespaces, transaction, path, OWN_NAMESPACE);
@@ -75,14 +68,11 @@ export function remountStatusPath({ mounts }: Pick<CoreServices, "mounts">): Sys
   return defineSystemPath({
     pattern: "remount/status/:migration_id",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { migration_id: { type: "string", description: "The ID from the response of sys/remount." } },
     operations: {
       read: {
         summary: "Show the status of a move.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const id = fields.get("migration_id");
           const move = mounts.moves(transaction).find((candidate) => candidate.id === id);
           if (move === undefined) return { kind: "not-found" };
@@ -99,8 +89,7 @@ export function remountStatusPath({ mounts }: Pick<CoreServices, "mounts">): Sys
 
 function placeOf(raw: string | undefined): { readonly category: MountCategory; readonly path: string } {
   const given = (raw ?? "").replace(/^\//, "");
-  if (given === "")
-    throw new LogicalError("invalid_request", "both 'from' and 'to' path must be specified as a string");
+  if (given === "") throw invalid("both 'from' and 'to' path must be specified as a string");
   if (!given.startsWith(AUTH_PREFIX)) return { category: "secret", path: mountPathOf("secret", given) };
   return { category: "auth", path: mountPathOf("auth", given.slice(AUTH_PREFIX.length)) };
 }

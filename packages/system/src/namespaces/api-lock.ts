@@ -39,8 +39,6 @@ function lockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: str
       touches: ({ transaction }, fields) => fromEachAncestor(transaction, "lock", fields.get("path")),
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: PATH_FIELD,
     operations: {
       update: {
@@ -71,8 +69,6 @@ function unlockPath({ namespaces }: Pick<CoreServices, "namespaces">, capture: s
       touches: ({ transaction }, fields) => fromEachAncestor(transaction, "unlock", fields.get("path")),
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       ...PATH_FIELD,
       unlock_key: { type: "string", secret: true, description: "The key from the lock.", default: "" },

@@ -4,7 +4,7 @@ import { isSealable, ownedBy, type SealableNamespace } from "@strongroom/core/co
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Hold, NamespaceNotFoundError, type RekeyShare } from "@strongroom/core/namespaces";
 import { type JsonMembers, PermissionDeniedError } from "@strongroom/core/request";
-import { type DataResponse, type Fields, LogicalError } from "@strongroom/logical";
+import { type DataResponse, type Fields, invalid } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import { checkSealConfig } from "@strongroom/seal";
 import { OutcomeUnknownError, type Transaction } from "@strongroom/storage";
@@ -47,7 +47,7 @@ function initPath(services: Services, { prefix, reply }: RekeyFamily): SystemPat
         handler: async (context, fields) => {
           requireSudo(context);
           if (fields.get("backup") || fields.get("custodians")?.length) {
-            throw new LogicalError("invalid_request", "the seal of a namespace has neither backup nor custodians");
+            throw invalid("the seal of a namespace has neither backup nor custodians");
           }
           const config = { shares: fields.get("secret_shares") ?? 0, threshold: fields.get("secret_threshold") ?? 0 };
           checkSealConfig(config);

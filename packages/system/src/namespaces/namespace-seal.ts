@@ -22,8 +22,6 @@ function statusPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "namespaces/*path/seal-status",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: NAME_FIELD,
     operations: {
       read: {
@@ -44,8 +42,6 @@ function sealPath(services: Services): SystemPath {
     pattern: "namespaces/*path/seal",
     effect: "lock",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: NAME_FIELD,
     operations: {
       update: {
@@ -69,7 +65,6 @@ function unsealPath(services: Pick<CoreServices, "namespaceSeals" | "namespaces"
     access: "policy",
     // The share is wiped in the body when it is read, so the handler cannot run again.
     run: "effect",
-    reply: "envelope",
     fields: {
       ...NAME_FIELD,
       key: { type: "json", secret: true, description: "One share, in hexadecimal or base64." },
@@ -107,8 +102,6 @@ function deleteSealedPath(
     pattern: "namespaces/*path/delete-sealed",
     effect: { class: "access", sameAs: "namespaces/*path" },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: { ...NAME_FIELD, force: { type: "bool", description: "Also delete its descendants.", default: false } },
     operations: {
       delete: {

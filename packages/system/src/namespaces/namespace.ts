@@ -30,8 +30,6 @@ export function namespacePath(
     effect: "access",
     names: { path: withoutTrailingSlash },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       ...NAME_FIELD,
       custom_metadata: {

@@ -9,8 +9,6 @@ export function namespacesPath({ namespaces }: Pick<CoreServices, "namespaces">)
   return defineSystemPath({
     pattern: "namespaces",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -42,8 +40,6 @@ export function internalUiNamespacesPath({
   return defineSystemPath({
     pattern: "internal/ui/namespaces",
     access: "authenticated",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

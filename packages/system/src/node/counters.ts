@@ -32,8 +32,6 @@ function counterPath(
   return defineSystemPath({
     pattern: `internal/counters/${name}`,
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: { summary, handler: async (context) => ({ kind: "data", data: { counters: await count(context) } }) },

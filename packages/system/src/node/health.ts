@@ -6,7 +6,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { ClusterSummary, SealStatus } from "@strongroom/core/node";
-import { coerceField, LogicalError } from "@strongroom/logical";
+import { coerceField, invalidField } from "@strongroom/logical";
 import { API_VERSION } from "../api-version.ts";
 import { membersDigest } from "./members.ts";
 
@@ -43,7 +43,10 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
       read: {
         summary: "Show the health of this node.",
         handler: async (_context, fields) => {
-          const codes = readCodes((name) => fields.get(name));
+          for (const name of Object.keys(CODES) as CodeName[]) {
+            const value = fields.get(name);
+            if (value < 200 || value > 599) throw invalidField(`${name} must be a status code from 200 to 599`);
+          }
           const standbyOk = isSet("standbyok", fields.get("standbyok"));
           const status = await seal.status();
           const leader = store.isLeaderNode();
@@ -59,7 +62,7 @@ export function healthPath({ dependencies }: Pick<CoreServices, "dependencies">)
                 };
           return {
             kind: "data",
-            status: codes[code],
+            status: fields.get(code),
             data: {
               initialized: status.initialized,
               sealed: status.sealed,
@@ -103,20 +106,3 @@ function isSet(name: string, given: string): boolean {
 }
 
 type CodeName = keyof typeof CODES;
-
-/** Throws `LogicalError` for an invalid HTTP status code. */
-function readCodes(get: (name: CodeName) => number): Readonly<Record<CodeName, number>> {
-  const read = (name: CodeName): number => {
-    const value = get(name);
-    if (value >= 200 && value <= 599) return value;
-    throw new LogicalError("invalid_field", `${name} must be a status code from 200 to 599`);
-  };
-  return {
-    activecode: read("activecode"),
-    standbycode: read("standbycode"),
-    sealedcode: read("sealedcode"),
-    uninitcode: read("uninitcode"),
-    haunhealthycode: read("haunhealthycode"),
-    removedcode: read("removedcode"),
-  };
-}

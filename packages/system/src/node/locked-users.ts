@@ -9,8 +9,6 @@ export function lockedUsersPath({ mounts }: Pick<CoreServices, "mounts">): Syste
   return defineSystemPath({
     pattern: "locked-users",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { mount_accessor: { type: "string", description: "Show only this mount." } },
     operations: {
       read: {
@@ -47,8 +45,6 @@ export function unlockUserPath({ mounts }: Pick<CoreServices, "mounts">): System
     names: { alias_identifier: lowerCase },
     keepsSpelling: true,
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       mount_accessor: { type: "string", description: "The accessor of the auth mount." },
       alias_identifier: { type: "string", description: "The user's or role's name." },

@@ -1,7 +1,7 @@
 /** `sys/loggers` and `sys/loggers/:name`: the log levels of this node. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, type LogicalResponse } from "@strongroom/logical";
+import { invalid, type LogicalResponse } from "@strongroom/logical";
 import { type LogLevel, logLevelOf } from "@strongroom/runtime";
 
 export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dependencies">): SystemPath[] {
@@ -9,7 +9,7 @@ export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dep
     [...logs.levels()].filter(([each]) => name === undefined || each === name);
   const change = (name: string | undefined, level: LogLevel | undefined): LogicalResponse => {
     const loggers = named(name);
-    if (loggers.length === 0) throw new LogicalError("invalid_request", `logger ${JSON.stringify(name)} not found`);
+    if (loggers.length === 0) throw invalid(`logger ${JSON.stringify(name)} not found`);
     for (const [each] of loggers) logs.setLevel(each, level);
     return { kind: "empty" };
   };
@@ -19,7 +19,6 @@ export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dep
       effect: { class: "session", sameAs: "loggers" },
       access: "policy",
       run: "effect",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "One logger: core, raft or server." },
         level: {
@@ -52,8 +51,5 @@ export function loggersPaths({ dependencies: { logs } }: Pick<CoreServices, "dep
 function requireLevel(name: string): LogLevel {
   const level = logLevelOf(name);
   if (level !== undefined) return level;
-  throw new LogicalError(
-    "invalid_request",
-    name === "" ? "level is required" : `invalid level provided: unknown log level: ${name}`,
-  );
+  throw invalid(name === "" ? "level is required" : `invalid level provided: unknown log level: ${name}`);
 }

@@ -11,7 +11,6 @@ export function membersPath({ dependencies }: Pick<CoreServices, "dependencies">
     sparesUses: true,
     follows: "token",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

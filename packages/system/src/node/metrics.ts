@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { CoreRequest } from "@strongroom/core/request";
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 import { conditionMetrics, metricsSummary, metricsText } from "@strongroom/runtime";
 import type { ConditionList } from "../conditions/condition-list.ts";
 
@@ -59,7 +59,6 @@ const PROMETHEUS_ACCEPTS = /application\/openmetrics-text|text\/plain\s*;\s*vers
 function readFormat({ query, header }: Pick<CoreRequest, "query" | "header">): "json" | "prometheus" {
   const format = query.get("format")?.at(-1) ?? "";
   if (format === "prometheus") return "prometheus";
-  if (format !== "")
-    throw new LogicalError("invalid_field", `metric response format ${JSON.stringify(format)} unknown`);
+  if (format !== "") throw invalidField(`metric response format ${JSON.stringify(format)} unknown`);
   return header?.("accept").some((value) => PROMETHEUS_ACCEPTS.test(value)) === true ? "prometheus" : "json";
 }

@@ -13,7 +13,6 @@ export function overviewPath({ dependencies, streams }: Pick<CoreServices, "depe
     pattern: "overview",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: { follow: { type: "bool", description: "Send a new overview each second.", default: false } },
     operations: {
       read: {

@@ -6,7 +6,6 @@ export function replicationStatusPath(): SystemPath {
     pattern: "replication/status",
     access: "open",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

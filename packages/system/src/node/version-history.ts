@@ -21,8 +21,6 @@ export function versionHistoryPath({ dependencies: { barrier } }: Pick<CoreServi
   return defineSystemPath({
     pattern: "version-history",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: { summary: "List the versions, oldest first.", handler: history },

@@ -3,7 +3,7 @@
  * token count as strays, which may be the client's.
  */
 
-import { type Namespace, ownedBy } from "@strongroom/core/common";
+import { folderPages, type Namespace, ownedBy } from "@strongroom/core/common";
 import {
   batchHolder,
   DUE_LEASES,
@@ -80,17 +80,14 @@ export async function unrecordedLeases(
     const table = services.mounts.all(tx, "read").of(namespace.id);
     for (const { mountUuid, path: below } of refsOf(table, path)) {
       if (table.byUuid.get(mountUuid)?.backend.revoke === undefined || below.split("/").includes("")) continue;
-      let after: Uint8Array | undefined;
-      do {
-        const page = await rows.view(tx, mountUuid).walk(`${below}/`, { after, limit: PAGE });
+      for await (const page of folderPages(rows.view(tx, mountUuid), `${below}/`, PAGE)) {
         const leases = await flatMapPaced(
           pacer,
           page,
           (each) => heldLease(review, namespaces, { mountUuid, path: each.path }) ?? [],
         );
         found.push(...leases.filter(({ entry }) => entry.state === "live" && !entry.tokenHash && !entry.batch));
-        after = page.at(-1)?.storageKey;
-      } while (after !== undefined);
+      }
     }
   }
   return found;

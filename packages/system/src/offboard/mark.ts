@@ -16,7 +16,6 @@ export function markPath(services: Offboarding["services"]): SystemPath {
     access: "policy",
     mountedPath: "path",
     run: "effect",
-    reply: "envelope",
     idempotent: true,
     fields: {
       path: { type: "string", description: "The path that reads the secret, such as secret/data/db.", default: "" },

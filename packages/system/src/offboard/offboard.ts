@@ -25,7 +25,6 @@ function offboardPath(services: Services, systems: () => readonly SystemBackend[
     effect: "revocation",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     idempotent: true,
     fields: {
       client: { type: "string", description: "A name of an entity or a login, the path of a role, or an accessor." },
@@ -105,8 +104,6 @@ function dismissPath(services: Services): SystemPath {
     pattern: "expiring/dismiss",
     effect: "setting",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: { path: { type: "string", description: "The item as sys/expiring names it.", default: "" } },
     operations: {
       update: {

@@ -49,8 +49,6 @@ export function acceptInvitationPaths(services: InvitationServices): readonly Sy
       effect: "none",
       returnsSecrets: ["barcode", "key", "url"],
       access: "login",
-      run: "transaction",
-      reply: "envelope",
       fields: LINK_FIELDS,
       operations: {
         update: {
@@ -67,8 +65,6 @@ export function acceptInvitationPaths(services: InvitationServices): readonly Sy
       caseless: true,
       effect: "access",
       access: "login",
-      run: "transaction",
-      reply: "envelope",
       fields: ACCEPT_FIELDS,
       operations: {
         update: {

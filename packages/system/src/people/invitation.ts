@@ -49,8 +49,6 @@ export function invitationPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "invitation",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: LIST_FIELDS,
       operations: {
         list: {
@@ -67,8 +65,6 @@ export function invitationPaths(services: Services): readonly SystemPath[] {
       caseless: true,
       returnsSecrets: ["link_path", "secret"],
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: FIELDS,
       operations: {
         read: {

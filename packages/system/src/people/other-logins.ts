@@ -1,4 +1,6 @@
 /** Finds and revokes the logins of a user, except the one behind the request's token. */
+
+import { folderPages } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import type { Mount } from "@strongroom/core/mounts";
 import { type Commands, hasCutoffs, recordSubject } from "@strongroom/core/token";
@@ -28,16 +30,13 @@ export async function otherLogins(services: Services, tx: Transaction, caller: C
   const mountUuid = user.mount.entry.uuid;
   const own = await loginBehind(services, tx, caller);
   const hashes: Uint8Array[] = [];
-  let after: Uint8Array | undefined;
-  do {
-    const page = await rows.view(tx, mountUuid).walk(`login/${user.name}/`, { after, limit: PAGE });
+  for await (const page of folderPages(rows.view(tx, mountUuid), `login/${user.name}/`, PAGE)) {
     for (const { path } of page) {
       const hash = rows.get(tx, { mountUuid, path })?.tokenHash;
       if (hash && !equalBytes(hash, own) && store.live(tx, hash, "read", caller.nowMs)) hashes.push(hash);
       await tx.pacer.step();
     }
-    after = page.at(-1)?.storageKey;
-  } while (after !== undefined);
+  }
   const records: string[] = [];
   const { id, mergedIds = [] } = caller.identity.entity ?? {};
   for await (const { record, entityId, loginMountUuid, path } of batchLogins.live(tx, caller.nowMs)) {

@@ -17,8 +17,8 @@ const FIELDS = {
   },
 } as const satisfies FieldSchemas;
 
-export function ownPasswordPath(services: Services): readonly SystemPath[] {
-  const path = defineSystemPath({
+export function ownPasswordPath(services: Services): SystemPath {
+  return defineSystemPath({
     pattern: "password",
     effect: {
       class: "access",
@@ -28,8 +28,6 @@ export function ownPasswordPath(services: Services): readonly SystemPath[] {
     // A stored default policy has no rule for this path.
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       read: {
@@ -58,7 +56,6 @@ export function ownPasswordPath(services: Services): readonly SystemPath[] {
       "The token needs no rule, but a login at an auth method with the option password_change=true. " +
       "A wrong old password counts towards the lockout.",
   });
-  return [path];
 }
 
 /** Takes the name from the entity's alias, because a token can give its children any metadata. Throws `LogicalError`. */

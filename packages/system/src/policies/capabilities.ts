@@ -22,7 +22,6 @@ export function capabilitiesPath(services: Services, systems: Systems): SystemPa
     pattern: "capabilities",
     effect: "none",
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {
       ...PATHS_FIELDS,
@@ -51,15 +50,11 @@ export function capabilitiesPath(services: Services, systems: Systems): SystemPa
   });
 }
 
-export function capabilitiesSelfPath(
-  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
-  systems: Systems,
-): SystemPath {
+export function capabilitiesSelfPath(services: Omit<Services, "tokens">, systems: Systems): SystemPath {
   return defineSystemPath({
     pattern: "capabilities-self",
     effect: "none",
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {
       ...PATHS_FIELDS,
@@ -93,7 +88,6 @@ export function capabilitiesAccessorPath(services: Services, systems: Systems): 
     pattern: "capabilities-accessor",
     effect: "none",
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {
       ...PATHS_FIELDS,
@@ -117,17 +111,15 @@ export function capabilitiesAccessorPath(services: Services, systems: Systems): 
 
 /** By path. For a single path also under `capabilities`; with several, that would look like another path. */
 async function capabilitiesOf(
-  services: Pick<CoreServices, "budgets" | "mounts" | "namespaces" | "policies">,
+  services: Omit<Services, "tokens">,
   systems: readonly SystemBackend[],
-  context: SystemContext,
+  { transaction, pacer }: SystemContext,
   {
     token,
     paths,
     prefix = "",
   }: { readonly token: TokenEntry; readonly paths: readonly string[]; readonly prefix?: string },
 ): Promise<DataResponse> {
-  const { transaction } = context;
-  const { pacer } = context;
   const byPath: (readonly [string, readonly string[]])[] = [];
   for (const path of paths) {
     // A path can take milliseconds against thousands of overlapping rules.

@@ -20,14 +20,11 @@ export function internalUiResultantAclPath({ policies }: Pick<CoreServices, "pol
     pattern: PATTERN,
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {
         summary: "Show all permissions of the token, by path.",
-        handler: (context) => {
-          const { transaction, token, namespace } = context;
+        handler: ({ transaction, token, namespace }) => {
           const acl = policies.aclOf(transaction, token, "read");
           if (acl.check({ path: `sys/${PATTERN}`, operation: "read" }).reason.type === "explicit-deny")
             throw deniedByPolicy();

@@ -8,8 +8,6 @@ export function policiesAclPath({ policies }: Pick<CoreServices, "policies">): S
   return defineSystemPath({
     pattern: "policies/acl",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -31,7 +29,6 @@ export function policyPath({ policies }: Pick<CoreServices, "policies">): System
     pattern: "policy",
     effect: { sameAs: "policies/acl" },
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {},
     operations: {

@@ -13,8 +13,6 @@ export function policiesDetailedPaths(
     defineSystemPath({
       pattern,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       caseless: true,
       fields: { name: { type: "string", description: "List only the policies below this name." } },
       operations: {

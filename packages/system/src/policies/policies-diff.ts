@@ -29,8 +29,6 @@ export function policiesDiffPath(services: ReviewServices, systems: () => readon
     pattern: "policies/diff",
     effect: "none",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     omitsAuditedData: true,
     fields: {
       name: {

@@ -8,7 +8,7 @@ import {
   type SystemPath,
   takesPolicy,
 } from "@strongroom/core/endpoint";
-import { type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
+import { invalid, type JsonValue, LogicalError, lowerCase, OPERATIONS, type Operation } from "@strongroom/logical";
 import { type AclQuery, type CompiledAcl, type Explanation, explain, explainOpen } from "@strongroom/policy";
 import { present } from "@strongroom/runtime";
 import { withOpenOperations } from "./open-paths.ts";
@@ -24,8 +24,6 @@ export function policiesExplainPath(
     pattern: "policies/explain",
     effect: "none",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       path: {
         type: "string",
@@ -140,9 +138,7 @@ function visibleNames(acl: CompiledAcl, ...[scope, within, given, operation]: Pa
 
 function operationOf(raw: string): Operation {
   const operation = OPERATIONS.find((candidate) => candidate === raw);
-  if (operation === undefined) {
-    throw new LogicalError("invalid_request", `operation must be one of ${OPERATIONS.join(", ")}`);
-  }
+  if (operation === undefined) throw invalid(`operation must be one of ${OPERATIONS.join(", ")}`);
   return operation;
 }
 

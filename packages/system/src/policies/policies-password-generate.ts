@@ -8,16 +8,13 @@ export function policiesPasswordGeneratePath({ passwordPolicies }: Pick<CoreServ
   return defineSystemPath({
     pattern: "policies/password/:name/generate",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     caseless: true,
     keepsSpelling: true,
     fields: { name: { type: "string", description: "The password policy's name." } },
     operations: {
       read: {
         summary: "Generate a new password.",
-        handler: (context, fields) => {
-          const { transaction, entropy } = context;
+        handler: ({ transaction, entropy }, fields) => {
           const text = passwordPolicies.get(transaction, requirePlainPolicyName(fields.get("name") ?? ""))?.text;
           if (text === undefined) return { kind: "not-found" };
           const characters = generatePassword(parsePasswordPolicy(text), entropy);

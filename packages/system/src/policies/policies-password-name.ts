@@ -13,8 +13,6 @@ export function policiesPasswordNamePath({ passwordPolicies }: Pick<CoreServices
     repeatable: true,
     object: { noun: "password policy", list: "policies/password" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     caseless: true,
     keepsSpelling: true,
     fields: {

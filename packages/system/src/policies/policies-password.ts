@@ -7,8 +7,6 @@ export function policiesPasswordPath({ passwordPolicies }: Pick<CoreServices, "p
   return defineSystemPath({
     pattern: "policies/password",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {

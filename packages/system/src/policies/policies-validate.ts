@@ -14,8 +14,6 @@ export function policiesValidatePath(
     pattern: "policies/validate",
     effect: "none",
     access: "authenticated",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       policy: { type: "string", size: "medium", description: "The text in HCL or JSON.", default: "" },
       name: {

@@ -29,8 +29,6 @@ export function policiesWhoCanPath(services: ReviewServices, systems: () => read
     pattern: "policies/who-can",
     effect: "none",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     omitsAuditedData: true,
     fields: {
       path: {

@@ -14,6 +14,7 @@ import type { Mount } from "@strongroom/core/mounts";
 import type { TokenEntry, TokenServices } from "@strongroom/core/token";
 import {
   type Fields,
+  invalid,
   LogicalError,
   type LogicalRequest,
   type LogicalStorage,
@@ -36,13 +37,13 @@ export function policyTextOf(raw: string): string {
 }
 
 function decoded(raw: string): string {
-  if (raw === "") throw new LogicalError("invalid_request", "'policy' parameter not supplied or empty");
+  if (raw === "") throw invalid("'policy' parameter not supplied or empty");
   const compact = raw.replaceAll(/[\r\n]/g, "");
   if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]+={0,2}$/.test(compact)) return raw;
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(Buffer.from(compact, "base64"));
   } catch {
-    throw new LogicalError("invalid_request", "the policy is base64, but does not contain UTF-8 text");
+    throw invalid("the policy is base64, but does not contain UTF-8 text");
   }
 }
 
@@ -59,12 +60,9 @@ const MAX_PATH_LENGTH = 4_096;
 export function pathsOf(fields: Fields<typeof PATHS_FIELDS>): readonly string[] {
   const given = fields.get("paths") ?? [];
   const paths = given.length > 0 ? given : (fields.get("path") ?? []);
-  if (paths.length === 0) throw new LogicalError("invalid_request", "paths must be supplied");
+  if (paths.length === 0) throw invalid("paths must be supplied");
   if (paths.length > MAX_PATHS || paths.some((path) => path.length > MAX_PATH_LENGTH)) {
-    throw new LogicalError(
-      "invalid_request",
-      `a request can have at most ${MAX_PATHS} paths of ${MAX_PATH_LENGTH} characters`,
-    );
+    throw invalid(`a request can have at most ${MAX_PATHS} paths of ${MAX_PATH_LENGTH} characters`);
   }
   return paths;
 }
@@ -87,7 +85,7 @@ export function tokenOfId(
 
 /** Looks up the token of an accessor. Throws `LogicalError` for an unknown accessor, or that of an invalid token. */
 export function tokenOfAccessor(tokens: TokenServices, tx: Transaction, accessor: string, nowMs: number): TokenEntry {
-  if (accessor === "") throw new LogicalError("invalid_request", "accessor must be supplied");
+  if (accessor === "") throw invalid("accessor must be supplied");
   const hash = tokens.store.byAccessor(tx, accessor, "read");
   const entry = hash === undefined ? undefined : tokens.store.live(tx, hash, "read", nowMs);
   if (entry === undefined) throw refused("invalid accessor");
@@ -182,7 +180,7 @@ export function locatePath(
 export function pathOf(raw: string): string {
   const path = raw.replace(/^\/+/, "");
   if (path === "" || path.length > MAX_PATH_LENGTH) {
-    throw new LogicalError("invalid_request", `a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
+    throw invalid(`a path of 1 to ${MAX_PATH_LENGTH} characters must be supplied`);
   }
   return path;
 }

@@ -1,7 +1,7 @@
 /** The job that removes expired policies and old histories, and the policies' part of `sys/expiring`. */
-import { inNamespace, isBehindSeal } from "@strongroom/core/common";
+import { inNamespace } from "@strongroom/core/common";
 import type { CoreServices, Endpoints } from "@strongroom/core/endpoint";
-import { pathTo, type Source, type Survey } from "@strongroom/core/expiring";
+import { openNamespaces, type Source, type Survey } from "@strongroom/core/expiring";
 import { END, ENDS_FOLDER, type HistoryServices, VersionedPolicy } from "./policy-history.ts";
 
 type Services = Pick<CoreServices, "identities" | "namespaceKeys" | "namespaces">;
@@ -29,16 +29,14 @@ export function policyEndJobs(services: () => HistoryServices): ReturnType<Endpo
   };
 }
 
-export function expiringPolicySource({ identities, namespaces, namespaceKeys }: Services): Source {
+export function expiringPolicySource(services: Services): Source {
   return {
     kinds: ["policy"],
     countEveryMs: 60_000,
     async search(survey) {
       const { tx } = survey;
-      for (const namespace of [survey.namespace, ...namespaces.tree(tx, "read").descendants(survey.namespace)]) {
-        const prefix = pathTo(survey, namespace);
-        if (prefix === undefined || isBehindSeal(namespace) || !namespaceKeys.isOpen(namespace)) continue;
-        const view = inNamespace(tx, namespace, () => identities.rows.view(tx));
+      for (const { namespace, prefix } of openNamespaces(services, survey)) {
+        const view = inNamespace(tx, namespace, () => services.identities.rows.view(tx));
         await addPolicies(survey, view, `${prefix}sys/policies/acl/`);
       }
     },

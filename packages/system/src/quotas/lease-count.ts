@@ -12,8 +12,6 @@ export function leaseQuotasPath({ leaseQuotas }: Pick<CoreServices, "leaseQuotas
   return defineSystemPath({
     pattern: "quotas/lease-count",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -40,8 +38,6 @@ export function leaseQuotaPath(
     object: { noun: "lease-count quota", list: "quotas/lease-count", computed: ["counter"] },
     effect: "access",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { ...SCOPE_FIELDS, max_leases: { type: "int", description: "The highest number of leases." } },
     operations: {
       read: {

@@ -14,8 +14,6 @@ export function quotasConfigPath({ quotas }: Pick<CoreServices, "quotas">): Syst
     object: { noun: "quota settings" },
     effect: { class: "access", sharesRows: "one row holds these settings and the rate limits" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       rate_limit_exempt_paths: {
         type: "comma-string-slice",
@@ -74,8 +72,6 @@ export function rateLimitsPath({ quotas }: Pick<CoreServices, "quotas">): System
   return defineSystemPath({
     pattern: "quotas/rate-limit",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -98,8 +94,6 @@ export function rateLimitPath(
     object: { noun: "rate limit quota", list: "quotas/rate-limit" },
     effect: "access",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       ...SCOPE_FIELDS,
       rate: {

@@ -3,30 +3,14 @@
  * `operator raft hold reconcile`, and only in a cluster that was restored.
  */
 import { type Namespace, ROOT_NAMESPACE } from "@strongroom/core/common";
-import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
+import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requestCommands } from "@strongroom/core/pipeline";
 import { type Closing, liveTokens } from "@strongroom/core/token";
 import { invalid } from "@strongroom/logical";
 import { toHex } from "@strongroom/runtime";
 import { tokensNamed } from "../clients/find-token.ts";
-import { type Review, reviewOf } from "../policies/review.ts";
+import { type Review, type ReviewServices, reviewOf } from "../policies/review.ts";
 import { requireLatestRestore } from "./restore-row.ts";
-
-type Services = Pick<
-  CoreServices,
-  | "budgets"
-  | "dependencies"
-  | "identities"
-  | "leases"
-  | "mounts"
-  | "namespaceKeys"
-  | "namespaces"
-  | "policies"
-  | "roles"
-  | "shares"
-  | "standing"
-  | "tokens"
->;
 
 const MAX_INPUTS = 1000;
 const PER_COMMAND = 128;
@@ -37,18 +21,17 @@ interface Found {
   readonly namespace: Namespace;
 }
 
-export function holdNamePaths(services: Services): readonly SystemPath[] {
+export function holdNamePaths(services: ReviewServices): readonly SystemPath[] {
   return [tokensPath(services), hashesPath(services)];
 }
 
-function tokensPath(services: Services): SystemPath {
+function tokensPath(services: ReviewServices): SystemPath {
   const { store, revoker } = services.tokens;
   return defineSystemPath({
     pattern: "storage/raft/hold/tokens",
     effect: "revocation",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: {
       names: { type: "string-slice", size: "body", description: "Accessors, or their HMACs." },
       within: { type: "string", description: "Only tokens of this namespace, and of those below it.", default: "" },
@@ -96,13 +79,11 @@ function tokensPath(services: Services): SystemPath {
   });
 }
 
-function hashesPath(services: Services): SystemPath {
+function hashesPath(services: ReviewServices): SystemPath {
   return defineSystemPath({
     pattern: "storage/raft/hold/hashes",
     effect: "none",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       inputs: { type: "string-slice", secret: true, size: "body", description: `At most ${MAX_INPUTS} values.` },
     },

@@ -44,8 +44,6 @@ function tasksPath(services: Services): SystemPath {
     pattern: "storage/raft/hold/tasks",
     effect: "session",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     conditions: restoreConditions(services),
     fields: {
       tasks: {
@@ -93,8 +91,6 @@ function donePath(services: Services): SystemPath {
     pattern: "storage/raft/hold/done",
     effect: "session",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       paths: {
         type: "string-slice",

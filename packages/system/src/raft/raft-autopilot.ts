@@ -16,7 +16,8 @@ import {
   type FieldSchemas,
   type Fields,
   formatDuration,
-  LogicalError,
+  invalid,
+  invalidField,
   noEffect,
 } from "@strongroom/logical";
 
@@ -49,21 +50,17 @@ export function raftAutopilotConfigurationPath({
     pattern: "storage/raft/autopilot/configuration",
     object: { noun: "autopilot settings" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       read: {
         summary: "Show the autopilot configuration.",
-        handler: (context) => {
-          const { transaction } = context;
+        handler: ({ transaction }) => {
           return { kind: "data", data: settingsBody(readAutopilotSettings(transaction, barrier)) };
         },
       },
       update: {
         summary: "Change the autopilot configuration; the other settings are kept.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const settings = changed(readAutopilotSettings(transaction, barrier), fields);
           writeAutopilotSettings(transaction, barrier, settings);
           return { kind: "empty" };
@@ -81,7 +78,6 @@ export function raftAutopilotStatePath({ dependencies }: Pick<CoreServices, "dep
     pattern: "storage/raft/autopilot/state",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {
@@ -113,7 +109,7 @@ function changed(settings: AutopilotSettings, fields: Fields<typeof FIELDS>): Au
   const ms = (seconds: number | undefined, before: number): number => (seconds === undefined ? before : seconds * 1000);
   const deadSeconds = fields.get("dead_server_last_contact_threshold");
   if (deadSeconds !== undefined && deadSeconds < LEAST_DEAD_SECONDS) {
-    throw new LogicalError("invalid_field", "dead_server_last_contact_threshold should not be less than 1m");
+    throw invalidField("dead_server_last_contact_threshold should not be less than 1m");
   }
   const after: AutopilotSettings = {
     cleanupDeadServers: fields.get("cleanup_dead_servers") ?? settings.cleanupDeadServers,
@@ -124,13 +120,10 @@ function changed(settings: AutopilotSettings, fields: Fields<typeof FIELDS>): Au
     stabilizationMs: ms(fields.get("server_stabilization_time"), settings.stabilizationMs),
   };
   if (after.maxTrailingLogs < 0 || after.minQuorum < 0) {
-    throw new LogicalError("invalid_field", "max_trailing_logs and min_quorum cannot be negative");
+    throw invalidField("max_trailing_logs and min_quorum cannot be negative");
   }
   if (after.cleanupDeadServers && after.minQuorum < 3) {
-    throw new LogicalError(
-      "invalid_request",
-      "min_quorum must be set to at least 3 if cleanup_dead_servers is enabled",
-    );
+    throw invalid("min_quorum must be set to at least 3 if cleanup_dead_servers is enabled");
   }
   return after;
 }

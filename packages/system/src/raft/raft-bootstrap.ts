@@ -4,7 +4,7 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, noEffect } from "@strongroom/logical";
+import { invalid, noEffect } from "@strongroom/logical";
 
 const OF_VAULT = "Only the nodes of Vault send it, and they cannot join.";
 
@@ -15,7 +15,6 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
     effect: "session",
     access: "open",
     run: "effect",
-    reply: "envelope",
     fields: { server_id: noEffect("string", OF_VAULT) },
     operations: {
       update: {
@@ -40,7 +39,6 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
     effect: "session",
     access: "open",
     run: "effect",
-    reply: "envelope",
     fields: {
       period: { type: "int", description: "The period that the challenge named." },
       name: { type: "string", description: "Name of the node that joins." },
@@ -68,7 +66,7 @@ export function raftBootstrapPaths({ dependencies }: Pick<CoreServices, "depende
             fields.get("mac"),
           ];
           if (period === undefined || name === undefined || publicKey === undefined || mac === undefined)
-            throw new LogicalError("invalid_request", "period, name, public_key and mac must be given");
+            throw invalid("period, name, public_key and mac must be given");
           const admission = await joinVoucher.admit({
             period,
             name,

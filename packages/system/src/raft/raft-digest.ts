@@ -6,7 +6,6 @@ export function raftDigestPath({ dependencies }: Pick<CoreServices, "dependencie
     pattern: "storage/raft/digest",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

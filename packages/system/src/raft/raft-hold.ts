@@ -25,8 +25,6 @@ export function raftHoldPath(
     pattern: "storage/raft/hold",
     effect: "session",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

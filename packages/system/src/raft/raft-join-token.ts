@@ -3,7 +3,7 @@
 import { textJson } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { putJoinOrigin } from "@strongroom/core/token";
-import { LogicalError } from "@strongroom/logical";
+import { invalidField } from "@strongroom/logical";
 
 const DEFAULT_TTL_SECONDS = 600;
 const MAX_TTL_SECONDS = 86_400;
@@ -14,7 +14,6 @@ export function raftJoinTokenPath(services: Pick<CoreServices, "dependencies" | 
     effect: { class: "credential", withoutObject: "no other route lets a token admit a node" },
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: {
       ttl: {
         type: "duration",
@@ -31,7 +30,7 @@ export function raftJoinTokenPath(services: Pick<CoreServices, "dependencies" | 
         handler: async (context, fields) => {
           const ttlSeconds = fields.get("ttl");
           if (ttlSeconds < 1 || ttlSeconds > MAX_TTL_SECONDS) {
-            throw new LogicalError("invalid_field", `ttl must be between 1 s and ${MAX_TTL_SECONDS} s`);
+            throw invalidField(`ttl must be between 1 s and ${MAX_TTL_SECONDS} s`);
           }
           const nodeName = fields.get("name");
           const cidr = fields.get("cidr");

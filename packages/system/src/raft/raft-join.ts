@@ -3,7 +3,7 @@
  */
 
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 
 export function raftJoinPath(): SystemPath {
   return defineSystemPath({
@@ -18,8 +18,7 @@ export function raftJoinPath(): SystemPath {
       update: {
         summary: "Rejected: nodes join with a token.",
         handler: () => {
-          throw new LogicalError(
-            "invalid_request",
+          throw invalid(
             "nodes join with a token: create one with `strongroom operator raft join-token` on the cluster and start this node with " +
               "it (-join=TOKEN or STRONGROOM_JOIN_TOKEN) and an empty data directory; add -non-voter for a node that never votes",
           );

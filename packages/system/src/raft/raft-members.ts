@@ -1,7 +1,7 @@
 /** `sys/storage/raft/promote`, `demote` and `transfer-leader`: change who votes and who leads. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+import { type FieldSchemas, invalid } from "@strongroom/logical";
 
 const FIELDS = {
   server_id: { type: "string", description: "The node's name or ID.", default: "" },
@@ -33,7 +33,6 @@ export function raftTransferLeaderPath({ dependencies: { cluster } }: Pick<CoreS
     effect: { class: "session", sameAs: "step-down" },
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       update: {
@@ -62,14 +61,13 @@ function memberPath(parts: {
     effect: "setting",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       update: {
         summary,
         handler: async (context, fields) => {
           const serverId = fields.get("server_id");
-          if (serverId === "") throw new LogicalError("invalid_request", "no server id provided");
+          if (serverId === "") throw invalid("no server id provided");
           await change(serverId, context.request.deadlineMs);
           return { kind: "empty" };
         },

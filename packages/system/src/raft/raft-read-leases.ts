@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { memberName } from "@strongroom/core/node";
-import { LogicalError, refused } from "@strongroom/logical";
+import { invalidField, refused } from "@strongroom/logical";
 import { clusterVersionOf, READ_LEASES_KEY, READ_LEASES_VALUE, READ_LEASES_VERSION } from "@strongroom/storage";
 
 export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
@@ -14,8 +14,6 @@ export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "depende
       stays: "They depend on the clocks of this cluster's machines",
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { enabled: { type: "bool", description: "Let voters answer reads under a lease. Required." } },
     operations: {
       read: {
@@ -31,7 +29,7 @@ export function raftReadLeasesPath({ dependencies }: Pick<CoreServices, "depende
         summary: "Turn read leases on or off.",
         handler: ({ transaction }, fields) => {
           const enabled = fields.get("enabled");
-          if (enabled === undefined) throw new LogicalError("invalid_field", "enabled is required: true or false");
+          if (enabled === undefined) throw invalidField("enabled is required: true or false");
           // Each write of the row ends all leases.
           if (enabled === (transaction.get(READ_LEASES_KEY) !== undefined)) return { kind: "empty" };
           if (clusterVersionOf(transaction) < READ_LEASES_VERSION) {

@@ -1,7 +1,7 @@
 /** `sys/storage/raft/remove-peer`: removes a node from the cluster permanently. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { DR_OPERATION_TOKEN } from "./raft-autopilot.ts";
 
 export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "dependencies">): SystemPath {
@@ -10,7 +10,6 @@ export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "depende
     effect: "setting",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: {
       server_id: { type: "string", description: "The node's name or ID." },
       dr_operation_token: DR_OPERATION_TOKEN,
@@ -20,9 +19,7 @@ export function raftRemovePeerPath({ dependencies }: Pick<CoreServices, "depende
         summary: "Remove a node.",
         handler: async (context, fields) => {
           const serverId = fields.get("server_id");
-          if (serverId === undefined || serverId === "") {
-            throw new LogicalError("invalid_request", "no server id provided");
-          }
+          if (serverId === undefined || serverId === "") throw invalid("no server id provided");
           await dependencies.cluster.removePeer(serverId, context.request.deadlineMs);
           return { kind: "empty" };
         },

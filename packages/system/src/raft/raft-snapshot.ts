@@ -4,14 +4,13 @@
  */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, type OperationDefinition } from "@strongroom/logical";
+import { invalid, type OperationDefinition } from "@strongroom/logical";
 
 /** Accepts the file that Vault's clients send here, which may have gigabytes. */
 const RESTORE = {
   summary: "Rejected: restores are offline.",
   handler: () => {
-    throw new LogicalError(
-      "invalid_request",
+    throw invalid(
       "a snapshot is restored offline: stop the server and run " +
         "`strongroom operator raft snapshot restore -data-dir=DIRECTORY FILE` on an empty data directory",
     );
@@ -24,7 +23,6 @@ export function raftSnapshotPath({ dependencies: { cluster } }: Pick<CoreService
     effect: "none",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     body: "ignored",
     fields: {},
     requestHeaders: ["user-agent"],
@@ -54,7 +52,6 @@ export function raftSnapshotForcePath(): SystemPath {
     effect: "none",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     body: "ignored",
     fields: {},
     operations: { update: RESTORE },

@@ -2,7 +2,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { deleteKeyBackup, readKeyBackup } from "@strongroom/core/node";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { REKEY_FAMILIES } from "./rekey-family.ts";
 
 export function rekeyBackupPaths({
@@ -13,7 +13,6 @@ export function rekeyBackupPaths({
       pattern: backup,
       effect: { class: "access", sameAs: "rekey/backup" },
       access: "sudo",
-      run: "transaction",
       reply: "top-level",
       fields: {},
       operations: {
@@ -21,7 +20,7 @@ export function rekeyBackupPaths({
           summary: "Show the encrypted shares that the last rekey stored.",
           handler: ({ transaction }) => {
             const stored = readKeyBackup(transaction, barrier);
-            if (stored === undefined) throw new LogicalError("invalid_request", "no backed-up keys found");
+            if (stored === undefined) throw invalid("no backed-up keys found");
             const base64 = Object.entries(stored.keys).map(([fingerprint, messages]) => [
               fingerprint,
               messages.map((message) => Buffer.from(message, "hex").toString("base64")),

@@ -5,7 +5,7 @@
 
 import type { SealGate } from "@strongroom/core/node";
 import type { ReplyForm } from "@strongroom/core/request";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 
 export interface RekeyFamily {
@@ -48,8 +48,7 @@ export const REKEY_FAMILIES: readonly RekeyFamily[] = [
 export async function checkTarget(seal: SealGate, { target }: RekeyFamily): Promise<void> {
   const { recoverySeal } = await seal.status();
   if ((target === "recovery") === recoverySeal) return;
-  throw new LogicalError(
-    "invalid_request",
+  throw invalid(
     target === "recovery"
       ? "recovery rekeying not supported: this cluster is unsealed with key shares; use sys/rekey"
       : "this cluster is unsealed by key services; use sys/rekey-recovery-key to replace its recovery keys",

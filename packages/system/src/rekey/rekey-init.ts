@@ -1,7 +1,7 @@
 /** `sys/rekey/init` and its other names: starts, shows and cancels a rekey. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, noEffect } from "@strongroom/logical";
+import { invalid, noEffect } from "@strongroom/logical";
 import { pgpKeysOf } from "../seal/pgp-keys.ts";
 import { NEW_SEAL_FIELDS, rekeyStatusBody } from "./rekey-body.ts";
 import { checkTarget, firstFamily, REKEY_FAMILIES } from "./rekey-family.ts";
@@ -40,15 +40,12 @@ export function rekeyInitPaths({ dependencies }: Pick<CoreServices, "dependencie
             const shares = fields.get("secret_shares");
             const threshold = fields.get("secret_threshold");
             if (shares === undefined || threshold === undefined) {
-              throw new LogicalError("invalid_request", "secret_shares and secret_threshold must be given");
+              throw invalid("secret_shares and secret_threshold must be given");
             }
             const pgpKeys = await pgpKeysOf(request.body?.get("pgp_keys"), shares);
             const backup = fields.get("backup");
             if (backup && pgpKeys.length === 0) {
-              throw new LogicalError(
-                "invalid_request",
-                "backup needs pgp_keys, because shares are stored only in encrypted form",
-              );
+              throw invalid("backup needs pgp_keys, because shares are stored only in encrypted form");
             }
             const verify = fields.get("require_verification");
             const labels = fields.get("custodians") ?? [];

@@ -1,7 +1,7 @@
 /** `sys/rekey/verify` and its other names: custodians submit their new shares, which proves that they received them. */
 
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { toUuid } from "@strongroom/runtime";
 import type { RekeyStatus } from "@strongroom/seal";
 import { giveRekeyShare, verificationBody } from "./rekey-body.ts";
@@ -55,6 +55,6 @@ export function rekeyVerifyPaths({ dependencies }: Pick<CoreServices, "dependenc
 }
 
 function current(status: RekeyStatus): RekeyStatus {
-  if (status.nonce.length === 0) throw new LogicalError("invalid_request", "no rekey configuration found");
+  if (status.nonce.length === 0) throw invalid("no rekey configuration found");
   return status;
 }

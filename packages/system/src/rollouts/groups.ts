@@ -1,5 +1,6 @@
 /** The rollout groups of one identity, which share a row (docs/formats/rollouts.md). */
 import type { BarrierView } from "@strongroom/barrier";
+import { folderPages } from "@strongroom/core/common";
 import { expiringRows, type JobKind, JsonRow } from "@strongroom/logical";
 
 export interface Turn {
@@ -63,14 +64,11 @@ export function writeGroups(view: BarrierView, identityKey: string, row: GroupsR
 
 /** Yields the rows of a namespace, each with the key of its identity. */
 export async function* allGroups(view: BarrierView): AsyncGenerator<GroupsRow & { readonly key: string }, void> {
-  for (let after: Uint8Array | undefined; ; ) {
-    const page = await view.walk(FOLDER, { after, limit: ROWS_PER_PAGE });
+  for await (const page of folderPages(view, FOLDER, ROWS_PER_PAGE)) {
     for (const row of page) {
       yield { ...ROW.decode(row.value()), key: row.path.slice(FOLDER.length) };
       await view.pacer.step();
     }
-    if (page.length < ROWS_PER_PAGE) return;
-    after = page.at(-1)?.storageKey;
   }
 }
 

@@ -24,8 +24,6 @@ function statusPath(services: Services): SystemPath {
   return defineSystemPath({
     pattern: "rollouts",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { group: { type: "string", description: "Show only the groups with this name.", default: "" } },
     operations: {
       read: {
@@ -67,8 +65,6 @@ function resumePath({ identities }: Services): SystemPath {
     pattern: "rollouts/resume",
     access: "policy",
     effect: "setting",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       group: { type: "string", description: "The name of the group.", default: "" },
       identity_id: { type: "string", description: "The ID of its identity, as in sys/rollouts.", default: "" },

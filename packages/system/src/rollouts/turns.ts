@@ -36,7 +36,7 @@ const MAX_REASON = 200;
 const REFRESH_MS = 86_400_000;
 const NAME = /^\w[\w.-]{0,127}$/;
 
-const COMMON = { access: "authenticated", follows: "token", run: "transaction", reply: "envelope" } as const;
+const COMMON = { access: "authenticated", follows: "token" } as const;
 const MEMBER_FIELDS = {
   ...CONSUMER_FIELDS,
   group: { type: "string", description: "The name of the group.", default: "" },

@@ -6,7 +6,7 @@ import { createMountTable } from "@strongroom/core/mounts";
 import { recordVersion, type SealStatus } from "@strongroom/core/node";
 import { AlreadyInitializedError } from "@strongroom/core/request";
 import { createRootToken } from "@strongroom/core/token";
-import { type JsonObject, type JsonValue, LogicalError, type LogicalRequest } from "@strongroom/logical";
+import { invalid, invalidField, type JsonObject, type JsonValue, type LogicalRequest } from "@strongroom/logical";
 import { present, type SecretBytes } from "@strongroom/runtime";
 import {
   checkLabels,
@@ -156,7 +156,7 @@ function readOptions(
   if (wrong.length > 0) {
     const flags = recoverySeal ? "-recovery-shares and -recovery-threshold" : "-key-shares and -key-threshold";
     const text = `parameters ${wrong.join(",")} not applicable to seal type ${type}; use ${own}_shares and ${own}_threshold, on the command line ${flags}`;
-    throw new LogicalError("invalid_request", text);
+    throw invalid(text);
   }
   const names = { shares: `${own}_shares`, threshold: `${own}_threshold` };
   const given = body?.get(names.shares) !== undefined || body?.get(names.threshold) !== undefined;
@@ -168,21 +168,13 @@ function readOptions(
 
 /** Vault's limits and messages. */
 function checkSplit(shares: number, threshold: number): void {
-  const wrong =
-    shares < 1
-      ? "shares must be at least one"
-      : threshold < 1
-        ? "threshold must be at least one"
-        : shares > 1 && threshold === 1
-          ? "threshold must be greater than one for multiple shares"
-          : shares > MAX_SHARES
-            ? `shares must be less than ${MAX_SHARES + 1}`
-            : threshold > MAX_SHARES
-              ? `threshold must be less than ${MAX_SHARES + 1}`
-              : threshold > shares
-                ? "threshold cannot be larger than shares"
-                : undefined;
-  if (wrong !== undefined) throw new LogicalError("invalid_request", `invalid seal configuration: ${wrong}`);
+  const wrong = (reason: string): Error => invalid(`invalid seal configuration: ${reason}`);
+  if (shares < 1) throw wrong("shares must be at least one");
+  if (threshold < 1) throw wrong("threshold must be at least one");
+  if (shares > 1 && threshold === 1) throw wrong("threshold must be greater than one for multiple shares");
+  if (shares > MAX_SHARES) throw wrong(`shares must be less than ${MAX_SHARES + 1}`);
+  if (threshold > MAX_SHARES) throw wrong(`threshold must be less than ${MAX_SHARES + 1}`);
+  if (threshold > shares) throw wrong("threshold cannot be larger than shares");
 }
 
 /** True if a parameter has a value: Vault's client sends every field, empty ones as 0, null, "" or []. */
@@ -198,6 +190,6 @@ function integer(body: JsonObject | undefined, name: string): number {
   const node = body?.get(name);
   if (node === undefined || node.isNull()) return 0;
   const value = node.asInteger();
-  if (value === undefined) throw new LogicalError("invalid_field", `${name} must be a whole number`);
+  if (value === undefined) throw invalidField(`${name} must be a whole number`);
   return value;
 }

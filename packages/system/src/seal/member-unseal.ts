@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { type MemberUnsealSettings, readMemberUnsealSettings, writeMemberUnsealSettings } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+import { type FieldSchemas, invalidField } from "@strongroom/logical";
 
 const MIN_DOWNTIME_SECONDS = 60;
 /** A week: a disk that was stolen longer ago must not get the root key. */
@@ -23,8 +23,6 @@ export function memberUnsealPath({ dependencies: { barrier } }: Pick<CoreService
     pattern: "member-unseal",
     object: { noun: "member-unseal settings", stays: "This cluster's custodians decide about them" },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       read: {
@@ -40,7 +38,7 @@ export function memberUnsealPath({ dependencies: { barrier } }: Pick<CoreService
           const before = readMemberUnsealSettings(transaction, barrier);
           const maxDowntimeSeconds = fields.get("max_downtime") ?? before.maxDowntimeSeconds;
           if (maxDowntimeSeconds < MIN_DOWNTIME_SECONDS || maxDowntimeSeconds > MAX_DOWNTIME_SECONDS)
-            throw new LogicalError("invalid_field", "max_downtime must be from 1m to 168h");
+            throw invalidField("max_downtime must be from 1m to 168h");
           const after: MemberUnsealSettings = {
             enabled: fields.get("enabled") ?? before.enabled,
             maxDowntimeSeconds,

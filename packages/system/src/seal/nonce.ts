@@ -1,5 +1,5 @@
 /** The nonce with which a custodian names the operation that a share is for. */
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { fromHex } from "@strongroom/runtime";
 
 /** A UUID, with or without dashes. */
@@ -11,8 +11,5 @@ const NONCE = /^[0-9a-f]{8}(-?)[0-9a-f]{4}\1[0-9a-f]{4}\1[0-9a-f]{4}\1[0-9a-f]{1
  */
 export function nonceOf(text: string | undefined, operation: string): Uint8Array {
   if (text !== undefined && NONCE.test(text)) return fromHex(text.replaceAll("-", ""));
-  throw new LogicalError(
-    "invalid_request",
-    `'nonce' must be the nonce of the current ${operation}, as its start and its status show it`,
-  );
+  throw invalid(`'nonce' must be the nonce of the current ${operation}, as its start and its status show it`);
 }

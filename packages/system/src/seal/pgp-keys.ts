@@ -1,7 +1,7 @@
 /** PGP keys in requests, and what was encrypted to them in responses. */
 
 import { base64Json, hexJson } from "@strongroom/core/common";
-import { type JsonNode, type JsonValue, LogicalError } from "@strongroom/logical";
+import { invalid, type JsonNode, type JsonValue } from "@strongroom/logical";
 import { type PgpKey, parsePgpKey } from "@strongroom/seal";
 
 /** The keys of a list that names one for each of `shares` shares, or none. Throws `InvalidPgpKeyError`. */
@@ -9,12 +9,10 @@ export async function pgpKeysOf(node: JsonNode | undefined, shares: number): Pro
   if (node === undefined || node.isNull()) return [];
   const texts = node.kind === "array" ? node.elements().map((element) => element.asString()) : [undefined];
   if (texts.length === 0) return [];
-  if (texts.length !== shares) {
-    throw new LogicalError("invalid_request", `pgp_keys must name one key for each of the ${shares} shares`);
-  }
+  if (texts.length !== shares) throw invalid(`pgp_keys must name one key for each of the ${shares} shares`);
   const keys: PgpKey[] = [];
   for (const text of texts) {
-    if (text === undefined) throw new LogicalError("invalid_request", "pgp_keys must be a list of texts in base64");
+    if (text === undefined) throw invalid("pgp_keys must be a list of texts in base64");
     keys.push(await parsePgpKey(text));
   }
   return keys;

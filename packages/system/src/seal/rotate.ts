@@ -9,7 +9,7 @@ import {
   rotateKeyring,
   writeRotationSettings,
 } from "@strongroom/core/node";
-import { formatTimestamp, LogicalError } from "@strongroom/logical";
+import { formatTimestamp, invalid } from "@strongroom/logical";
 
 const DAY_SECONDS = 86_400;
 
@@ -23,8 +23,6 @@ export function rotatePaths({ dependencies: { barrier } }: Pick<CoreServices, "d
       pattern,
       effect: { class: "key", sameAs: "rotate" },
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         update: {
@@ -52,8 +50,6 @@ export function rotateConfigPaths({
       ...(pattern === "rotate/config" && { object: { noun: "key-rotation settings" } }),
       effect: { class: "setting", sameAs: "rotate/config" },
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         enabled: { type: "bool", description: "Rotate the key automatically." },
         max_operations: {
@@ -77,10 +73,7 @@ export function rotateConfigPaths({
             const before = readRotationSettings(transaction, barrier);
             const maxOperations = fields.get("max_operations") ?? before.maxOperations;
             if (maxOperations < MIN_OPERATIONS || maxOperations > MAX_OPERATIONS) {
-              throw new LogicalError(
-                "invalid_request",
-                `max_operations must be between ${MIN_OPERATIONS} and ${MAX_OPERATIONS}`,
-              );
+              throw invalid(`max_operations must be between ${MIN_OPERATIONS} and ${MAX_OPERATIONS}`);
             }
             const interval = fields.get("interval") ?? before.intervalMs / 1000;
             const intervalMs = interval === 0 ? 0 : Math.max(interval, DAY_SECONDS) * 1000;
@@ -100,7 +93,6 @@ export function keyStatusPath({ dependencies: { barrier } }: Pick<CoreServices, 
   return defineSystemPath({
     pattern: "key-status",
     access: "policy",
-    run: "transaction",
     reply: "top-level",
     fields: {},
     operations: {

@@ -1,9 +1,10 @@
 /** `sys/seal-status`: the seal's state and the progress of an unseal. */
 
+import { isHeld } from "@strongroom/core/background";
+import { readLocally } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import type { StaticKeyStatus } from "@strongroom/core/node";
 import type { JsonMembers } from "@strongroom/core/request";
-import { HOLD_KEY, type ReplicatedStore } from "@strongroom/storage";
 import { HOLD_CONDITIONS } from "../raft/restore-hold-conditions.ts";
 import { runningUnseal, sealStatusBody } from "./seal-status-body.ts";
 
@@ -24,7 +25,7 @@ export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencie
           const ceremony = await runningUnseal(seal, status);
           const body = {
             ...(await sealStatusBody({ ...status, nonce: ceremony?.nonce ?? "" }, dependencies)),
-            ...(hasHold(store) ? { restore_hold: true } : {}),
+            ...(readLocally(store, isHeld) ? { restore_hold: true } : {}),
           };
           const keys = (await seal.staticKeys?.()) ?? [];
           return { kind: "data", data: keys.length === 0 ? body : { ...body, static_keys: keys.map(staticKeyBody) } };
@@ -34,15 +35,6 @@ export function sealStatusPath({ dependencies }: Pick<CoreServices, "dependencie
     synopsis: "The state of this node's seal.",
     description: "Only an unsealed node shows the name and the ID of the cluster.",
   });
-}
-
-function hasHold(store: ReplicatedStore): boolean {
-  const snapshot = store.localSnapshot();
-  try {
-    return snapshot.get(HOLD_KEY) !== undefined;
-  } finally {
-    snapshot.release();
-  }
 }
 
 function staticKeyBody({ name, keyId, next }: StaticKeyStatus): JsonMembers {

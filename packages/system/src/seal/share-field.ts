@@ -1,5 +1,5 @@
 /** The key share in a request. */
-import { type JsonNode, LogicalError } from "@strongroom/logical";
+import { invalid, type JsonNode } from "@strongroom/logical";
 import { InvalidShareError, parseShare } from "@strongroom/seal";
 
 const BACKSLASH = 0x5c;
@@ -18,7 +18,7 @@ const NOT_ASCII = 0xff;
 /** Parses the body's bytes into bytes and wipes them in the body: a share never becomes a string. */
 export function shareOf(node: JsonNode | undefined, orElse = ""): Uint8Array {
   if (node === undefined || (node.kind === "string" && node.end - node.start === 2)) {
-    throw new LogicalError("invalid_request", `'key' must be specified in request body as JSON${orElse}`);
+    throw invalid(`'key' must be specified in request body as JSON${orElse}`);
   }
   if (node.kind !== "string") throw new InvalidShareError("'key' must be a valid hex or base64 string");
   const text = node.bytes().subarray(1, -1);

@@ -46,8 +46,6 @@ export function formerSharesPath(services: ShareServices): SystemPath {
             ],
     },
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     conditions: formerShareConditions(services),
     fields: {
       name: { type: "string", description: "The name of the policy, such as share/ann-viewer-1a2b3c4d.", default: "" },

@@ -1,7 +1,7 @@
 /** The conditions of shares. */
-import { inNamespaceAsync, isBehindSeal, namespaceOf } from "@strongroom/core/common";
+import { inNamespaceAsync, namespaceOf } from "@strongroom/core/common";
 import type { ConditionSource } from "@strongroom/core/endpoint";
-import { pathTo } from "@strongroom/core/expiring";
+import { openNamespaces } from "@strongroom/core/expiring";
 import { factorsOf } from "@strongroom/core/shares";
 import type { Factor } from "@strongroom/policy";
 import { type ConditionKind, defineCondition } from "@strongroom/runtime";
@@ -83,12 +83,7 @@ function sourceOf(
     namespaced: true,
     async search(survey) {
       const { tx, viewer } = survey;
-      for (const namespace of [
-        survey.namespace,
-        ...services.namespaces.tree(tx, "read").descendants(survey.namespace),
-      ]) {
-        const prefix = pathTo(survey, namespace);
-        if (prefix === undefined || isBehindSeal(namespace) || !services.namespaceKeys.isOpen(namespace)) continue;
+      for (const { namespace, prefix } of openNamespaces(services, survey)) {
         for (const { name, detail, listedAt } of await inNamespaceAsync(tx, namespace, () => find({ services, tx })))
           if (viewer.may("list", prefix + listedAt)) survey.add(kind, { name: prefix + name, detail });
         await tx.pacer.step();

@@ -66,8 +66,6 @@ export function sharesPath(services: ShareServices): SystemPath {
       touches: (context, fields, operation) => touchesOf(namedBy(scopeOf(context), fields.get("path")), operation),
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     conditions: approverConditions(services),
     fields: FIELDS,
     operations: {

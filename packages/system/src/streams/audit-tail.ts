@@ -9,12 +9,12 @@ import {
   parseTailCursor,
   type TailedMember,
 } from "@strongroom/audit";
+import { readLocally } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import type { JsonMembers } from "@strongroom/core/request";
 import { requireRequest, type StreamBudget } from "@strongroom/core/streams";
-import { LogicalError, RawJson } from "@strongroom/logical";
+import { invalid, RawJson } from "@strongroom/logical";
 import { asError, Slots, utf8 } from "@strongroom/runtime";
-import { readSnapshot, UNPACED } from "@strongroom/storage";
 import { visibleNamespaces } from "../audit/visible-namespaces.ts";
 import { namedSecret } from "../policies/secret-names.ts";
 
@@ -23,13 +23,11 @@ const LAST_MAX = 1000;
 const TAIL_WEIGHT = 100;
 const TYPES = ["request", "response", "refused", "ceremony", "member-unseal", "stream"];
 
-export function auditTailPath({
-  streams,
-  mounts,
-  namespaces,
-  dependencies,
-}: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "streams">): SystemPath {
-  const { auditDisk: disk, auditMembers, barrier, clock, timers } = dependencies;
+export function auditTailPath(
+  services: Pick<CoreServices, "dependencies" | "mounts" | "namespaces" | "streams">,
+): SystemPath {
+  const { streams, namespaces, dependencies } = services;
+  const { auditDisk: disk, auditMembers, barrier, clock, store, timers } = dependencies;
   const questions = new Slots(1);
   /** A tenant asks each member one question at a time, and an answer counts before the next is asked for. */
   const metered = async (tenant: string, signal: AbortSignal, budget: StreamBudget): Promise<TailedMember[]> =>
@@ -45,25 +43,14 @@ export function auditTailPath({
         }
       },
     }));
-  const prefixOf = async ({ namespace }: Pick<SystemContext, "namespace">, given: string): Promise<string> => {
-    const snapshot = dependencies.store.localSnapshot();
-    try {
-      const services = { mounts, namespaces };
-      const secret = await readSnapshot(
-        snapshot,
-        async (tx) => namedSecret({ services, tx }, namespace, given),
-        UNPACED,
-      );
-      return secret?.isEndpoint === false && !secret.path.startsWith(given) ? secret.path : given;
-    } finally {
-      snapshot.release();
-    }
+  const prefixOf = ({ namespace }: Pick<SystemContext, "namespace">, given: string): string => {
+    const secret = readLocally(store, (tx) => namedSecret({ services, tx }, namespace, given));
+    return secret?.isEndpoint === false && !secret.path.startsWith(given) ? secret.path : given;
   };
   return defineSystemPath({
     pattern: "audit-tail",
     access: "sudo",
     run: "effect",
-    reply: "envelope",
     fields: {
       after: {
         type: "string",
@@ -97,7 +84,7 @@ export function auditTailPath({
         handler: async (context, fields) => {
           const visible = visibleNamespaces(namespaces, context.namespace);
           const filter = {
-            path: await prefixOf(context, fields.get("path")),
+            path: prefixOf(context, fields.get("path")),
             types: chosen("types", fields.get("types") ?? [], TYPES),
             operations: chosen("operations", fields.get("operations") ?? [], AUDITED_OPERATIONS),
             client: fields.get("client"),
@@ -160,15 +147,14 @@ async function* clusterMessages(
 }
 
 function startOf<T>(after: string, last: number, parse: (text: string) => T | undefined, example: string): T | number {
-  if (last < 0 || last > LAST_MAX)
-    throw new LogicalError("invalid_request", `"last" must be between 0 and ${LAST_MAX}`);
+  if (last < 0 || last > LAST_MAX) throw invalid(`"last" must be between 0 and ${LAST_MAX}`);
   const start = after === "" ? last : parse(after);
   if (start !== undefined) return start;
-  throw new LogicalError("invalid_request", `"after" must name streams and records, as in ${example}`);
+  throw invalid(`"after" must name streams and records, as in ${example}`);
 }
 
 /** A misspelled name would select nothing, which looks like a quiet node. */
 function chosen(field: string, given: readonly string[], known: readonly string[]): readonly string[] {
   if (given.every((name) => known.includes(name))) return given;
-  throw new LogicalError("invalid_request", `"${field}" takes only ${known.join(", ")}`);
+  throw invalid(`"${field}" takes only ${known.join(", ")}`);
 }

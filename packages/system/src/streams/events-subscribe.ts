@@ -6,7 +6,7 @@ import { ALL_MOUNTS, type FeedChange, type FeedEvent } from "@strongroom/core/fe
 import { type JsonMembers, namespacePrefix } from "@strongroom/core/request";
 import { type EventFilter, mayRead, parseEventFilter, requireRequest } from "@strongroom/core/streams";
 import { type Bearer, matcher } from "@strongroom/core/token";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { cloudEvent, metadataOf, type VaultEvent } from "./cloud-event.ts";
 import { WatcherRights } from "./watcher-rights.ts";
@@ -27,7 +27,6 @@ export function eventsSubscribePath(
     pattern: "events/subscribe/*type",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {
       type: {
         type: "string",
@@ -53,9 +52,8 @@ export function eventsSubscribePath(
         summary: "Subscribe to events.",
         handler: async (context, fields) => {
           const pattern = fields.get("type") ?? "";
-          if (pattern === "") throw new LogicalError("invalid_request", "name an event type, such as kv*");
-          if (!fields.get("json"))
-            throw new LogicalError("invalid_request", "events are sent only as JSON: add json=true");
+          if (pattern === "") throw invalid("name an event type, such as kv*");
+          if (!fields.get("json")) throw invalid("events are sent only as JSON: add json=true");
           const namespaces = (fields.get("namespaces") ?? []).map((path) => path.replace(/\/$/, ""));
           const selection = {
             type: matcher([], [pattern]),

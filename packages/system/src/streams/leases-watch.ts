@@ -15,7 +15,6 @@ export function leasesWatchPath({
     pattern: "leases/watch",
     access: "authenticated",
     run: "effect",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

@@ -2,7 +2,7 @@
 
 import { type CoreDependencies, type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { requireRequest } from "@strongroom/core/streams";
-import { formatTimestamp, LogicalError } from "@strongroom/logical";
+import { formatTimestamp, invalid } from "@strongroom/logical";
 import { type LogLevel, logLevelOf } from "@strongroom/runtime";
 
 /** Lines that wait for a slow client. Further ones are dropped and counted. */
@@ -13,7 +13,6 @@ export function monitorPath({ streams, dependencies }: Pick<CoreServices, "depen
     pattern: "monitor",
     access: "policy",
     run: "effect",
-    reply: "envelope",
     fields: {
       log_level: {
         type: "string",
@@ -32,9 +31,8 @@ export function monitorPath({ streams, dependencies }: Pick<CoreServices, "depen
         handler: (context, fields) => {
           const level = logLevelOf(fields.get("log_level") || "info");
           const format = fields.get("log_format")?.toLowerCase() || "standard";
-          if (level === undefined) throw new LogicalError("invalid_request", "unknown log level");
-          if (format !== "standard" && format !== "json")
-            throw new LogicalError("invalid_request", "unknown log format");
+          if (level === undefined) throw invalid("unknown log level");
+          if (format !== "standard" && format !== "json") throw invalid("unknown log format");
           const withAccess = streams.admit(context);
           return streams.respond({
             account: context.account,

@@ -8,7 +8,7 @@ import type { LeaseRows } from "@strongroom/core/lease";
 import { isTokenKey, leaseIdOf, leaseOwner, tokenRange } from "@strongroom/core/lease";
 import type { Mounts } from "@strongroom/core/mounts";
 import type { StreamBudget } from "@strongroom/core/streams";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { type Cancel, fromHex, sleep, toHex } from "@strongroom/runtime";
 import type { Invalidation, ReplicatedStore, Transaction } from "@strongroom/storage";
 
@@ -201,9 +201,7 @@ export class TokenLeases {
 
 /** Throws `LogicalError` if the follower cannot keep this number of leases. */
 function makeRoom(follower: Follower, leases: number): void {
-  if (leases > LEASES_MAX) {
-    throw new LogicalError("invalid_request", `a token with more than ${LEASES_MAX} leases cannot watch them`);
-  }
+  if (leases > LEASES_MAX) throw invalid(`a token with more than ${LEASES_MAX} leases cannot watch them`);
   if (leases <= follower.drawn) return;
   follower.budget.draw((leases - follower.drawn) * LEASE_BYTES);
   follower.drawn = leases;

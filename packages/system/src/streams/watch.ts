@@ -19,7 +19,6 @@ export function watchPath(
     access: "authenticated",
     follows: "path",
     run: "effect",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "A mount, or a secret or folder with its mount, such as secret/app." },
       after: {

@@ -3,7 +3,7 @@
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { namespacePrefix } from "@strongroom/core/request";
 import { TICKET_TTL_SECONDS } from "@strongroom/core/streams";
-import { LogicalError } from "@strongroom/logical";
+import { invalid } from "@strongroom/logical";
 import { present } from "@strongroom/runtime";
 
 export function websocketTicketPath({ tickets }: Pick<CoreServices, "tickets">): SystemPath {
@@ -11,8 +11,6 @@ export function websocketTicketPath({ tickets }: Pick<CoreServices, "tickets">):
     pattern: "websocket-ticket",
     effect: "session",
     access: "authenticated",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "The path of the stream after /v1/, without its query.", default: "" },
     },
@@ -21,9 +19,7 @@ export function websocketTicketPath({ tickets }: Pick<CoreServices, "tickets">):
         summary: "Create a ticket.",
         handler: ({ transaction, request, nowMs }, fields) => {
           const path = fields.get("path");
-          if (path === "" || path.startsWith("/")) {
-            throw new LogicalError("invalid_request", '"path" must name a stream, such as sys/watch/secret');
-          }
+          if (path === "" || path.startsWith("/")) throw invalid('"path" must name a stream, such as sys/watch/secret');
           const use = { path: namespacePrefix(request) + path, nowMs };
           const ticket = tickets.issue(transaction, present(request.token, "the path needs a token"), use);
           return { kind: "data", data: { ticket, ttl: TICKET_TTL_SECONDS } };

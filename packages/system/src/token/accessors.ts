@@ -14,14 +14,11 @@ export function tokenAccessorsPath({ tokens }: Pick<CoreServices, "tokens">): Sy
   return defineSystemPath({
     pattern: "accessors",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
         summary: "List the accessors of all tokens.",
-        handler: async (context) => {
-          const { transaction, nowMs } = context;
+        handler: async ({ transaction, nowMs }) => {
           const accessors: string[] = [];
           for await (const accessor of liveAccessors(tokens.store, transaction, nowMs)) {
             if (accessors.push(accessor) > MOST) throw new ListTooLargeError(MOST);

@@ -10,7 +10,7 @@ import {
 } from "@strongroom/core/endpoint";
 import { boundWarning, type Entity, entityOfLogin, type Identity, withIdentity } from "@strongroom/core/identity";
 import { gatesOfChild, matcher, type TokenRole } from "@strongroom/core/token";
-import { type FieldSchemas, type Fields, LogicalError, refused } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, invalid, LogicalError, refused } from "@strongroom/logical";
 import { ROOT_POLICY } from "@strongroom/policy";
 import { utf8 } from "@strongroom/runtime";
 import { requireGatesKept } from "../approvals/kept-gates.ts";
@@ -67,15 +67,11 @@ const FIELDS = {
 
 const ORPHAN = { operation: "update", path: "auth/token/create-orphan" } as const;
 
-export function tokenCreatePath(services: Services): SystemPath {
-  return pathOf(services, "create", false);
+export function tokenCreatePaths(services: Services & Pick<CoreServices, "roles">): readonly SystemPath[] {
+  return [byRolePath(services), pathOf(services, "create-orphan", true), pathOf(services, "create", false)];
 }
 
-export function tokenCreateOrphanPath(services: Services): SystemPath {
-  return pathOf(services, "create-orphan", true);
-}
-
-export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "roles">): SystemPath {
+function byRolePath(services: Services & Pick<CoreServices, "roles">): SystemPath {
   const { role_name: _ignored, ...fields } = FIELDS;
   return defineSystemPath({
     pattern: "create/:role_name",
@@ -87,8 +83,6 @@ export function tokenCreateByRolePath(services: Services & Pick<CoreServices, "r
     },
     form: { common: ["policies", "ttl", "display_name"] },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { ...fields, role_name: { type: "string", description: "The token role." } },
     operations: {
       update: {
@@ -120,8 +114,6 @@ function pathOf(services: Services, pattern: string, orphan: boolean): SystemPat
     form: { common: ["policies", "ttl", "display_name"] },
     ...(orphan && { task: { title: "Create a token for an application" } }),
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     operations: {
       update: {
@@ -206,9 +198,7 @@ function entityOfAlias(
   wish: { readonly alias: string; readonly mount: SystemContext["mount"]; readonly role: TokenRole | undefined },
 ): Entity | undefined {
   const { alias, mount, role } = wish;
-  if (role === undefined) {
-    throw new LogicalError("invalid_request", "'entity_alias' is only allowed in combination with token role");
-  }
+  if (role === undefined) throw invalid("'entity_alias' is only allowed in combination with token role");
   if (!matcher([], role.allowedEntityAliases)(alias)) {
     throw refused("invalid 'entity_alias' value");
   }
@@ -218,7 +208,7 @@ function entityOfAlias(
 
 function wishOf(fields: Fields<CreateFields & FieldSchemas>): TokenWish {
   const numUses = fields.get("num_uses");
-  if (numUses < 0) throw new LogicalError("invalid_request", "number of uses cannot be negative");
+  if (numUses < 0) throw invalid("number of uses cannot be negative");
   return {
     id: fields.get("id"),
     policies: fields.get("policies") ?? [],

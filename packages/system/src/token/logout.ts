@@ -30,8 +30,6 @@ export function tokenLogoutPath(services: Services): SystemPath {
     // A stored default policy has no rule for this path.
     access: "authenticated",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       read: {

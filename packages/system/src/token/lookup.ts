@@ -24,18 +24,12 @@ import { namespaceOfNamed } from "./named-token.ts";
 type Services = Pick<CoreServices, "identities" | "namespaces">;
 
 export function tokenLookupSelfPath(services: Services): SystemPath {
-  const lookup = (context: SystemContext): DataResponse => {
-    const { request, token } = context;
-    const id = present(request.token, "a request with a bearer has a token");
-    return { kind: "data", data: tokenBody(services, context, token, id) };
-  };
+  const lookup = (context: SystemContext): DataResponse => lookUpSelf(services, context);
   return defineSystemPath({
     pattern: "lookup-self",
     effect: { class: "none", as: "read" },
     access: "policy",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
     operations: {
       read: { summary: "Show the token of this request.", handler: lookup },
@@ -49,11 +43,8 @@ export function tokenLookupSelfPath(services: Services): SystemPath {
 export function tokenLookupPath(services: Pick<CoreServices, "identities" | "namespaces" | "tokens">): SystemPath {
   const { tokens } = services;
   const lookup = (context: SystemContext, named: string): DataResponse => {
-    const { request, token, transaction, nowMs } = context;
-    if (named === "") {
-      const own = present(request.token, "a request with a bearer has a token");
-      return { kind: "data", data: tokenBody(services, context, token, own) };
-    }
+    const { transaction, nowMs } = context;
+    if (named === "") return lookUpSelf(services, context);
     const id = utf8(named);
     const { authenticator } = tokens;
     const entry = authenticator.find(transaction, authenticator.present(id), "read", nowMs);
@@ -65,8 +56,6 @@ export function tokenLookupPath(services: Pick<CoreServices, "identities" | "nam
     pattern: "lookup",
     effect: { class: "none", as: "read" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       token: {
         type: "string",
@@ -95,8 +84,6 @@ export function tokenLookupAccessorPath(services: ReviewServices): SystemPath {
     pattern: "lookup-accessor",
     effect: { class: "none", sameAs: "lookup", as: "read" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       accessor: { type: "string", description: "The accessor of the token to look up, or its id in the audit trail." },
     },
@@ -168,4 +155,9 @@ function tokenBody(
     ttl: ends ? Math.max(0, Math.floor((entry.expireTimeMs - nowMs) / 1000)) : 0,
     type: entry.type,
   };
+}
+
+function lookUpSelf(services: Services, context: SystemContext): DataResponse {
+  const id = present(context.request.token, "a request with a bearer has a token");
+  return { kind: "data", data: tokenBody(services, context, context.token, id) };
 }

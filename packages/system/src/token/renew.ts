@@ -17,7 +17,8 @@ import {
   type FieldSchemas,
   type Fields,
   type HeldLogin,
-  LogicalError,
+  invalid,
+  type LogicalError,
   type LogicalResponse,
   NEEDS_PREPARE,
   type NeedResponse,
@@ -67,8 +68,6 @@ export function tokenRenewSelfPath(services: Services): SystemPath {
     effect: "session",
     access: "policy",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     fields: schemas,
     operations: {
       update: renewal<typeof schemas>(services, "Renew the token of this request.", (context, fields) => {
@@ -94,14 +93,12 @@ export function tokenRenewPath(
     pattern: "renew",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: schemas,
     operations: {
       update: renewal<typeof schemas>(services, "Renew a token.", (context, fields) => {
         const { transaction, nowMs } = context;
         const clientToken = utf8(fields.get("token") ?? "");
-        if (clientToken.length === 0) throw new LogicalError("invalid_request", "missing token ID");
+        if (clientToken.length === 0) throw invalid("missing token ID");
         if (isBatchId(clientToken)) throw batch();
         const hash = store.hash(clientToken);
         const entry = store.live(transaction, hash, "write", nowMs);
@@ -126,14 +123,12 @@ export function tokenRenewAccessorPath(services: Services): SystemPath {
     pattern: "renew-accessor",
     effect: { class: "session", sameAs: "renew" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: schemas,
     operations: {
       update: renewal<typeof schemas>(services, "Renew the token of an accessor.", (context, fields) => {
         const { transaction, nowMs } = context;
         const accessor = fields.get("accessor") ?? "";
-        if (accessor === "") throw new LogicalError("invalid_request", "missing accessor");
+        if (accessor === "") throw invalid("missing accessor");
         const hash = store.byAccessor(transaction, accessor, "write");
         const entry = hash === undefined ? undefined : store.live(transaction, hash, "write", nowMs);
         if (hash === undefined || entry === undefined) {

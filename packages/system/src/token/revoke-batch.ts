@@ -8,8 +8,6 @@ export function tokenRevokeBatchPath({ identities, tokens }: Pick<CoreServices, 
     pattern: "revoke-batch",
     effect: "revocation",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     fields: {
       entity_id: { type: "string", refersTo: "entity", description: "The ID of the entity whose batch tokens end." },

@@ -6,7 +6,7 @@
 
 import { type CoreServices, defineSystemPath, type SystemContext, type SystemPath } from "@strongroom/core/endpoint";
 import { type Closing, isBatchId } from "@strongroom/core/token";
-import { LogicalError, type LogicalResponse, NEEDS_PREPARE } from "@strongroom/logical";
+import { invalid, type LogicalError, type LogicalResponse, NEEDS_PREPARE } from "@strongroom/logical";
 import { utf8 } from "@strongroom/runtime";
 import { sealedLeaseWarnings } from "../leases/lease-warnings.ts";
 import type { ReviewServices } from "../policies/review.ts";
@@ -24,8 +24,6 @@ export function tokenRevokeSelfPath(services: Services): SystemPath {
     effect: "revocation",
     access: "policy",
     follows: "token",
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     fields: { token: { type: "string", secret: true, size: "medium", description: "This parameter is ignored." } },
     operations: {
@@ -56,8 +54,6 @@ export function tokenRevokeAccessorPath(services: ReviewServices): SystemPath {
     pattern: "revoke-accessor",
     effect: { class: "revocation", sameAs: "revoke" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     fields: {
       accessor: { type: "string", description: "The accessor of the token to revoke, or its id in the audit trail." },
@@ -86,8 +82,6 @@ function byId(services: Services, pattern: string, closing: Closing): SystemPath
     pattern,
     effect: { class: "revocation", ...(orphan && { also: "revoke" }) },
     access: orphan ? "sudo" : "policy",
-    run: "transaction",
-    reply: "envelope",
     idempotent: true,
     fields: TOKEN,
     operations: {
@@ -95,7 +89,7 @@ function byId(services: Services, pattern: string, closing: Closing): SystemPath
         summary: orphan ? "Revoke a token but keep its children." : "Revoke a token.",
         handler: (context, fields) => {
           const id = utf8(fields.get("token") ?? "");
-          if (id.length === 0) throw new LogicalError("invalid_request", "missing token ID");
+          if (id.length === 0) throw invalid("missing token ID");
           if (isBatchId(id)) throw batch();
           return revoke(services, context, services.tokens.store.hash(id), closing);
         },
@@ -127,5 +121,5 @@ async function revoke(
 }
 
 function batch(): LogicalError {
-  return new LogicalError("invalid_request", "batch tokens cannot be revoked");
+  return invalid("batch tokens cannot be revoked");
 }

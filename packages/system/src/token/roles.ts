@@ -5,8 +5,8 @@ import { NEW_ROLE, type TokenRole } from "@strongroom/core/token";
 import {
   type FieldSchemas,
   type Fields,
+  invalid,
   type JsonValue,
-  LogicalError,
   listResponse,
   unsupported,
 } from "@strongroom/logical";
@@ -90,8 +90,6 @@ export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPat
       ],
     },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: FIELDS,
     existence: (context, fields) => roles.get(context.transaction, fields.get("role_name") ?? "") !== undefined,
     operations: {
@@ -105,16 +103,14 @@ export function tokenRolePath({ roles }: Pick<CoreServices, "roles">): SystemPat
       },
       create: {
         summary: "Create a token role.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           roles.put(transaction, nameOf(fields), changed(NEW_ROLE, fields));
           return { kind: "empty" };
         },
       },
       update: {
         summary: "Change a token role.",
-        handler: (context, fields) => {
-          const { transaction } = context;
+        handler: ({ transaction }, fields) => {
           const name = nameOf(fields);
           roles.put(transaction, name, changed(roles.get(transaction, name) ?? NEW_ROLE, fields));
           return { kind: "empty" };
@@ -137,8 +133,6 @@ export function tokenRolesPath({ roles }: Pick<CoreServices, "roles">): SystemPa
   return defineSystemPath({
     pattern: "roles",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       list: {
@@ -157,20 +151,18 @@ const SUFFIX = /^[\w.-]*$/;
 function nameOf(fields: Fields<typeof FIELDS>): string {
   const name = fields.get("role_name") ?? "";
   if (NAME.test(name)) return name;
-  throw new LogicalError("invalid_request", "a role name consists of letters, digits, _, . and -");
+  throw invalid("a role name consists of letters, digits, _, . and -");
 }
 
 /** Changes only the given fields. */
 function changed(role: TokenRole, fields: Fields<typeof FIELDS>): TokenRole {
   const pathSuffix = fields.get("path_suffix") ?? role.pathSuffix;
-  if (!SUFFIX.test(pathSuffix)) {
-    throw new LogicalError("invalid_request", "path_suffix consists of letters, digits, _, . and -");
-  }
+  if (!SUFFIX.test(pathSuffix)) throw invalid("path_suffix consists of letters, digits, _, . and -");
   const numUses = fields.get("token_num_uses") ?? role.numUses;
-  if (numUses < 0) throw new LogicalError("invalid_request", "token_num_uses cannot be negative");
+  if (numUses < 0) throw invalid("token_num_uses cannot be negative");
   const boundCidrs = fields.get(fields.nameUsed("token_bound_cidrs", "bound_cidrs")) ?? role.boundCidrs;
   if (Networks.parse(boundCidrs) === undefined) {
-    throw new LogicalError("invalid_request", "token_bound_cidrs must be addresses, or networks such as 10.0.0.0/8");
+    throw invalid("token_bound_cidrs must be addresses, or networks such as 10.0.0.0/8");
   }
   const next: TokenRole = {
     allowedPolicies: fields.get("allowed_policies") ?? role.allowedPolicies,
@@ -203,7 +195,7 @@ function checkBatch(role: TokenRole): void {
   ] as const;
   const wrong = kinds.find(([, is]) => is);
   if (wrong === undefined) return;
-  throw new LogicalError("invalid_request", `a role with token_type batch cannot create ${wrong[0]}`);
+  throw invalid(`a role with token_type batch cannot create ${wrong[0]}`);
 }
 
 function duration(
@@ -218,8 +210,7 @@ function duration(
 function typeOf(asked: string | undefined): TokenRole["tokenType"] | undefined {
   if (asked === undefined || asked === "" || asked === "default") return undefined;
   const type = FIELDS.token_type.choices.find((known) => known === asked);
-  if (type === undefined)
-    throw new LogicalError("invalid_request", `invalid 'token_type' value ${JSON.stringify(asked)}`);
+  if (type === undefined) throw invalid(`invalid 'token_type' value ${JSON.stringify(asked)}`);
   return type;
 }
 

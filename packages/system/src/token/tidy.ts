@@ -8,8 +8,6 @@ export function tokenTidyPath(): SystemPath {
     pattern: "tidy",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     operations: {
       update: {

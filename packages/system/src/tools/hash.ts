@@ -1,7 +1,7 @@
 /** `sys/tools/hash`: hashes the client's input. */
 import { createHash } from "node:crypto";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type FieldSchemas, LogicalError } from "@strongroom/logical";
+import { type FieldSchemas, invalid } from "@strongroom/logical";
 
 const ALGORITHMS: ReadonlyMap<string, string> = new Map([
   ["sha2-224", "sha224"],
@@ -30,14 +30,14 @@ const BODY = {
   },
 } as const satisfies FieldSchemas;
 
-export function hashPath(): SystemPath {
-  return pathOf("tools/hash", {});
-}
+const URL_ALGORITHM = {
+  type: "string",
+  aliases: ["algorithm"],
+  description: "The algorithm, if it is given in the path.",
+} as const;
 
-export function hashByAlgorithmPath(): SystemPath {
-  return pathOf("tools/hash/:urlalgorithm", {
-    urlalgorithm: { type: "string", aliases: ["algorithm"], description: "The algorithm, if it is given in the path." },
-  });
+export function hashPaths(): readonly SystemPath[] {
+  return [pathOf("tools/hash/:urlalgorithm", { urlalgorithm: URL_ALGORITHM }), pathOf("tools/hash", {})];
 }
 
 function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
@@ -46,8 +46,6 @@ function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
     pattern,
     effect: { class: "none", sameAs: "tools/hash" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields,
     operations: {
       update: {
@@ -55,13 +53,10 @@ function pathOf(pattern: string, captures: FieldSchemas): SystemPath {
         handler: (_context, given) => {
           const name = (given.get("urlalgorithm") ?? given.get("algorithm")) as string;
           const algorithm = ALGORITHMS.get(name);
-          if (algorithm === undefined) throw new LogicalError("invalid_request", `unsupported algorithm ${name}`);
+          if (algorithm === undefined) throw invalid(`unsupported algorithm ${name}`);
           const format = given.get("format") as string;
           if (format !== "hex" && format !== "base64") {
-            throw new LogicalError(
-              "invalid_request",
-              `unsupported encoding format "${format}"; must be "hex" or "base64"`,
-            );
+            throw invalid(`unsupported encoding format "${format}"; must be "hex" or "base64"`);
           }
           const sum = createHash(algorithm)
             .update(inputOf(given.get("input") as string | undefined))
@@ -79,5 +74,5 @@ function inputOf(text: string | undefined): Uint8Array {
   if (text === undefined) return new Uint8Array(0);
   const bytes = Buffer.from(text, "base64");
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(text) && text.length % 4 === 0) return bytes;
-  throw new LogicalError("invalid_request", "unable to decode input as base64");
+  throw invalid("unable to decode input as base64");
 }

@@ -7,7 +7,7 @@ import type { BarrierView } from "@strongroom/barrier";
 import { namespaceOf, scopesOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { IMPORT_RECORD } from "@strongroom/core/node";
-import { JsonRow, LogicalError, refused } from "@strongroom/logical";
+import { invalidField, JsonRow, refused } from "@strongroom/logical";
 import { clusterVersionOf, type Transaction } from "@strongroom/storage";
 
 const DIRECTORY = "core/import-record/";
@@ -26,8 +26,6 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
       pattern: "import-record",
       effect: "none",
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: { part: { type: "string", description: "The part to return. Without it, the parts are listed." } },
       operations: {
         update: {
@@ -35,8 +33,7 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
           handler: ({ transaction }, fields) => {
             const part = fields.get("part");
             if (!part) return { kind: "data", data: { parts: namesIn(rows(transaction)) } };
-            const bytes = rows(transaction).get(pathOf(part));
-            return { kind: "data", data: { content: bytes === undefined ? "" : ROW.decode(bytes).content } };
+            return { kind: "data", data: { content: ROW.read(rows(transaction), pathOf(part))?.content ?? "" } };
           },
         },
         delete: {
@@ -57,8 +54,6 @@ export function importRecordPaths({ namespaceKeys }: Pick<CoreServices, "namespa
       pattern: "import-record/:part",
       effect: "setting",
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         part: { type: "string", description: "The name of the part." },
         content: { type: "string", secret: true, size: "body", description: "The text to store.", default: "" },
@@ -87,8 +82,7 @@ export function hasImportRecord({ namespaceKeys }: Pick<CoreServices, "namespace
 }
 
 function namesIn(view: BarrierView): readonly string[] {
-  const bytes = view.get(NAMES_PATH);
-  return bytes === undefined ? [] : NAMES.decode(bytes).names;
+  return NAMES.read(view, NAMES_PATH)?.names ?? [];
 }
 
 function putPart(view: BarrierView, { part, content }: { readonly part: string; readonly content: string }): void {
@@ -96,12 +90,12 @@ function putPart(view: BarrierView, { part, content }: { readonly part: string; 
   const names = namesIn(view);
   if (!names.includes(part)) {
     if (names.length >= MAX_PARTS) throw refused(`the record of imports has ${MAX_PARTS} parts: delete it first`);
-    view.put(NAMES_PATH, NAMES.encode({ names: [...names, part] }));
+    NAMES.write(view, NAMES_PATH, { names: [...names, part] });
   }
-  view.put(path, ROW.encode({ content }));
+  ROW.write(view, path, { content });
 }
 
 function pathOf(part: string): string {
   if (PART_NAME.test(part)) return DIRECTORY + part;
-  throw new LogicalError("invalid_field", 'field "part" must have 1 to 64 letters, digits, underscores or hyphens');
+  throw invalidField('field "part" must have 1 to 64 letters, digits, underscores or hyphens');
 }

@@ -20,13 +20,11 @@ const STAMP_BYTES = 16;
 /** All MFA methods share one row. */
 const MFA_METHOD = /^identity\/mfa\/method\/\w+\/([^/]+)$/;
 
-export function importStampPath(services: Services): readonly SystemPath[] {
-  const path = defineSystemPath({
+export function importStampPath(services: Services): SystemPath {
+  return defineSystemPath({
     pattern: "import-record-stamp",
     effect: "none",
     access: "sudo",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       path: { type: "string", description: "The path of the object, such as database/config/shop.", default: "" },
     },
@@ -47,7 +45,6 @@ export function importStampPath(services: Services): readonly SystemPath[] {
     synopsis: "Tell whether the secrets of an object have changed.",
     description: "The stamp is a keyed hash, so it confirms no guess. It is empty if the object does not exist.",
   });
-  return [path];
 }
 
 /** Throws `LogicalError` unless the path names an object of an engine, of an auth method, or an MFA method. */

@@ -2,7 +2,7 @@
 
 import { base64Json, hexJson } from "@strongroom/core/common";
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { type FieldSchemas, type Fields, LogicalError, noEffect, type RawJson } from "@strongroom/logical";
+import { type FieldSchemas, type Fields, invalid, noEffect, type RawJson } from "@strongroom/logical";
 
 const DEFAULT_BYTES = 32;
 const MAX_BYTES = 128 * 1024;
@@ -25,46 +25,32 @@ const SOURCE = {
   description: "The source of the bytes: platform, seal or all. They are the same here.",
 } as const;
 
-export function randomPath(): SystemPath {
-  return pathOf("tools/random", {}, () => undefined);
-}
-
-export function randomByLengthPath(): SystemPath {
-  return pathOf("tools/random/:urlbytes", { urlbytes: URL_BYTES }, (fields) => lengthOf(fields.get("urlbytes")));
-}
-
-export function randomBySourcePath(): SystemPath {
-  return pathOf("tools/random/:source/:urlbytes", { source: SOURCE, urlbytes: URL_BYTES }, (fields) => {
-    const source = fields.get("source") ?? "";
-    if (!SOURCES.includes(source)) throw new LogicalError("invalid_request", `unsupported entropy source "${source}"`);
-    return lengthOf(fields.get("urlbytes"));
-  });
+export function randomPaths(): readonly SystemPath[] {
+  return [
+    pathOf("tools/random/:urlbytes", { urlbytes: URL_BYTES }),
+    pathOf("tools/random/:source/:urlbytes", { source: SOURCE, urlbytes: URL_BYTES }),
+    pathOf("tools/random", {}),
+  ];
 }
 
 type Captures = { readonly source?: typeof SOURCE; readonly urlbytes?: typeof URL_BYTES };
 
-function pathOf(
-  pattern: string,
-  captures: Captures,
-  bytesInPath: (fields: { get(name: string): string | undefined }) => number | undefined,
-): SystemPath {
+function pathOf(pattern: string, captures: Captures): SystemPath {
   return defineSystemPath({
     pattern,
     effect: { class: "none", sameAs: "tools/random" },
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: { ...BODY, ...captures },
     operations: {
       update: {
         summary: "Generate random bytes.",
         handler: (context, fields: Fields<typeof BODY & FieldSchemas>) => {
-          const named = bytesInPath({ get: (name) => fields.get(name) as string | undefined });
-          const bytes = named ?? fields.get("bytes");
-          if (bytes < 1) throw new LogicalError("invalid_request", '"bytes" cannot be less than 1');
-          if (bytes > MAX_BYTES) {
-            throw new LogicalError("invalid_request", `"bytes" should be less than or equal to ${MAX_BYTES}`);
-          }
+          const captured = (name: keyof Captures) => captures[name] && (fields.get(name) as string);
+          const source = captured("source") ?? "platform";
+          if (!SOURCES.includes(source)) throw invalid(`unsupported entropy source "${source}"`);
+          const bytes = lengthOf(captured("urlbytes")) ?? fields.get("bytes");
+          if (bytes < 1) throw invalid('"bytes" cannot be less than 1');
+          if (bytes > MAX_BYTES) throw invalid(`"bytes" should be less than or equal to ${MAX_BYTES}`);
           const random = context.entropy.bytes(bytes);
           return { kind: "data", data: { random_bytes: formatted(random, fields.get("format")) } };
         },
@@ -78,13 +64,12 @@ function pathOf(
 /** Undefined for the name of a source, which may take the place of a length. */
 function lengthOf(text: string | undefined): number | undefined {
   if (text === undefined || SOURCES.includes(text)) return undefined;
-  if (!/^[0-9]{1,9}$/.test(text))
-    throw new LogicalError("invalid_request", `error parsing url-set byte count: ${text}`);
+  if (!/^[0-9]{1,9}$/.test(text)) throw invalid(`error parsing url-set byte count: ${text}`);
   return Number(text);
 }
 
 function formatted(bytes: Uint8Array, format: string): RawJson {
   if (format === "hex") return hexJson(bytes);
   if (format === "base64") return base64Json(bytes);
-  throw new LogicalError("invalid_request", `unsupported encoding format "${format}"; must be "hex" or "base64"`);
+  throw invalid(`unsupported encoding format "${format}"; must be "hex" or "base64"`);
 }

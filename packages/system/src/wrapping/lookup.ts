@@ -23,8 +23,6 @@ export function wrappingLookupPath({ wrapper }: Pick<CoreServices, "wrapper">): 
     pattern: "wrapping/lookup",
     effect: "none",
     access: "login",
-    run: "transaction",
-    reply: "envelope",
     fields: TOKEN_FIELD,
     operations: {
       read: {

@@ -10,8 +10,6 @@ export function rewrapPath(services: RequestServices & Pick<CoreServices, "wrapp
     pattern: "wrapping/rewrap",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: TOKEN_FIELD,
     operations: {
       update: {

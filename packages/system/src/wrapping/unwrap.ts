@@ -12,7 +12,6 @@ export function unwrapPath(services: RequestServices & Pick<CoreServices, "wrapp
     pattern: "wrapping/unwrap",
     effect: "session",
     access: "login",
-    run: "transaction",
     reply: "verbatim",
     fields: TOKEN_FIELD,
     operations: {

@@ -1,7 +1,7 @@
 /** `sys/wrapping/wrap`: wraps the client's data. */
 
 import { defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
-import { LogicalError, RawJson } from "@strongroom/logical";
+import { invalid, RawJson } from "@strongroom/logical";
 import { copyBytes } from "@strongroom/runtime";
 
 export function wrapPath(): SystemPath {
@@ -9,8 +9,6 @@ export function wrapPath(): SystemPath {
     pattern: "wrapping/wrap",
     effect: "session",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {},
     takesArbitraryInput: true,
     operations: {
@@ -18,7 +16,7 @@ export function wrapPath(): SystemPath {
         summary: "Wrap a JSON object.",
         handler: (context, _fields, request) => {
           if (context.request.wrapTtlSeconds === undefined) {
-            throw new LogicalError("invalid_request", "endpoint requires response wrapping to be used");
+            throw invalid("endpoint requires response wrapping to be used");
           }
           return { kind: "data", data: request.body === undefined ? {} : new RawJson(copyBytes(request.body.bytes())) };
         },

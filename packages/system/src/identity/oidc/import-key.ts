@@ -42,8 +42,6 @@ export function importKeyPaths({ identities: { oidc } }: Pick<CoreServices, "ide
       effect: EFFECT,
       move: "open",
       access: "sudo",
-      run: "transaction",
-      reply: "envelope",
       fields: FIELDS,
       operations: {
         update: {
@@ -63,8 +61,6 @@ export function importKeyPaths({ identities: { oidc } }: Pick<CoreServices, "ide
       pattern: "oidc/key/:name/pause",
       effect: EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: NAME,
         paused: { type: "bool", description: "Whether another server still rotates the key.", default: true },

@@ -3,7 +3,7 @@
 import { namespaceOf, randomBase62, randomUuid } from "@strongroom/core/common";
 import type { CoreServices, SystemContext } from "@strongroom/core/endpoint";
 import { createPrivate, type SigningKey } from "@strongroom/core/identity";
-import { LogicalError, refused, type StaticEffect } from "@strongroom/logical";
+import { invalid, refused, type StaticEffect } from "@strongroom/logical";
 import { fromUtf8 } from "@strongroom/runtime";
 import type { Transaction } from "@strongroom/storage";
 
@@ -14,7 +14,7 @@ const NAME = /^\w(?:[\w.-]*\w)?$/;
 /** Returns a valid name unchanged. Throws `LogicalError` for a name that Vault's paths do not have. */
 export function nameIn(name: string | undefined): string {
   if (name !== undefined && NAME.test(name)) return name;
-  throw new LogicalError("invalid_request", "a name consists of letters, digits, _, - and .");
+  throw invalid("a name consists of letters, digits, _, - and .");
 }
 
 /** Scheme, host and port without a slash at the end, or empty. Throws `LogicalError`. */
@@ -23,10 +23,7 @@ export function issuerOf(given: string): string {
   const url = URL.canParse(given) ? new URL(given) : undefined;
   const plain = url !== undefined && /^https?:$/.test(url.protocol) && url.username === "" && url.password === "";
   if (plain && url.pathname === "/" && url.search === "" && url.hash === "") return url.origin;
-  throw new LogicalError(
-    "invalid_request",
-    "invalid issuer: give an origin without a path, such as https://secrets.example.com:8200",
-  );
+  throw invalid("invalid issuer: give an origin without a path, such as https://secrets.example.com:8200");
 }
 
 /**
@@ -93,11 +90,16 @@ export function namesOf(all: Iterable<string>): readonly string[] {
   return [...new Set(all)].sort();
 }
 
-/** Guards the deletion of an object that others refer to. Throws `LogicalError` if `users` is not empty. */
-export function refuseReferenced(what: string, users: readonly string[], kind: string): void {
+/** Guards the deletion of an object that others refer to. Throws `LogicalError` if one of the rows `uses` it. */
+export function refuseReferenced<T>(
+  what: string,
+  kind: string,
+  rows: ReadonlyMap<string, T>,
+  uses: (row: T) => boolean,
+): void {
+  const users = [...rows].flatMap(([name, row]) => (uses(row) ? name : []));
   if (users.length === 0) return;
-  const message = `unable to delete ${what} because it is currently referenced by these ${kind}: ${users.join(", ")}`;
-  throw refused(message);
+  throw refused(`unable to delete ${what} because it is currently referenced by these ${kind}: ${users.join(", ")}`);
 }
 
 /** The effect of a write to a key, a role, a scope, an assignment, an application or a provider. */

@@ -51,8 +51,6 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/assignment",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -69,8 +67,6 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
       object: { noun: "OIDC assignment", list: "oidc/assignment" },
       effect: SETTINGS_EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The assignment's name." },
         entity_ids: { type: "comma-string-slice", refersTo: "entity", description: "Entities that may log in." },
@@ -105,14 +101,9 @@ function assignmentPaths(services: Services): readonly SystemPath[] {
           handler: async ({ transaction }, fields) => {
             const name = fields.get("name") ?? "";
             if (name === ALLOW_ALL) throw refused(`deletion of assignment "${name}" not allowed`);
-            const users = [...(await oidc.clients.all(transaction))].filter(([, each]) =>
-              each.assignments.includes(name),
-            );
-            refuseReferenced(
-              `assignment ${JSON.stringify(name)}`,
-              users.map(([client]) => client),
-              "clients",
-            );
+            const clients = await oidc.clients.all(transaction);
+            const uses = ({ assignments }: OidcClient): boolean => assignments.includes(name);
+            refuseReferenced(`assignment ${JSON.stringify(name)}`, "clients", clients, uses);
             if (oidc.assignments.get(transaction, name) !== undefined) oidc.assignments.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -130,8 +121,6 @@ function scopePaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/scope",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -147,8 +136,6 @@ function scopePaths(services: Services): readonly SystemPath[] {
       object: { noun: "OIDC scope", list: "oidc/scope" },
       effect: SETTINGS_EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The scope's name." },
         template: {
@@ -186,12 +173,9 @@ function scopePaths(services: Services): readonly SystemPath[] {
           summary: "Delete a scope.",
           handler: async ({ transaction }, fields) => {
             const name = fields.get("name") ?? "";
-            const users = [...(await oidc.providers.all(transaction))].filter(([, each]) => each.scopes.includes(name));
-            refuseReferenced(
-              `scope ${JSON.stringify(name)}`,
-              users.map(([provider]) => provider),
-              "providers",
-            );
+            const providers = await oidc.providers.all(transaction);
+            const uses = ({ scopes }: Provider): boolean => scopes.includes(name);
+            refuseReferenced(`scope ${JSON.stringify(name)}`, "providers", providers, uses);
             if (oidc.scopes.get(transaction, name) !== undefined) oidc.scopes.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -209,8 +193,6 @@ function clientPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/client",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -227,8 +209,6 @@ function clientPaths(services: Services): readonly SystemPath[] {
       effect: SETTINGS_EFFECT,
       returnsSecrets: ["client_secret"],
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The application's name." },
         key: {
@@ -351,8 +331,6 @@ function providerPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/provider",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         allowed_client_id: { type: "string", description: "List only providers that allow this client.", default: "" },
       },
@@ -378,8 +356,6 @@ function providerPaths(services: Services): readonly SystemPath[] {
       object: { noun: "OIDC provider", list: "oidc/provider" },
       effect: SETTINGS_EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The provider's name." },
         issuer: { type: "string", description: "Scheme, host and port (default: of the cluster's first member)." },

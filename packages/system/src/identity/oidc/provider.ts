@@ -108,7 +108,6 @@ export function providerPaths(services: Services): readonly SystemPath[] {
       pattern: "oidc/provider/:name/authorize",
       effect: "session",
       access: "policy",
-      run: "transaction",
       reply: "plain",
       fields: AUTHORIZE_FIELDS,
       operations: { read: { ...authorizeHandler, writes: true }, update: authorizeHandler },
@@ -119,7 +118,6 @@ export function providerPaths(services: Services): readonly SystemPath[] {
       pattern: "oidc/provider/:name/token",
       effect: "session",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: TOKEN_FIELDS,
       requestHeaders: ["authorization"],
@@ -136,7 +134,6 @@ export function providerPaths(services: Services): readonly SystemPath[] {
       pattern: "oidc/provider/:name/userinfo",
       effect: "none",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: { name: NAME },
       requestHeaders: ["authorization"],
@@ -147,7 +144,6 @@ export function providerPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/provider/:name/.well-known/openid-configuration",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: { name: NAME },
       operations: {
@@ -168,7 +164,6 @@ export function providerPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/provider/:name/.well-known/keys",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: { name: NAME },
       operations: {

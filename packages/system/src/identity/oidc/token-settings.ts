@@ -43,8 +43,6 @@ function configPath(services: Services): SystemPath {
     object: { noun: "OIDC settings" },
     effect: "access",
     access: "policy",
-    run: "transaction",
-    reply: "envelope",
     fields: {
       issuer: {
         type: "string",
@@ -78,8 +76,6 @@ function keyPaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/key",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -97,8 +93,6 @@ function keyPaths(services: Services): readonly SystemPath[] {
       object: { noun: "OIDC key", list: "oidc/key", computed: ["paused"] },
       effect: SETTINGS_EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The key's name." },
         rotation_period: { type: "duration", description: "Time until the key is replaced (default: 24h)." },
@@ -162,11 +156,9 @@ function keyPaths(services: Services): readonly SystemPath[] {
           handler: async ({ transaction }, fields) => {
             const name = fields.get("name") ?? "";
             if (name === DEFAULT_KEY) throw refused(`deletion of key ${JSON.stringify(name)} not allowed`);
-            const uses = ([, { key }]: readonly [string, { readonly key: string }]): boolean => key === name;
-            const roles = [...(await oidc.roles.all(transaction))].filter(uses).map(([role]) => role);
-            refuseReferenced(`key ${JSON.stringify(name)}`, roles, "roles");
-            const clients = [...(await oidc.clients.all(transaction))].filter(uses).map(([client]) => client);
-            refuseReferenced(`key ${JSON.stringify(name)}`, clients, "clients");
+            const uses = ({ key }: { readonly key: string }): boolean => key === name;
+            refuseReferenced(`key ${JSON.stringify(name)}`, "roles", await oidc.roles.all(transaction), uses);
+            refuseReferenced(`key ${JSON.stringify(name)}`, "clients", await oidc.clients.all(transaction), uses);
             if (oidc.keys.get(transaction, name) !== undefined) oidc.keys.delete(transaction, name);
             return { kind: "empty" };
           },
@@ -179,8 +171,6 @@ function keyPaths(services: Services): readonly SystemPath[] {
       pattern: "oidc/key/:name/rotate",
       effect: { class: "access", also: "oidc/key/:name" },
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The key's name." },
         verification_ttl: { type: "duration", description: "Time that the old key is published." },
@@ -217,8 +207,6 @@ function rolePaths(services: Services): readonly SystemPath[] {
     defineSystemPath({
       pattern: "oidc/role",
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {},
       operations: {
         list: {
@@ -234,8 +222,6 @@ function rolePaths(services: Services): readonly SystemPath[] {
       object: { noun: "OIDC role", list: "oidc/role" },
       effect: SETTINGS_EFFECT,
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: {
         name: { type: "string", description: "The role's name." },
         key: {

@@ -3,7 +3,7 @@
 import { namespaceOf } from "@strongroom/core/common";
 import { type CoreServices, defineSystemPath, type SystemPath } from "@strongroom/core/endpoint";
 import { ALGORITHMS, claimsOf, type PublicKey, publicKeys, signToken, verifiedClaims } from "@strongroom/core/identity";
-import { refused } from "@strongroom/logical";
+import { type DataResponse, refused } from "@strongroom/logical";
 import type { Transaction } from "@strongroom/storage";
 import { fullIssuer } from "./oidc-common.ts";
 
@@ -17,14 +17,11 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
       pattern: "oidc/token/:name",
       returnsSecrets: ["token"],
       access: "policy",
-      run: "transaction",
-      reply: "envelope",
       fields: { name: { type: "string", description: "The role's name." } },
       operations: {
         read: {
           summary: "Issue a signed token about the identity of this request.",
-          handler: async (context, fields) => {
-            const { transaction, identity, nowMs } = context;
+          handler: async ({ transaction, identity, nowMs }, fields) => {
             const name = fields.get("name") ?? "";
             const role = oidc.roles.get(transaction, name);
             if (role === undefined) throw refused(`role ${JSON.stringify(name)} not found`);
@@ -60,7 +57,6 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
       pattern: "oidc/introspect",
       effect: "none",
       access: "policy",
-      run: "transaction",
       reply: "plain",
       fields: {
         token: { type: "string", secret: true, size: "medium", description: "The signed token.", default: "" },
@@ -74,19 +70,13 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
             const issuer = await fullIssuer(services, transaction, oidc.issuer(transaction), BASE);
             const subject = claims?.["sub"];
             const entity = identities.of(transaction, typeof subject === "string" ? subject : "")?.entity;
-            const problem =
-              claims === undefined
-                ? "the token is malformed, or no published key has signed it"
-                : Number(claims["exp"]) * 1000 <= nowMs
-                  ? "the token has expired"
-                  : claims["iss"] !== issuer
-                    ? "the token has another issuer"
-                    : fields.get("client_id") !== "" && claims["aud"] !== fields.get("client_id")
-                      ? "the token has another audience"
-                      : entity === undefined
-                        ? "the entity was disabled or deleted"
-                        : undefined;
-            return { kind: "data", data: problem === undefined ? { active: true } : { active: false, error: problem } };
+            if (claims === undefined) return inactive("the token is malformed, or no published key has signed it");
+            if (Number(claims["exp"]) * 1000 <= nowMs) return inactive("the token has expired");
+            if (claims["iss"] !== issuer) return inactive("the token has another issuer");
+            const audience = fields.get("client_id");
+            if (audience !== "" && claims["aud"] !== audience) return inactive("the token has another audience");
+            if (entity === undefined) return inactive("the entity was disabled or deleted");
+            return { kind: "data", data: { active: true } };
           },
         },
       },
@@ -96,7 +86,6 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
     defineSystemPath({
       pattern: "oidc/.well-known/openid-configuration",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: {},
       operations: {
@@ -123,7 +112,6 @@ export function identityTokenPaths(services: Pick<CoreServices, "dependencies" |
     defineSystemPath({
       pattern: "oidc/.well-known/keys",
       access: "login",
-      run: "transaction",
       reply: "plain",
       fields: {},
       operations: {
@@ -146,4 +134,8 @@ async function allKeys(
   nowMs: number,
 ): Promise<readonly PublicKey[]> {
   return [...(await identities.oidc.keys.all(tx)).values()].flatMap((key) => publicKeys(key, nowMs));
+}
+
+function inactive(error: string): DataResponse {
+  return { kind: "data", data: { active: false, error } };
 }
