@@ -28,7 +28,10 @@ export interface Command<Flags extends FlagDeclarations = FlagDeclarations> {
 /** All commands by name. */
 export type Commands = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
-/** Keeps the types of the flags between a command's definition and its `run`. */
-export function defineCommand<const Flags extends FlagDeclarations>(command: Command<Flags>): Command {
-  return command as unknown as Command;
+type Arguments = "usage" | "positional";
+type Definition<Flags extends FlagDeclarations> = Omit<Command<Flags>, Arguments> & Partial<Pick<Command, Arguments>>;
+
+/** Keeps the types of the flags between a command's definition and its `run`. By default a command takes only options. */
+export function defineCommand<const Flags extends FlagDeclarations>(command: Definition<Flags>): Command {
+  return { usage: "[options]", positional: { min: 0, max: 0 }, ...command } as unknown as Command;
 }

@@ -162,11 +162,11 @@ export const COMMANDS: Commands = {
   },
   "auth disable": {
     summary: "Disable an auth method",
-    load: async () => (await import("./commands/auth/disable.ts")).authDisable,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountDisableCommand("auth"),
   },
   "auth enable": {
     summary: "Enable an auth method",
-    load: async () => (await import("./commands/auth/enable.ts")).authEnable,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountEnableCommand("auth"),
   },
   "auth help": {
     summary: "Show an auth method's help",
@@ -174,15 +174,15 @@ export const COMMANDS: Commands = {
   },
   "auth list": {
     summary: "List auth methods",
-    load: async () => (await import("./commands/auth/list.ts")).authList,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountListCommand("auth"),
   },
   "auth move": {
     summary: "Move an auth method to another path",
-    load: async () => (await import("./commands/auth/move.ts")).authMove,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountMoveCommand("auth"),
   },
   "auth tune": {
     summary: "Change an auth method's settings",
-    load: async () => (await import("./commands/auth/tune.ts")).authTune,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountTuneCommand("auth"),
   },
   ...BRIDGE_COMMANDS,
   "ceremony drill": {
@@ -385,23 +385,23 @@ export const COMMANDS: Commands = {
   ...ROLLOUT_COMMANDS,
   "secrets disable": {
     summary: "Disable a secrets engine",
-    load: async () => (await import("./commands/secrets/disable.ts")).secretsDisable,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountDisableCommand("secrets"),
   },
   "secrets enable": {
     summary: "Enable a secrets engine",
-    load: async () => (await import("./commands/secrets/enable.ts")).secretsEnable,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountEnableCommand("secrets"),
   },
   "secrets list": {
     summary: "List secrets engines",
-    load: async () => (await import("./commands/secrets/list.ts")).secretsList,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountListCommand("secrets"),
   },
   "secrets move": {
     summary: "Move a secrets engine to another path",
-    load: async () => (await import("./commands/secrets/move.ts")).secretsMove,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountMoveCommand("secrets"),
   },
   "secrets tune": {
     summary: "Change a secrets engine's settings",
-    load: async () => (await import("./commands/secrets/tune.ts")).secretsTune,
+    load: async () => (await import("./commands/common/mount-commands.ts")).mountTuneCommand("secrets"),
   },
   "setup join-line": {
     summary: "Print a line that lets one node join",

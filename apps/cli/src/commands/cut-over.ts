@@ -8,7 +8,7 @@ import { EXIT, LocalError, RemoteError } from "../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { print } from "../output/output.ts";
-import { EXIT_INCOMPLETE } from "./audit/records.ts";
+import { EXIT_INCOMPLETE } from "../output/verdict.ts";
 import { checkOrder, type MoveStatus } from "./bridge/move-order.ts";
 import { type BridgeReport, dependenceText, hazardsOf, storedReport } from "./bridge/report.ts";
 import { transferApi } from "./common/transfer-api.ts";
@@ -17,7 +17,6 @@ const isPausable = (kind: Partial<Record<"pauses" | "resumePath" | "schedulesRoo
   kind.pauses === true || kind.schedulesRoot === true || kind.resumePath !== undefined;
 
 export const cutOver: Command = defineCommand({
-  usage: "[options]",
   description: `Makes this cluster the one that revokes and rotates, in this namespace and below it. Imported static roles and schedules for rotate-root begin a new period. After \`import -complete\`, this cluster also takes the leases, and rotates each static role that has become due at the old server since.
 
 The command changes nothing while there is a gap that no bridge serves: mend it, or run \`bridge dismiss\`. A complete move is cut over as a whole, and only while each node of the old server is sealed or stopped.
@@ -42,7 +41,6 @@ Exit codes, also of -plan: 0 if nothing stands in the way, 3 if something does o
     },
     "accept-old-snapshot": { kind: "switch", help: "Cut over although the snapshot is more than an hour old." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const api = transferApi(connectionFrom(context, flags), 0);

@@ -15,7 +15,6 @@ const SECOND_MS = 1000;
 const DAY_MS = 86_400_000;
 
 export const debug: Command = defineCommand({
-  usage: "[options]",
   description: `Collects a support bundle from all members: their state, configuration, metrics and log over a period, and the findings of "operator diagnose". It reads no secret. index.json in the bundle lists what was redacted and what could not be collected, for instance from a member that is down. Ctrl-C ends the period early and keeps the bundle.
 
   strongroom debug
@@ -37,7 +36,6 @@ export const debug: Command = defineCommand({
       default: "standard",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const connection = await oneNode(connectionFrom(context, flags), context.terminal);
     const range = { minMs: SECOND_MS, maxMs: DAY_MS };

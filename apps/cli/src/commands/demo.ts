@@ -20,7 +20,6 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 const EXIT_INTERRUPTED = 130;
 
 export const demo: Command = defineCommand({
-  usage: "[options]",
   description: `Runs a cluster of several servers on this machine, over HTTPS and with its own data directory, until Ctrl-C.
 
 Start three nodes on ports 8200, 8210 and 8220, and print how to use them:
@@ -49,7 +48,6 @@ Show how the cluster survives the loss of its leader, then exit:
       help: "Kill the leader during writes, check that no acknowledged write is lost, and exit.",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const startMs = nodeClock.monotonicMs();
     const nodes = flags.nodes ?? DEFAULT_NODES;

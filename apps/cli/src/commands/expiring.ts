@@ -1,3 +1,4 @@
+import type { ExpiringItem } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../http/connection.ts";
 import { SecretNames } from "../http/secret-names.ts";
@@ -5,15 +6,7 @@ import { ServerApi } from "../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../output/format.ts";
 import { display, print, table } from "../output/output.ts";
 
-interface Item {
-  readonly kind: string;
-  readonly name: string;
-  readonly time: string | null;
-  readonly detail: string;
-}
-
 export const expiring: Command = defineCommand({
-  usage: "[options]",
   description: `Lists what needs attention, earliest first: secrets that are due, rotations that fail, certificates of CAs and listeners, and long-lived tokens. The list has only what the token may read, in this namespace and below.
 
   strongroom expiring -within=720h`,
@@ -22,14 +15,13 @@ export const expiring: Command = defineCommand({
     ...FORMAT_FLAG,
     within: { kind: "string", value: "DURATION", help: "How far to look ahead (default 720h)." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const { within = "720h" } = flags;
     const connection = connectionFrom(context, flags);
     const api = new ServerApi(connection);
     const body = (await api.call({ method: "GET", path: "sys/expiring", query: { within } })).json ?? {};
-    const { items = [] } = (body.data ?? {}) as { readonly items?: readonly Item[] };
+    const { items = [] } = (body.data ?? {}) as { readonly items?: readonly ExpiringItem[] };
     const names = new SecretNames(connection);
     const rows = await Promise.all(
       (format === "table" ? items : []).map(async ({ kind, name, time, detail }) =>

@@ -9,7 +9,6 @@ export const logout: Command = defineCommand({
   strongroom token revoke -self
   strongroom logout`,
   flags: {},
-  positional: { min: 0, max: 0 },
   async run({ terminal, environment }) {
     removeToken(environment);
     terminal.out("Success! No token is stored.\n");

@@ -1,35 +1,13 @@
 /** The report of `offboard` as text. */
 import type { Verdict } from "@strongroom/runtime";
+import type { OffboardingReport } from "@strongroom/sharing/responses";
 import { RemoteError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
-import { table } from "../output/output.ts";
+import { escapedTable } from "../output/output.ts";
 import { withoutControls } from "../output/stream-output.ts";
 import { verdictIn } from "../output/verdict.ts";
 
-type Items<T> = readonly Readonly<T & { state: string }>[];
-
-interface Report {
-  readonly client: { readonly name: string };
-  /** Missing in a plan. */
-  readonly clean?: boolean;
-  readonly logins: Items<{ kind: string; name: string }>;
-  readonly tokens: Items<{ accessor: string; display_name: string; origin: string; path: string; type: string }>;
-  readonly leases: Items<{ id: string; error: string }>;
-  readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
-  readonly grants?: Items<{ kind: string; name: string; detail: string }>;
-  readonly secrets: Items<{
-    path: string;
-    name?: string;
-    keys: string[];
-    certain: boolean;
-    can_rotate: boolean;
-    detail: string;
-    via?: string[];
-  }>;
-  /** The reasons of the verdict, and the doubts beside a "no". */
-  readonly problems: readonly string[];
-  readonly verdict: Verdict;
-}
+type Report = OffboardingReport & { readonly verdict: Verdict };
 
 export function reportOf(body: ApiBody | undefined): Report {
   const report = body?.data as Partial<Report> | undefined;
@@ -69,14 +47,7 @@ export function reportText(report: Report): string {
   ];
   const due = secrets.filter(({ state }) => state === "due").length;
   const lines = [
-    ...(rows.length === 0
-      ? []
-      : [
-          table(
-            ["Kind", "Name", "State", "Detail"],
-            rows.map((row) => row.map(withoutControls)),
-          ),
-        ]),
+    ...(rows.length === 0 ? [] : [escapedTable(["Kind", "Name", "State", "Detail"], rows)]),
     ...listed(clean === undefined ? "Problems:" : "Not clean:", against),
     ...listed(`Unknown whether ${against.length > 0 ? "more" : "anything"} is left:`, doubts),
   ];

@@ -8,7 +8,6 @@ export const printToken: Command = defineCommand({
 
   export VAULT_TOKEN=$(strongroom print token)`,
   flags: CONNECTION_FLAGS,
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { token } = connectionFrom(context, flags);
     if (token === undefined)

@@ -67,7 +67,7 @@ On a mount with versions, PATH may have data/ after the mount, as in the API. Wi
       skipped: pathsOf(outcomes, "absent"),
       denied: pathsOf(outcomes, "denied"),
     };
-    await print(context, format, { body, fields: {}, table: () => textOf(outcomes, { plan }) });
+    await print(context, format, { body, table: () => textOf(outcomes, { plan }) });
     return body.denied.length === 0 ? EXIT.ok : EXIT.remote;
   },
 });

@@ -92,7 +92,6 @@ VAULT_API_ADDR, VAULT_CLUSTER_ADDR, VAULT_RAFT_PATH and VAULT_RAFT_NODE_ID take 
       variable: "VAULT_LOG_LEVEL",
     },
   },
-  positional: { min: 0, max: 0 },
   async run({ terminal, environment }, { flags }) {
     // Loading the server takes a while on a busy machine.
     terminal.out("==> Strongroom server is starting\n");

@@ -6,12 +6,10 @@ import { warnOfFile } from "../setup/hand-over.ts";
 import { createJoinLine, JOIN_TTL_FLAG } from "../setup/join-line.ts";
 
 export const setupJoinLine: Command = defineCommand({
-  usage: "[options]",
   description: `Prints a line with which \`strongroom setup -join\` admits and unseals one more node. Guard it like the key shares. The token needs sudo. If a key service unseals the cluster, the new machine is asked for its settings.
 
   strongroom setup join-line`,
   flags: { ...CONNECTION_FLAGS, ...JOIN_TTL_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const api = new ServerApi({ ...connectionFrom(context, flags), namespace: undefined });
     const { json = {} } = await api.call({ method: "GET", path: "sys/seal-status", preflight: true });

@@ -79,7 +79,6 @@ At a terminal it asks for the settings that you did not give as options. Without
     },
     "ca-cert": CONNECTION_FLAGS["ca-cert"],
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal, environment } = context;
     const { nodes = FOUNDING_FLAGS.nodes.default, "join-ttl": joinTtl } = flags;

@@ -10,11 +10,9 @@ import { unsealSummary } from "../output/member-state.ts";
 import { display, print, table } from "../output/output.ts";
 
 export const status: Command = defineCommand({
-  usage: "[options]",
   description:
     "Shows whether the node at -address is initialized and unsealed, which node is the leader, and each current problem with what to do about it. Log in to also see the problems of the cluster and of the other nodes.\n\nExit codes: 0 if the node serves requests, 2 if it is sealed, 1 if it cannot be reached, has no contact to a leader, or was removed from the cluster.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const connection = await oneNode(connectionFrom(context, flags), context.terminal);
     const api = new ServerApi(connection);

@@ -7,12 +7,10 @@ import { display, print, table } from "../output/output.ts";
 type InstalledVersion = Readonly<Record<string, unknown>>;
 
 export const versionHistory: Command = defineCommand({
-  usage: "[options]",
   description: `Shows the versions that have led the cluster, oldest first, and when each did so first.
 
   strongroom version-history`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const request = { method: "LIST", path: "sys/version-history" } as const;
     const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};

@@ -6,7 +6,6 @@ export const version: Command = defineCommand({
   usage: "",
   description: "Prints the version and commit of this program, and the version of the Node that runs it.",
   flags: {},
-  positional: { min: 0, max: 0 },
   async run({ terminal }) {
     const { commit, date } = readBuild();
     terminal.out(`Strongroom v${VERSION} (Node ${process.versions.node}), commit ${commit} of ${date}\n`);

@@ -37,12 +37,8 @@ export const write: Command = defineCommand({
     const body = (await givenData(context, data, flags)) ?? "{}";
     const connection = connectionFrom(context, flags);
     // The response of this path is always wrapped; for others that is optional.
-    const wrapTtl = path === "sys/wrapping/wrap" && connection.wrapTtl === undefined ? DEFAULT_WRAP_TTL : undefined;
-    const response = await new ServerApi({ ...connection, ...(wrapTtl && { wrapTtl }) }).call({
-      method: "PUT",
-      path,
-      body,
-    });
+    const wrapTtl = connection.wrapTtl ?? (path === "sys/wrapping/wrap" ? DEFAULT_WRAP_TTL : undefined);
+    const response = await new ServerApi({ ...connection, wrapTtl }).call({ method: "PUT", path, body });
     const done = `Success! Data written to: ${path}`;
     if (response.json !== undefined) return printSecret(context, format, response.json, flags.field, `${done}\n`);
     return flags.field === undefined ? printDone(context, format, done) : EXIT.ok;

@@ -1,40 +1,9 @@
 /** A ceremony as the server reports it, and its changes as they happen. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { toHex, utf8 } from "@strongroom/runtime";
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { LocalError, RemoteError } from "../errors.ts";
 import type { ServerApi } from "./server-api.ts";
-
-export interface Ceremony {
-  readonly id: string;
-  readonly kind: "unseal" | "rekey" | "generate-root";
-  /** `collecting` or `verifying`, then how it ended. */
-  readonly state: string;
-  readonly revision: number;
-  readonly nonce: string;
-  readonly started_at: string;
-  readonly ended_at: string;
-  readonly required: number;
-  readonly progress: number;
-  readonly custodians: readonly { readonly share: number; readonly label: string; readonly given_at: string }[];
-  readonly wrong_shares: number;
-  readonly wrong_share_at: string;
-  readonly settings: {
-    readonly secret_shares?: number;
-    readonly secret_threshold?: number;
-    readonly require_verification?: boolean;
-    readonly backup?: boolean;
-    readonly pgp_fingerprints?: readonly string[];
-  };
-  /** Absent on servers of earlier releases, like `members`. */
-  readonly cluster_name?: string;
-  /** The members at the end of an unseal. */
-  readonly members?: readonly Readonly<Record<string, unknown>>[];
-  readonly result: {
-    readonly unsealed_nodes?: readonly number[];
-    readonly failed_nodes?: readonly number[];
-    readonly encoded_token?: string;
-  };
-}
 
 const ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 /** Shorter than the default timeout of a request. */

@@ -10,6 +10,7 @@ import { asError, parseDurationMs } from "@strongroom/runtime";
 import { LocalError } from "../errors.ts";
 import type { Context } from "../input/context.ts";
 import { findVariable, fromEnvironment, type Variable } from "../input/environment.ts";
+import type { FlagValues } from "../input/flags.ts";
 import { httpUrl, proxyFrom } from "../input/proxy.ts";
 import { readPem } from "../input/text-input.ts";
 import type { Advice } from "./advice.ts";
@@ -146,26 +147,8 @@ export interface Connection {
   readonly advice?: Advice;
 }
 
-interface ConnectionFlagValues {
-  readonly address: string | undefined;
-  readonly "agent-address": string | undefined;
+interface ConnectionFlagValues extends Omit<FlagValues<typeof CONNECTION_FLAGS>, "unlock-key"> {
   readonly "fallback-address"?: readonly string[];
-  readonly "ca-cert": string | undefined;
-  readonly "ca-path": string | undefined;
-  readonly "ca-fingerprint": string | undefined;
-  readonly "tls-server-name": string | undefined;
-  readonly "tls-skip-verify": boolean;
-  readonly "client-cert": string | undefined;
-  readonly "client-key": string | undefined;
-  readonly mfa: string | undefined;
-  readonly "policy-override": boolean;
-  readonly header: readonly string[];
-  readonly "approval-reason"?: string | undefined;
-  readonly "approval-wait"?: boolean;
-  readonly "output-curl-string": boolean;
-  readonly "output-policy": boolean;
-  readonly namespace: string | undefined;
-  readonly "wrap-ttl": string | undefined;
 }
 
 /** Maximum delay of Node's timers. */

@@ -1,5 +1,6 @@
 /** What a command does when a gate holds its request: it says who must approve, and waits if it was told to. */
 import type { Api, ApiResponse } from "@strongroom/client/commands";
+import type { Decision, HeldRequest } from "@strongroom/sharing/responses";
 import { isTemporary, RemoteError } from "../errors.ts";
 import { pause } from "../wait.ts";
 
@@ -10,37 +11,7 @@ export interface ApprovalSettings {
   readonly say: (line: string) => void;
 }
 
-interface Person {
-  readonly entity_id: string;
-  readonly entity_name: string;
-  readonly alias_names?: readonly string[];
-}
-
-/** A request for approval, as the server describes it. */
-export interface HeldRequest {
-  readonly id: string;
-  readonly state: "pending" | "approved" | "done" | "refused" | "withdrawn";
-  readonly request_path?: string;
-  readonly request_operation?: string;
-  readonly request_data: Readonly<Record<string, unknown>> | null;
-  readonly secret?: { readonly name: string; readonly title: string; readonly keys: readonly string[] | null };
-  readonly outdated?: boolean;
-  readonly obstacle?: string;
-  readonly change?: { readonly outdated: boolean } | null;
-  readonly group?: { readonly name: string };
-  readonly request_entity: {
-    readonly id: string;
-    readonly name: string;
-    readonly alias_names: readonly string[];
-    readonly created_by?: readonly string[];
-  };
-  readonly reason: string;
-  readonly expire_time: string;
-  readonly needs: string;
-  readonly waits_for?: string;
-  readonly authorizations: readonly Person[];
-  readonly ended: (Person & { readonly reason: string }) | null;
-}
+type Person = Omit<Decision, "time">;
 
 const FIRST_PAUSE_MS = 250;
 const PAUSE_MS_MAX = 5_000;

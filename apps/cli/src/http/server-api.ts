@@ -98,6 +98,20 @@ export class ServerApi implements Api {
     throw this.failure(request, response);
   }
 
+  /** Reads a path like `call`, and returns the body of the response. */
+  async get(path: string): Promise<ApiBody> {
+    return (await this.call({ method: "GET", path })).json ?? {};
+  }
+
+  /** Writes fields like `call`, and returns the body of the response. An undefined field is not sent. */
+  async put(path: string, fields: object): Promise<ApiBody> {
+    return (await this.call({ method: "PUT", path, body: JSON.stringify(fields) })).json ?? {};
+  }
+
+  async post(path: string, fields: object): Promise<ApiBody> {
+    return (await this.call({ method: "POST", path, body: JSON.stringify(fields) })).json ?? {};
+  }
+
   /** Returns the body as a stream. Throws like `call`; a response that ends early ends the stream with an error. */
   async download(request: ApiRequest): Promise<AsyncIterable<Uint8Array>> {
     const { preview } = this.#connection;

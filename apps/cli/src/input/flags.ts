@@ -26,6 +26,9 @@ export interface FlagDeclaration {
 
 export type FlagDeclarations = Readonly<Record<string, FlagDeclaration>>;
 
+/** Declares flags of one kind, where the compiler cannot infer an exported type. */
+export type FlagsOf<Name extends string, Kind> = Readonly<Record<Name, FlagDeclaration & { readonly kind: Kind }>>;
+
 type FlagValue<Kind> = Kind extends "switch"
   ? boolean
   : Kind extends "integer"

@@ -45,7 +45,7 @@ export function textOf(bytes: Uint8Array, source: string, advice = "Save it as U
   }
 }
 
-function readBytes(path: string, what: string): Buffer {
+export function readBytes(path: string, what: string): Buffer {
   try {
     return readFileSync(path);
   } catch (cause) {

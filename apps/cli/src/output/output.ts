@@ -5,6 +5,7 @@ import { EXIT, LocalError } from "../errors.ts";
 import type { ApiBody } from "../http/server-api.ts";
 import type { Context } from "../input/context.ts";
 import type { Format } from "./format.ts";
+import { withoutControls } from "./stream-output.ts";
 
 export type Row = readonly string[];
 
@@ -20,6 +21,12 @@ export function table(header: Row, rows: readonly Row[]): string {
         .trimEnd(),
     )
     .join("\n")}\n`;
+}
+
+/** Formats a table whose cells other clients have chosen, so that they cannot control the terminal. */
+export function escapedTable(header: Row, rows: readonly Row[]): string {
+  const escaped = rows.map((row) => row.map(withoutControls));
+  return table(header, escaped);
 }
 
 /** Formats an object as a table with the columns `Key` and `Value`, sorted by key. */
@@ -76,10 +83,8 @@ export async function print(context: Context, format: Format, printable: Printab
   if (field !== undefined) return printField(context, format, fields, field);
   switch (format) {
     case "json":
-      context.terminal.out(`${JSON.stringify(body, undefined, 2)}\n`);
-      return EXIT.ok;
     case "yaml":
-      context.terminal.out(await yaml(body));
+      context.terminal.out(await serialized(format, body));
       return EXIT.ok;
     case "raw":
       throw new LocalError("The raw format prints a single field. Give it with -field=NAME.");
@@ -119,8 +124,7 @@ async function printField(
       .sort();
     throw new LocalError(`Field "${field}" not present in the response. It has: ${present.join(", ") || "no fields"}.`);
   }
-  if (format === "json") context.terminal.out(`${JSON.stringify(value, undefined, 2)}\n`);
-  else if (format === "yaml") context.terminal.out(await yaml(value));
+  if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, value));
   else {
     // Lists are printed as in Vault's tool, objects as JSON, so that other programs can parse them.
     const isObject = typeof value === "object" && !Array.isArray(value) && exactSource(value) === undefined;
@@ -134,22 +138,9 @@ async function printField(
 /** Prints a list of keys. */
 export async function printKeys(context: Context, format: Format, body: ApiBody): Promise<number> {
   const keys = Array.isArray(body.data?.["keys"]) ? body.data["keys"].map(String) : [];
-  if (format === "json") {
-    context.terminal.out(`${JSON.stringify(keys, undefined, 2)}\n`);
-    return EXIT.ok;
-  }
-  if (format === "yaml") {
-    context.terminal.out(await yaml(keys));
-    return EXIT.ok;
-  }
-  context.terminal.out(
-    format === "raw"
-      ? keys.map((key) => `${key}\n`).join("")
-      : table(
-          ["Keys"],
-          keys.map((key) => [key]),
-        ),
-  );
+  const rows = keys.map((key) => [key]);
+  if (format === "json" || format === "yaml") context.terminal.out(await serialized(format, keys));
+  else context.terminal.out(format === "raw" ? keys.map((key) => `${key}\n`).join("") : table(["Keys"], rows));
   return EXIT.ok;
 }
 
@@ -165,8 +156,8 @@ export async function printDetailedKeys(context: Context, format: Format, body: 
 }
 
 /** Loads the package for YAML, a twentieth of the time that a command takes, only for those that print it. */
-async function yaml(value: unknown): Promise<string> {
-  return (await import("./yaml.ts")).yaml(value);
+async function serialized(format: "json" | "yaml", value: unknown): Promise<string> {
+  return format === "json" ? `${JSON.stringify(value, undefined, 2)}\n` : (await import("./yaml.ts")).yaml(value);
 }
 
 function pad(cell: string, width: number): string {

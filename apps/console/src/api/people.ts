@@ -161,7 +161,7 @@ async function described<Info>(
   query: Query,
   signal?: AbortSignal,
 ): Promise<{ entries: (readonly [string, Info])[]; total: number | undefined }> {
-  const call = { operation: "list", path, query, ...(signal && { signal }) } as const;
+  const call = { operation: "list", path, query, signal } as const;
   const response = await orMissing(request<Envelope<Listing<Info> & { total?: number }>>(call));
   const { keys = [], key_info: info = {}, total } = response?.data ?? {};
   return { entries: keys.flatMap((id) => (info[id] === undefined ? [] : [[id, info[id]] as const])), total };

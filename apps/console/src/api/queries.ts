@@ -61,14 +61,17 @@ export interface Listing<Info> {
 }
 
 /** Lists a path. An empty folder has no keys. */
+export async function listingOf<Info = unknown>(path: string, options: Partial<Call>): Promise<Listing<Info>> {
+  const response = await orMissing(request<Envelope<Listing<Info>>>({ operation: "list", path, ...options }));
+  return response?.data ?? { keys: [] };
+}
+
 export function useList<Info = unknown>(
   path: string,
   options: LoadOptions & { readonly operation?: "list" | "scan" } = {},
 ): UseQueryResult<Listing<Info>> {
   const { operation = "list" } = options;
-  const load = async (signal: AbortSignal): Promise<Listing<Info>> =>
-    (await orMissing(request<Envelope<Listing<Info>>>({ operation, path, signal })))?.data ?? { keys: [] };
-  return useLoad([operation, path], load, options);
+  return useLoad([operation, path], (signal) => listingOf<Info>(path, { operation, signal }), options);
 }
 
 /** Runs a change, and reads the page's data again when it has succeeded. */

@@ -22,7 +22,7 @@ export interface Call {
   readonly approvalReason?: string;
   /** Asks for a wrapped response that lasts this long. */
   readonly wrapTtl?: string;
-  readonly signal?: AbortSignal;
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** The usual envelope of a response. */
@@ -147,11 +147,16 @@ export async function remove(path: string): Promise<void> {
 }
 
 /** Turns a 404 into null. */
-export async function orMissing<T>(pending: Promise<T>): Promise<T | null> {
+export function orMissing<T>(pending: Promise<T>): Promise<T | null> {
+  return orElse(pending, [404], null);
+}
+
+/** Turns a refusal with one of the statuses into `fallback`. */
+export async function orElse<T, F>(pending: Promise<T>, statuses: readonly number[], fallback: F): Promise<T | F> {
   try {
     return await pending;
   } catch (error) {
-    if (hasStatus(error, 404)) return null;
+    if (hasStatus(error, ...statuses)) return fallback;
     throw error;
   }
 }

@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { useSession } from "../session/store.ts";
 import { useNamespace } from "./location.ts";
 import { queries, useLoad } from "./queries.ts";
-import { hasStatus, read } from "./request.ts";
+import { orElse, read } from "./request.ts";
 import { type ResultantAcl, RuleSet } from "./rule-set.ts";
 
 export interface Rules extends Pick<RuleSet, "may" | "maySome" | "mayBelow" | "namesBelow" | "pathsBelow"> {
@@ -25,9 +25,9 @@ export function useRules(inside?: string): Rules {
   const home = useSession()?.namespace;
   const ofPage = useNamespace();
   const namespace = inside ?? ofPage;
-  const { data, errorUpdateCount } = useLoad(["rules"], (signal) => readRules(home ?? "", signal), {
-    enabled: home !== undefined,
-  });
+  const load = (signal: AbortSignal) =>
+    orElse(read<ResultantAcl>(RULES_PATH, { namespace: home ?? "", signal }), [403], null);
+  const { data, errorUpdateCount } = useLoad(["rules"], load, { enabled: home !== undefined });
   const isBlind = data === null || (data === undefined && errorUpdateCount > 0);
   return useMemo(() => {
     // Rules begin at the token's namespace, and grant nothing outside it.
@@ -44,13 +44,4 @@ export function refreshRules(ageMs = 0): void {
     predicate: ({ queryKey: [kind], state }) =>
       (kind === "rules" || kind === "mounts") && state.dataUpdatedAt > 0 && Date.now() - state.dataUpdatedAt >= ageMs,
   });
-}
-
-async function readRules(namespace: string, signal: AbortSignal): Promise<ResultantAcl | null> {
-  try {
-    return await read<ResultantAcl>(RULES_PATH, { namespace, signal });
-  } catch (error) {
-    if (hasStatus(error, 403)) return null;
-    throw error;
-  }
 }

@@ -2,12 +2,12 @@ import { LoaderCircle, type LucideIcon } from "lucide-react";
 import type { ComponentProps, ReactNode } from "react";
 
 interface ButtonProps extends ComponentProps<"button"> {
-  readonly look?: "primary" | "danger" | "quiet";
-  readonly icon?: LucideIcon;
+  readonly look?: "primary" | "danger" | "quiet" | undefined;
+  readonly icon?: LucideIcon | undefined;
   /** Shows a spinner and ignores clicks. The button keeps the focus, which a disabled one would lose. */
   readonly busy?: boolean;
   /** The name of a button that shows only its icon. */
-  readonly label?: string;
+  readonly label?: string | undefined;
 }
 
 export function Button({ look, icon: Icon, busy = false, label, children, ...rest }: ButtonProps): ReactNode {

@@ -1,8 +1,8 @@
 /** Modal dialogs. */
 import { Content, Overlay, Portal, Root, Title } from "@radix-ui/react-dialog";
-import type { LucideIcon } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import { type ComponentProps, type ReactNode, useState } from "react";
 import { useAction } from "../api/queries.ts";
+import { remove } from "../api/request.ts";
 import { Button } from "./button.tsx";
 import { Command } from "./copy.tsx";
 import { Form, TextField } from "./form.tsx";
@@ -77,22 +77,45 @@ export function ActionDialog(props: ActionProps & Pick<DialogProps, "onClose">):
   );
 }
 
-interface ActionButtonProps extends ActionProps {
-  /** The text of the button that opens the dialog; the verb by default. */
-  readonly text?: string;
-  readonly icon?: LucideIcon;
-  readonly look?: "primary" | "quiet";
+/** `label` is the name for screen readers, if other buttons have the same text. */
+type Appearance = Pick<ComponentProps<typeof Button>, "icon" | "label" | "look">;
+
+interface OpenerProps extends Appearance {
+  readonly text: string;
+  readonly children: (onClose: () => void) => ReactNode;
 }
 
-/** A button that opens an `ActionDialog`. */
-export function ActionButton({ text, icon, look, ...action }: ActionButtonProps): ReactNode {
+/** A button whose dialog exists only while it is open, so its inputs begin with what the page shows. */
+export function Opener({ text, children, ...button }: OpenerProps): ReactNode {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
-      <Button {...(icon && { icon })} {...(look && { look })} onClick={() => setOpen(true)}>
-        {text ?? action.verb}
+      <Button {...button} onClick={() => setOpen(true)}>
+        {text}
       </Button>
-      {isOpen && <ActionDialog {...action} onClose={() => setOpen(false)} />}
+      {isOpen && children(() => setOpen(false))}
     </>
   );
+}
+
+interface ActionButtonProps extends ActionProps, Appearance {
+  /** The text of the button that opens the dialog; the verb by default. */
+  readonly text?: string;
+}
+
+/** A button that opens an `ActionDialog`. */
+export function ActionButton({ text, icon, label, look, ...action }: ActionButtonProps): ReactNode {
+  return (
+    <Opener text={text ?? action.verb} icon={icon} label={label} look={look}>
+      {(onClose) => <ActionDialog {...action} onClose={onClose} />}
+    </Opener>
+  );
+}
+
+type DeleteButtonProps = Omit<ActionButtonProps, "command" | "run" | "verb"> &
+  Partial<Pick<ActionProps, "command" | "verb">> & { readonly path: string };
+
+/** An `ActionButton` that deletes a path of the API. */
+export function DeleteButton({ path, ...action }: DeleteButtonProps): ReactNode {
+  return <ActionButton dangerous verb="Delete" command={["delete", path]} run={() => remove(path)} {...action} />;
 }

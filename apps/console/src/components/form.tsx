@@ -79,9 +79,10 @@ interface ChoiceProps<T extends string> {
   readonly onChange: (value: T) => void;
 }
 
-export function SelectField<T extends string>({ label, value, options, onChange }: ChoiceProps<T>): ReactNode {
+export function SelectField<T extends string>(props: ChoiceProps<T> & Pick<Labelled, "hint">): ReactNode {
+  const { label, hint, value, options, onChange } = props;
   return (
-    <Field label={label}>
+    <Field label={label} hint={hint}>
       {(tied) => (
         <select {...tied} value={value} onChange={({ target }) => onChange(target.value as T)}>
           {Object.entries<string>(options).map(([option, text]) => (

@@ -1,5 +1,5 @@
 import { type ComponentProps, type ReactNode, useState } from "react";
-import { VERBATIM } from "./form.tsx";
+import { FilterInput } from "./filter-input.tsx";
 import { matcher } from "./name-list.tsx";
 import { Table } from "./table.tsx";
 
@@ -17,22 +17,15 @@ export function SearchTable<Row>({ rows, textOf, onSearch, ...table }: SearchTab
   const [filter, setFilter] = useState("");
   const matches = matcher(filter);
   const found = filter === "" ? rows : rows.filter((row) => matches(textOf(row)));
+  const search = (text: string): void => {
+    setFilter(text);
+    onSearch?.(text);
+  };
   return (
     <div>
       {(rows.length > SHORT || filter !== "") && (
         <div className="row padded">
-          <input
-            {...VERBATIM}
-            type="search"
-            className="grow"
-            aria-label={`Search ${table.label.toLowerCase()}`}
-            placeholder={`Search ${table.label.toLowerCase()}`}
-            value={filter}
-            onChange={({ target }) => {
-              setFilter(target.value);
-              onSearch?.(target.value);
-            }}
-          />
+          <FilterInput label={`Search ${table.label.toLowerCase()}`} value={filter} onChange={search} />
           <span role="status" className="muted small">
             {filter === "" ? `${rows.length} in all` : `${found.length} of ${rows.length}`}
           </span>

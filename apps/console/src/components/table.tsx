@@ -4,7 +4,8 @@ import { Button } from "./button.tsx";
 interface TableProps<Row> {
   readonly label: string;
   readonly rows: readonly Row[];
-  readonly keyOf: (row: Row, index: number) => string;
+  /** Without it a row's key is its position. */
+  readonly keyOf?: (row: Row, index: number) => string;
   /** Renders the cell under each heading. The heading `Actions` is for screen readers only. */
   readonly columns: Readonly<Record<string, (row: Row) => ReactNode>>;
   readonly rowsAtOnce?: number;
@@ -30,7 +31,7 @@ export function Table<Row>({ label, rows, keyOf, columns, rowsAtOnce = 200, wrap
         </thead>
         <tbody>
           {rows.slice(0, shown).map((row, index) => (
-            <tr key={keyOf(row, index)}>
+            <tr key={keyOf?.(row, index) ?? index}>
               {Object.entries(columns).map(([heading, cell]) => (
                 <td key={heading}>{heading === "Actions" ? <div className="row end">{cell(row)}</div> : cell(row)}</td>
               ))}

@@ -4,10 +4,9 @@ import { Box, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { goTo } from "../api/location.ts";
 import { encodePath } from "../api/paths.ts";
-import { remove } from "../api/request.ts";
 import { useRules } from "../api/rules.ts";
 import { Command } from "../components/copy.tsx";
-import { ActionButton } from "../components/dialog.tsx";
+import { DeleteButton } from "../components/dialog.tsx";
 import { NamePicker } from "../components/name-picker.tsx";
 import type { Collection } from "./description.ts";
 import { ObjectForm } from "./object-form.tsx";
@@ -45,18 +44,9 @@ export function CollectionItem(props: CollectionProps & { name: string; children
     <>
       {children}
       {may(path, "delete") && (
-        <ActionButton
-          dangerous
-          verb="Delete"
-          icon={Trash2}
-          title={`Delete ${path}?`}
-          typed={name}
-          command={["delete", path]}
-          run={() => remove(path)}
-          onDone={() => goTo(href)}
-        >
+        <DeleteButton path={path} icon={Trash2} title={`Delete ${path}?`} typed={name} onDone={() => goTo(href)}>
           <p>{collection.endpoint.operations.delete} Clients that depend on it then fail. This cannot be undone.</p>
-        </ActionButton>
+        </DeleteButton>
       )}
     </>
   );

@@ -116,7 +116,6 @@ export function agentCommand(program: "agent" | "proxy"): Command {
     usage: "-config=FILE [options]",
     description: `${DESCRIPTIONS[program]}\n\nFlags take precedence over variables, and variables over the configuration.`,
     flags: FLAGS,
-    positional: { min: 0, max: 0 },
     async run({ terminal, environment }, { flags }) {
       const options = { program, configPaths: flags.config, overrides: overridesOf(flags, environment), environment };
       const { checkAgent, configSources, runAgent } = await import("@strongroom/agent");

@@ -1,10 +1,11 @@
+import type { Change } from "@strongroom/sharing/responses";
 import { expect, it } from "vitest";
-import { type Change, changeText } from "./change-text.ts";
+import { changeText } from "./change-text.ts";
 
 const CHANGE: Change = { id: "c1", outdated: false, exists: true, entries: [], has_values: false };
 
 it("lists the keys, and their values if the server has sent them", () => {
-  const entries = [
+  const entries: Change["entries"] = [
     { name: "host", kind: "changed", before: "a", after: "b" },
     { name: "t\u001bls", kind: "removed", before: true },
   ];
@@ -24,7 +25,7 @@ it("says that nothing changes only of a write that was compared", () => {
 
 it("shows the lines of a policy that differ, and who gains", () => {
   const changes = [{ path: "secret/pay", gained: ["read"], lost: [], conditions_changed: false }];
-  const holders = [{ kind: "entity", id: "e1", name: "ann", changes }];
+  const holders = [{ kind: "entity", namespace: "", id: "e1", name: "ann", changes }];
   const policy = { before: "keep\ndeny\n", after: "keep\n", holders, holder_count: 3, warnings: [] };
   expect(changeText({ ...CHANGE, policy }, "update")).toMatch(
     / keep\n-deny\n.*ann .*secret\/pay +gains read\n.*2 more holders/s,

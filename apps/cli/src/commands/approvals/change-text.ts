@@ -1,33 +1,9 @@
 /** What a held write would change, as text. The requester chose its words, so control characters are escaped. */
-import { table } from "../../output/output.ts";
+import type { Change, ChangeEntry, PolicyChange } from "@strongroom/sharing/responses";
+import { escapedTable } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
-import { type ChangedHolder, changesText } from "../policy/holders.ts";
+import { changesText } from "../policy/holders.ts";
 import { changedLines, printable } from "../policy/version-diff.ts";
-
-/** The member `change` of a request. */
-export interface Change {
-  readonly id: string;
-  readonly outdated: boolean;
-  readonly exists: boolean | null;
-  readonly entries: readonly Entry[] | null;
-  readonly has_values: boolean;
-  readonly policy?: PolicyChange;
-}
-
-interface Entry {
-  readonly name: string;
-  readonly kind: string;
-  readonly before?: unknown;
-  readonly after?: unknown;
-}
-
-interface PolicyChange {
-  readonly before: string;
-  readonly after: string;
-  readonly holders: readonly ChangedHolder[] | null;
-  readonly holder_count: number | null;
-  readonly warnings: readonly string[];
-}
 
 /** Returns paragraphs, each after an empty line. */
 export function changeText(change: Change, operation: string): string {
@@ -56,17 +32,14 @@ function summaryOf({ exists, entries, policy }: Change, operation: string): stri
   return entries.length === 0 && policy === undefined ? "No key or field changes.\n" : "";
 }
 
-function entriesTable(entries: readonly Entry[], showsValues: boolean): string {
-  const cells = ({ name, kind, before, after }: Entry): string[] => [
+function entriesTable(entries: readonly ChangeEntry[], showsValues: boolean): string {
+  const cells = ({ name, kind, before, after }: ChangeEntry): string[] => [
     name,
     kind,
     ...(showsValues ? [before, after].map((value) => JSON.stringify(value) ?? "") : []),
   ];
   const header = ["Name", "Change", ...(showsValues ? ["Before", "After"] : [])];
-  return table(
-    header,
-    entries.map((entry) => cells(entry).map(withoutControls)),
-  );
+  return escapedTable(header, entries.map(cells));
 }
 
 function policyParagraphs({ before, after, holders, holder_count: count, warnings }: PolicyChange): string[] {

@@ -1,13 +1,12 @@
+import type { HeldRequest } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import type { HeldRequest } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { COLUMNS, rowOf } from "./request-text.ts";
 
 export const approvalsList: Command = defineCommand({
-  usage: "[options]",
   description: `Lists the requests that wait for your approval, oldest first, with every parameter that is not a secret.
 
   strongroom approvals list
@@ -19,7 +18,6 @@ export const approvalsList: Command = defineCommand({
     all: { kind: "switch", help: "Also list open requests that you or enough others have approved." },
     after: { kind: "string", value: "POSITION", help: "Continue a long list where its last page has ended." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const query = { mine: String(flags.mine), all: String(flags.all), after: flags.after ?? "" };

@@ -1,11 +1,10 @@
 /** The commands that send the ID of one request, and print that request. */
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import { about, type HeldRequest, heldRequestOf } from "../../http/held-request.ts";
+import { about, heldRequestOf } from "../../http/held-request.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import type { Change } from "./change-text.ts";
 import { detailsOf } from "./request-text.ts";
 
 /** Each command takes at most one of them. */
@@ -33,7 +32,7 @@ function command(path: string, description: string, own?: keyof typeof OWN_FLAGS
       const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
       const fields = { reason: flags.reason, values: flags.values || undefined, change_id: flags["change-id"] };
       const response = await api.call(about(path, id, fields));
-      const held = heldRequestOf(response) as HeldRequest & { readonly change?: Change | null };
+      const held = heldRequestOf(response);
       const { change, request_operation: operation = "" } = held;
       const changes = change ? (await import("./change-text.ts")).changeText(change, operation) : "";
       return print(context, format, { body: response.json ?? {}, table: () => detailsOf(held) + changes });

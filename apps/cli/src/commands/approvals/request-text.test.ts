@@ -1,5 +1,5 @@
+import type { HeldRequest } from "@strongroom/sharing/responses";
 import { describe, expect, it } from "vitest";
-import type { HeldRequest } from "../../http/held-request.ts";
 import { detailsOf } from "./request-text.ts";
 
 const HELD: HeldRequest = {
@@ -10,6 +10,7 @@ const HELD: HeldRequest = {
   request_data: null,
   request_entity: { id: "e1", name: "ann", alias_names: [] },
   reason: "",
+  creation_time: "2029-12-31T00:00:00Z",
   expire_time: "2030-01-01T00:00:00Z",
   needs: "1 approval",
   authorizations: [],

@@ -1,7 +1,7 @@
+import type { HeldRequest } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
-import type { HeldRequest } from "../../http/held-request.ts";
 import { parseMessage, reconnectingLines } from "../../http/live-stream.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
 import { rowOf } from "./request-text.ts";
@@ -12,7 +12,6 @@ type Message =
   | { readonly type: "bookmark" };
 
 export const approvalsWatch: Command = defineCommand({
-  usage: "[options]",
   description: `Prints the open requests that you may approve, and then each new and each ended one. It reconnects by itself, and then prints the open requests again.
 
   strongroom approvals watch`,
@@ -21,7 +20,6 @@ export const approvalsWatch: Command = defineCommand({
     ...STREAM_FORMAT_FLAG,
     count: { kind: "integer", value: "N", help: "Exit after this many messages." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const json = printsJson(context, flags.format);
     let left = flags.count ?? Number.POSITIVE_INFINITY;

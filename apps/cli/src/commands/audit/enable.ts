@@ -25,9 +25,8 @@ export const auditEnable: Command = defineCommand({
     const [type = "", ...pairs] = positional;
     const options = Object.fromEntries(await dataMembers(context, pairs));
     const path = trimAround(flags.path ?? type, "/");
-    const description = flags.description === undefined ? {} : { description: flags.description };
-    const body = JSON.stringify({ type, options, ...description, ...(flags.local ? { local: true } : {}) });
-    await new ServerApi(connectionFrom(context, flags)).call({ method: "PUT", path: `sys/audit/${path}`, body });
+    const body = { type, options, description: flags.description, local: flags.local || undefined };
+    await new ServerApi(connectionFrom(context, flags)).put(`sys/audit/${path}`, body);
     context.terminal.out(`Success! Enabled the ${type} audit device at: ${path}/\n`);
     return EXIT.ok;
   },

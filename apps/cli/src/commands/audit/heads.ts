@@ -5,14 +5,12 @@ import { CONNECTION_FLAGS, type Connection, connectionFrom } from "../../http/co
 import { ServerApi } from "../../http/server-api.ts";
 
 export const auditHeads: Command = defineCommand({
-  usage: "[options]",
   description: `Prints the cluster's public keys and the latest heads of all audit streams as JSON. They contain no secret. With them, "audit verify -heads" checks audit files without a server.
 
 Export the heads before you copy the files, and keep them where the nodes cannot write. The token needs "read" on sys/audit-heads.
 
   strongroom audit heads > heads.json`,
   flags: CONNECTION_FLAGS,
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     context.terminal.out(`${JSON.stringify(await fetchHeads(connectionFrom(context, flags)), undefined, 2)}\n`);
     return EXIT.ok;

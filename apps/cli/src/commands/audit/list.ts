@@ -5,13 +5,10 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { display, print, table } from "../../output/output.ts";
 
 export const auditList: Command = defineCommand({
-  usage: "[options]",
   description: "Lists the audit devices. The audit stream that every node writes to its own disk is not among them.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Show the devices' options too." } },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const body =
-      (await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path: "sys/audit" })).json ?? {};
+    const body = await new ServerApi(connectionFrom(context, flags)).get("sys/audit");
     const devices = Object.entries((body.data ?? {}) as Readonly<Record<string, Readonly<Record<string, unknown>>>>);
     return print(context, formatFrom(context, flags.format), {
       body: body.data ?? {},

@@ -2,8 +2,6 @@
 import { describeGap, type SearchGap } from "@strongroom/audit";
 import { withoutControls } from "../../output/stream-output.ts";
 
-export { EXIT_INCOMPLETE } from "../../output/verdict.ts";
-
 export function gapWarning(gap: SearchGap): string {
   return `WARNING! The result is incomplete: ${withoutControls(describeGap(gap))}.\n`;
 }

@@ -7,7 +7,8 @@ import { parseMessage, reconnectingLines, streamLines } from "../../http/live-st
 import { SECTIONS, SecretNames } from "../../http/secret-names.ts";
 import { type ApiRequest, ServerApi } from "../../http/server-api.ts";
 import { printsJson, STREAM_FORMAT_FLAG, StreamOutput } from "../../output/stream-output.ts";
-import { EXIT_INCOMPLETE, gapWarning, queryOf } from "./records.ts";
+import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
+import { gapWarning, queryOf } from "./records.ts";
 
 interface AuditRecord {
   readonly time: string;
@@ -37,7 +38,6 @@ const BEFORE_RECORD = ',"record":';
 const LINES_MAX = 1000;
 
 export const auditTail: Command = defineCommand({
-  usage: "[options]",
   description: `Prints the newest audit records of one node, or with -cluster of all nodes. With -follow it prints new ones as they are written, and continues where it stopped when the node restarts. The token needs read and sudo on sys/audit-tail. With -cluster the exit code is 3 if records are missing.
 
   strongroom audit tail -lines=50
@@ -66,7 +66,6 @@ export const auditTail: Command = defineCommand({
     client: { kind: "string", value: "NAME", help: "Show only requests of this entity id or display name." },
     errors: { kind: "switch", help: "Show only records with an error." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const json = printsJson(context, flags.format);
     const connection = connectionFrom(context, flags);

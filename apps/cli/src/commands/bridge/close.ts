@@ -5,7 +5,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { EXIT_INCOMPLETE } from "../audit/records.ts";
+import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { currentReport, problemLines, waitingLines } from "./report.ts";
 import { callInRoot } from "./root-api.ts";
 

@@ -17,8 +17,7 @@ Each PATH is a gap as \`bridge status\` names it. With a slash at the end it sta
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
   async run(context, { flags, positional: paths }) {
     const format = formatFrom(context, flags.format);
-    const request = { method: "PUT", path: "sys/import-record/gaps/dismiss", body: JSON.stringify({ paths }) } as const;
-    const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
+    const body = await new ServerApi(connectionFrom(context, flags)).put("sys/import-record/gaps/dismiss", { paths });
     const dismissed = (body.data?.["dismissed"] ?? []) as readonly string[];
     return print(context, format, { body, table: () => listed("Dismissed", dismissed, dismissed.length).trimStart() });
   },

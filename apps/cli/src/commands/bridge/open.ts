@@ -6,7 +6,7 @@ import { fromEnvironment } from "../../input/environment.ts";
 import { readPem } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { EXIT_INCOMPLETE } from "../audit/records.ts";
+import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { reportText, storedReport } from "./report.ts";
 import { callInRoot } from "./root-api.ts";
 

@@ -4,7 +4,7 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { EXIT_INCOMPLETE } from "../audit/records.ts";
+import { EXIT_INCOMPLETE } from "../../output/verdict.ts";
 import { transferApi } from "../common/transfer-api.ts";
 import { currentReport, problemLines, reportText } from "./report.ts";
 

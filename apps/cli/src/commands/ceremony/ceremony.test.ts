@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { WrongShareError } from "@strongroom/seal";
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import type { Ceremony } from "../../http/ceremony.ts";
 import { decodeRootToken } from "../../http/ceremony.ts";
 import { ceremonyChanges, ceremonyText } from "../../output/ceremony-text.ts";
 import { type Harness, startHarness } from "../../testing/harness.ts";
@@ -70,7 +70,7 @@ describe("the text of a ceremony", () => {
       `2 wrong shares were refused, the last at ${time}`,
     ]);
     expect(ceremonyChanges(GIVEN, { ...RUNNING, wrong_shares: 2 })).toEqual(["Share 2 withdrew the share"]);
-    const verifying = { ...GIVEN, state: "verifying", nonce: "n2", custodians: RUNNING.custodians };
+    const verifying: Ceremony = { ...GIVEN, state: "verifying", nonce: "n2", custodians: RUNNING.custodians };
     expect(ceremonyChanges(GIVEN, verifying)).toEqual(["The new shares exist. Their custodians verify them."]);
     expect(ceremonyChanges(GIVEN, { ...GIVEN, state: "complete" })).toEqual([
       expect.stringMatching(/^Complete. Backups from before this rekey still need the old shares/),

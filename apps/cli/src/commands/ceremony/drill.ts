@@ -1,6 +1,6 @@
 import { nodeClock } from "@strongroom/runtime/node";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import { proveShareAt } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
@@ -38,11 +38,10 @@ export const ceremonyDrill: Command = defineCommand({
     }
     const api = new ServerApi(connectionFrom(context, flags));
     const data = flags.status
-      ? (await api.call({ method: "GET", path: "sys/custodians" })).json?.data
+      ? (await api.get("sys/custodians")).data
       : await proveShareAt(api, await readShare(context, given, "Your key share"));
     const body = data ?? {};
-    await print(context, formatFrom(context, flags.format), { body, fields: body, table: () => text(body) });
-    return EXIT.ok;
+    return print(context, formatFrom(context, flags.format), { body, table: () => text(body) });
   },
 });
 

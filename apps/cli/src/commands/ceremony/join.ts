@@ -1,6 +1,7 @@
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError, RemoteError } from "../../errors.ts";
-import { type Ceremony, ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
+import { ceremonyMembers, readCeremony, rekeyPrefix } from "../../http/ceremony.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { oneNode } from "../../http/one-node.ts";
 import { ServerApi } from "../../http/server-api.ts";

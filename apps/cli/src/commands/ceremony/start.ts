@@ -80,16 +80,14 @@ unseal begins with your own share. The others require a token with sudo. A new r
 });
 
 async function start(api: ServerApi, context: Context, kind: string, flags: Flags): Promise<Answer> {
-  const put = async (path: string, fields: object): Promise<Answer> =>
-    (await api.call({ method: "PUT", path, body: JSON.stringify(fields) })).json ?? {};
   switch (kind) {
     case "unseal":
       context.terminal.error(
         "An unseal begins with the first share, so a custodian must start it. The command for the others follows.\n",
       );
-      return giveShare(context, PROMPT, (key) => put("sys/unseal", { key, members: true }));
+      return giveShare(context, PROMPT, (key) => api.put("sys/unseal", { key, members: true }));
     case "rekey":
-      return put(`${await rekeyPrefix(api)}/init`, {
+      return api.put(`${await rekeyPrefix(api)}/init`, {
         ...shareNumbers(flags),
         ...custodianFields(flags),
         require_verification: !flags["no-verify"],
@@ -97,8 +95,8 @@ async function start(api: ServerApi, context: Context, kind: string, flags: Flag
     case "generate-root": {
       const file = flags["pgp-key"];
       const key = file === undefined ? {} : { pgp_key: readPgpKey(file) };
-      if (!flags["with-share"]) return put("sys/generate-root/attempt", key);
-      return giveShare(context, PROMPT, (share) => put("sys/ceremony/generate-root", { ...key, key: share }));
+      if (!flags["with-share"]) return api.put("sys/generate-root/attempt", key);
+      return giveShare(context, PROMPT, (share) => api.put("sys/ceremony/generate-root", { ...key, key: share }));
     }
     default:
       throw new LocalError(`There is no ceremony "${kind}": choose unseal, rekey or generate-root.`);

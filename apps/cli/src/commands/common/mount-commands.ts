@@ -9,9 +9,10 @@ import { type FlagDeclarations, type FlagValues, unsupported } from "../../input
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { display, print, printWarnings, table } from "../../output/output.ts";
 
+/** First word of the commands. */
+type Group = "auth" | "secrets";
+
 interface Kind {
-  /** First word of the commands. */
-  readonly group: "auth" | "secrets";
   /** Name of such a mount in messages. */
   readonly noun: string;
   /** API path of the mount table. */
@@ -75,19 +76,9 @@ const AUTH_TUNING = {
   "user-lockout-disable": { kind: "string", value: "BOOL", help: "true to turn the lockout off." },
 } as const satisfies FlagDeclarations;
 
-export const AUTH: Kind = {
-  group: "auth",
-  noun: "auth method",
-  endpoint: "sys/auth",
-  example: "userpass",
-  flags: AUTH_TUNING,
-};
-export const SECRETS: Kind = {
-  group: "secrets",
-  noun: "secrets engine",
-  endpoint: "sys/mounts",
-  example: "kv-v2",
-  flags: SECRETS_TUNING,
+const KINDS: Readonly<Record<Group, Kind>> = {
+  auth: { noun: "auth method", endpoint: "sys/auth", example: "userpass", flags: AUTH_TUNING },
+  secrets: { noun: "secrets engine", endpoint: "sys/mounts", example: "kv-v2", flags: SECRETS_TUNING },
 };
 
 /** Flags of `enable`. Some have no effect, because engines are built in and there is only one cluster. */
@@ -138,51 +129,33 @@ function separated(value: Given[string]): unknown {
     .filter((text) => text !== "");
 }
 
-export function mountListCommand(kind: Kind): Command {
+export function mountListCommand(group: Group): Command {
+  const kind = KINDS[group];
   return defineCommand({
-    usage: "[options]",
-    description: `Lists the ${kind.noun}s, and where they are.\n\n  strongroom ${kind.group} list -detailed`,
+    description: `Lists the ${kind.noun}s, and where they are.\n\n  strongroom ${group} list -detailed`,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Also show their settings." } },
-    positional: { min: 0, max: 0 },
     async run(context, { flags }) {
-      const body =
-        (await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path: kind.endpoint })).json ?? {};
+      const body = await new ServerApi(connectionFrom(context, flags)).get(kind.endpoint);
       const mounts = Object.entries((body.data ?? {}) as Readonly<Record<string, Readonly<Record<string, unknown>>>>);
-      const config = (mount: Readonly<Record<string, unknown>>, name: string): string =>
-        display((mount["config"] as Readonly<Record<string, unknown>> | undefined)?.[name]);
+      const details = flags.detailed ? ["Default TTL", "Max TTL", "Options", "UUID"] : [];
+      const rows = mounts.map(([path, { type, accessor, config, options, uuid, description }]) => {
+        const { default_lease_ttl: usual, max_lease_ttl: max } = (config ?? {}) as Readonly<Record<string, unknown>>;
+        const settings = flags.detailed ? [usual, max, options ?? {}, uuid] : [];
+        return [path, type, accessor, ...settings, description].map(display);
+      });
       return print(context, formatFrom(context, flags.format), {
         body: body.data ?? {},
-        table: () =>
-          flags.detailed
-            ? table(
-                ["Path", "Type", "Accessor", "Default TTL", "Max TTL", "Options", "UUID", "Description"],
-                mounts.map(([path, mount]) => [
-                  path,
-                  display(mount["type"]),
-                  display(mount["accessor"]),
-                  config(mount, "default_lease_ttl"),
-                  config(mount, "max_lease_ttl"),
-                  display(mount["options"] ?? {}),
-                  display(mount["uuid"]),
-                  display(mount["description"]),
-                ]),
-              )
-            : table(
-                ["Path", "Type", "Accessor", "Description"],
-                mounts.map(([path, mount]) => [
-                  path,
-                  ...["type", "accessor", "description"].map((name) => display(mount[name])),
-                ]),
-              ),
+        table: () => table(["Path", "Type", "Accessor", ...details, "Description"], rows),
       });
     },
   });
 }
 
-export function mountEnableCommand(kind: Kind): Command {
+export function mountEnableCommand(group: Group): Command {
+  const kind = KINDS[group];
   return defineCommand({
     usage: "[options] TYPE",
-    description: `Enables the ${kind.noun} TYPE, at the path of that name or the one given with -path.\n\n  strongroom ${kind.group} enable -path=team ${kind.example}`,
+    description: `Enables the ${kind.noun} TYPE, at the path of that name or the one given with -path.\n\n  strongroom ${group} enable -path=team ${kind.example}`,
     flags: { ...CONNECTION_FLAGS, ...ENABLE_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
@@ -190,7 +163,7 @@ export function mountEnableCommand(kind: Kind): Command {
       const path = trimmed(flags.path ?? type);
       const options = optionsOf(flags);
       const config = { ...tuningBody(flags), ...(flags["force-no-cache"] ? { force_no_cache: true } : {}) };
-      const body = JSON.stringify({
+      await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}`, {
         type,
         ...(flags.description === undefined ? {} : { description: flags.description }),
         ...(Object.keys(config).length === 0 ? {} : { config }),
@@ -199,21 +172,17 @@ export function mountEnableCommand(kind: Kind): Command {
         ...(flags["seal-wrap"] ? { seal_wrap: true } : {}),
         ...(flags["external-entropy-access"] ? { external_entropy_access: true } : {}),
       });
-      await new ServerApi(connectionFrom(context, flags)).call({
-        method: "POST",
-        path: `${kind.endpoint}/${path}`,
-        body,
-      });
       context.terminal.out(`Success! Enabled the ${type} ${kind.noun} at: ${path}/\n`);
       return EXIT.ok;
     },
   });
 }
 
-export function mountDisableCommand(kind: Kind): Command {
+export function mountDisableCommand(group: Group): Command {
+  const kind = KINDS[group];
   return defineCommand({
     usage: "[options] PATH",
-    description: `Disables the ${kind.noun} at PATH${kind.group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once; all its data is deleted in the background.\n\n  strongroom ${kind.group} disable team`,
+    description: `Disables the ${kind.noun} at PATH${group === "auth" ? " and revokes the tokens that it issued" : ""}. It becomes unavailable at once; all its data is deleted in the background.\n\n  strongroom ${group} disable team`,
     flags: CONNECTION_FLAGS,
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
@@ -226,10 +195,11 @@ export function mountDisableCommand(kind: Kind): Command {
   });
 }
 
-export function mountTuneCommand(kind: Kind): Command {
+export function mountTuneCommand(group: Group): Command {
+  const kind = KINDS[group];
   return defineCommand({
     usage: "[options] PATH",
-    description: `Changes settings of the ${kind.noun} at PATH. Settings that are not given keep their values.\n\n  strongroom ${kind.group} tune -max-lease-ttl=48h team`,
+    description: `Changes settings of the ${kind.noun} at PATH. Settings that are not given keep their values.\n\n  strongroom ${group} tune -max-lease-ttl=48h team`,
     flags: { ...CONNECTION_FLAGS, ...TUNING, ...PLUGIN_FLAGS, ...kind.flags },
     positional: { min: 1, max: 1 },
     async run(context, { flags, positional }) {
@@ -241,28 +211,25 @@ export function mountTuneCommand(kind: Kind): Command {
         ...(options === undefined ? {} : { options }),
       };
       if (Object.keys(body).length === 0) throw new LocalError("Give at least one setting to change; see -help.");
-      await new ServerApi(connectionFrom(context, flags)).call({
-        method: "POST",
-        path: `${kind.endpoint}/${path}/tune`,
-        body: JSON.stringify(body),
-      });
+      await new ServerApi(connectionFrom(context, flags)).post(`${kind.endpoint}/${path}/tune`, body);
       context.terminal.out(`Success! Tuned the ${kind.noun} at: ${path}/\n`);
       return EXIT.ok;
     },
   });
 }
 
-export function mountMoveCommand(kind: Kind): Command {
+export function mountMoveCommand(group: Group): Command {
+  const kind = KINDS[group];
   return defineCommand({
     usage: "[options] SOURCE DESTINATION",
-    description: `Moves the ${kind.noun} at SOURCE to DESTINATION. Its data stays in place. Policies contain paths, so adapt them to the new one.\n\n  strongroom ${kind.group} move old/ new/`,
+    description: `Moves the ${kind.noun} at SOURCE to DESTINATION. Its data stays in place. Policies contain paths, so adapt them to the new one.\n\n  strongroom ${group} move old/ new/`,
     flags: CONNECTION_FLAGS,
     positional: { min: 2, max: 2 },
     async run(context, { flags, positional }) {
-      const prefix = kind.group === "auth" ? "auth/" : "";
+      const prefix = group === "auth" ? "auth/" : "";
       const [from = "", to = ""] = positional.map((path) => `${prefix}${trimmed(path).replace(/^auth\//, "")}/`);
       const connection = connectionFrom(context, flags);
-      await new ServerApi(connection).call({ method: "POST", path: "sys/remount", body: JSON.stringify({ from, to }) });
+      await new ServerApi(connection).post("sys/remount", { from, to });
       context.terminal.out(`Success! Moved ${from} to ${to}\n`);
       return EXIT.ok;
     },

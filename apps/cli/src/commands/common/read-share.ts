@@ -1,9 +1,7 @@
 /** Key shares and PGP keys as commands read them. */
-import { readFileSync } from "node:fs";
-import { asError } from "@strongroom/runtime";
 import { LocalError, RemoteError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
-import { readInputWord } from "../../input/text-input.ts";
+import { readBytes, readInputWord } from "../../input/text-input.ts";
 
 /**
  * The share given as an argument, from standard input for `-`, or from a prompt without an echo. `label` is the
@@ -62,12 +60,7 @@ export function readPgpKey(file: string): string {
   if (file.startsWith("keybase:")) {
     throw new LocalError(`Download the public key of ${file} and give the file: keys are not fetched from Keybase.`);
   }
-  let bytes: Buffer;
-  try {
-    bytes = readFileSync(file);
-  } catch (cause) {
-    throw new LocalError(`Cannot read the PGP key from ${file}: ${asError(cause).message}`, { cause });
-  }
+  const bytes = readBytes(file, "the PGP key");
   // Binary packets begin with a set bit (RFC 9580 §4.2).
   if ((bytes[0] ?? 0) >= 0x80) return bytes.toString("base64");
   const text = bytes.toString("latin1").trim();

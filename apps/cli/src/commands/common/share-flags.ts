@@ -1,13 +1,11 @@
 /** Flags of `operator init` and `operator rekey` that describe the new key shares. */
-import type { FlagDeclaration } from "../../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 import { readPgpKeys } from "./read-share.ts";
 
 export const DEFAULT_SHARES = 5;
 export const DEFAULT_THRESHOLD = 3;
 
-type ShareFlag = "key-shares" | "n" | "key-threshold" | "t";
-
-export const SHARE_FLAGS: Readonly<Record<ShareFlag, FlagDeclaration & { readonly kind: "integer" }>> = {
+export const SHARE_FLAGS: FlagsOf<"key-shares" | "n" | "key-threshold" | "t", "integer"> = {
   "key-shares": { kind: "integer", help: "Number of new key shares.", default: DEFAULT_SHARES },
   n: { kind: "integer", help: "The same as -key-shares." },
   "key-threshold": {
@@ -18,9 +16,7 @@ export const SHARE_FLAGS: Readonly<Record<ShareFlag, FlagDeclaration & { readonl
   t: { kind: "integer", help: "The same as -key-threshold." },
 };
 
-type TextFlag = FlagDeclaration & { readonly kind: "string" };
-
-export const CUSTODIAN_FLAGS: { readonly "pgp-keys": TextFlag; readonly custodians: TextFlag } = {
+export const CUSTODIAN_FLAGS: FlagsOf<"pgp-keys" | "custodians", "string"> = {
   "pgp-keys": {
     kind: "string",
     value: "FILE,FILE…",
@@ -34,10 +30,7 @@ export const CUSTODIAN_FLAGS: { readonly "pgp-keys": TextFlag; readonly custodia
 };
 
 /** The fields from the flags, under the names of the server's API. */
-export function custodianFields(flags: {
-  readonly "pgp-keys": string | undefined;
-  readonly custodians: string | undefined;
-}): {
+export function custodianFields(flags: FlagValues<typeof CUSTODIAN_FLAGS>): {
   readonly pgp_keys?: readonly string[];
   readonly custodians?: readonly string[];
 } {
@@ -47,7 +40,7 @@ export function custodianFields(flags: {
 }
 
 /** The numbers from the flags, under the names of the server's API. */
-export function shareNumbers(flags: Readonly<Record<ShareFlag, number | undefined>>): {
+export function shareNumbers(flags: FlagValues<typeof SHARE_FLAGS>): {
   readonly secret_shares: number;
   readonly secret_threshold: number;
 } {

@@ -3,11 +3,9 @@ import { LOG_LEVELS, type Logger, lineLogger, logLevelOf } from "@strongroom/run
 import { LocalError } from "../../errors.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
-import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 
-type TextFlags<Name extends string> = Readonly<Record<Name, FlagDeclaration & { readonly kind: "string" }>>;
-
-export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level" | "log-format"> = {
+export const PROGRAM_FLAGS: FlagsOf<"health-address" | "log-level" | "log-format", "string"> = {
   "health-address": {
     kind: "string",
     value: "HOST:PORT",
@@ -31,7 +29,7 @@ export const PROGRAM_FLAGS: TextFlags<"health-address" | "log-level" | "log-form
   },
 };
 
-export const ACCESS_FLAGS: TextFlags<"kubeconfig" | "context"> = {
+export const ACCESS_FLAGS: FlagsOf<"kubeconfig" | "context", "string"> = {
   kubeconfig: {
     kind: "string",
     value: "FILE",

@@ -8,7 +8,6 @@ import { loginFlags, loginSettings, POD_LOGINS, SERVER_FLAGS, serverSettings } f
 const LOGIN_FLAGS = loginFlags(POD_LOGINS);
 
 export const kubernetesController: Command = defineCommand({
-  usage: "[options]",
   description: `Keeps Kubernetes Secrets equal to secrets in Strongroom, as ExternalSecret objects describe them. Runs until it gets SIGINT or SIGTERM. Of several replicas, one works and the others stand by.
 
   strongroom kubernetes crds -installable | kubectl apply --server-side -f -
@@ -62,7 +61,6 @@ With -sealing-key it also opens SealedSecrets. The flags from -address to -token
     ...LOGIN_FLAGS,
     ...PROGRAM_FLAGS,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const leaseSeconds = flags["lease-seconds"] ?? 15;
     if (leaseSeconds < 2 || leaseSeconds > 600) throw new LocalError("-lease-seconds must be between 2 and 600.");

@@ -3,7 +3,6 @@ import { EXIT, LocalError } from "../../errors.ts";
 import { ACCESS_FLAGS } from "./common-flags.ts";
 
 export const kubernetesCrds: Command = defineCommand({
-  usage: "[options]",
   description: `Prints the CustomResourceDefinitions of the kinds that the controller serves, in YAML. Those of external-secrets and Sealed Secrets work too, and must not be replaced. To install or update ours and keep theirs:
 
   strongroom kubernetes crds -installable |
@@ -17,7 +16,6 @@ Never delete a definition: that deletes all its objects, and their Secrets.`,
     },
     ...ACCESS_FLAGS,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
     const { default: yaml } = await import("yaml");

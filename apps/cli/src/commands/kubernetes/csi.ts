@@ -13,7 +13,6 @@ const DEFAULTS = {
 const DAY_MS = 86_400_000;
 
 export const kubernetesCsi: Command = defineCommand({
-  usage: "[options]",
   description: `Serves the Secrets Store CSI driver of one node, and reads the parameters of Vault's provider from each SecretProviderClass. Runs until it gets SIGINT or SIGTERM.
 
   strongroom kubernetes csi -address=https://strongroom:8200 -ca-cert=ca.crt
@@ -58,7 +57,6 @@ It logs in with each pod's token. The flags for Strongroom are defaults, which a
     },
     ...PROGRAM_FLAGS,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { runCsi } = await import("@strongroom/kubernetes/csi");
     await runCsi({

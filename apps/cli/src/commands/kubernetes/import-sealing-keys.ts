@@ -71,8 +71,8 @@ async function importKey(
   const ciphertext = wrap(der, wrappingKey);
   der.fill(0);
   const isNew = status === 404;
-  const body = JSON.stringify({ ciphertext, ...(isNew && { type: `rsa-${bitsOf(key)}` }) });
-  await api.call({ method: "PUT", path: `${path}/${isNew ? "import" : "import_version"}`, body });
+  const body = { ciphertext, ...(isNew && { type: `rsa-${bitsOf(key)}` }) };
+  await api.put(`${path}/${isNew ? "import" : "import_version"}`, body);
   return `imported into ${path}`;
 }
 

@@ -15,7 +15,6 @@ const { n: _, t: __, ...FLAGS } = SETUP_FLAGS;
 const FORWARDED = "https://127.0.0.1:8200";
 
 export const kubernetesInit: Command = defineCommand({
-  usage: "[options]",
   description: `Sets up the cluster of a new release of the Helm chart, from your own machine. It hands over the key shares, lets all pods join, and adds a KV mount, audit, scheduled backups and an administrator. No root token is left, and no token or share is stored in a pod.
 
   strongroom kubernetes init -n secrets
@@ -34,7 +33,6 @@ A second run resumes. It never begins anew on a release that has had a cluster. 
       default: FORWARDED,
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
     const publicAddress = URL.parse(flags["public-address"] ?? FORWARDED);

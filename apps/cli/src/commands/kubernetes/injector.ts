@@ -68,7 +68,6 @@ The injector never calls Strongroom: each agent logs in with the service account
     ...ACCESS_FLAGS,
     ...PROGRAM_FLAGS,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { address = "", "agent-image": image } = flags;
     if (!/^https?:$/.test(URL.parse(address)?.protocol ?? "")) {

@@ -8,7 +8,6 @@ const KEY = "transit/kubernetes";
 const LOGIN_FLAGS = loginFlags(["approle", "cert", "jwt", "token"]);
 
 export const kubernetesKms: Command = defineCommand({
-  usage: "[options]",
   description: `Serves version 2 of the KMS protocol to a Kubernetes API server, which then encrypts what it stores in etcd under a transit key. Runs beside each API server until it gets SIGINT or SIGTERM.
 
   strongroom kubernetes kms -address=https://strongroom:8200 \\
@@ -22,7 +21,6 @@ The API server cannot start without the plugin, so neither the login nor Strongr
     ...LOGIN_FLAGS,
     ...PROGRAM_FLAGS,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { runKms } = await import("@strongroom/kubernetes/kms");
     await runKms({

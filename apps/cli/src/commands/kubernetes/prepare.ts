@@ -8,7 +8,6 @@ import { ACCESS_FLAGS } from "./common-flags.ts";
 import { checkDays, openRelease, RELEASE_FLAGS } from "./release-flags.ts";
 
 export const kubernetesPrepare: Command = defineCommand({
-  usage: "[options]",
   description: `Creates what a release of the Helm chart lacks: the controller's definitions, the CA, the servers' certificate, and the CSI provider's copy of the CA. The chart runs it as a Job, with flags from its values.
 
   strongroom kubernetes prepare -definition=sealedsecrets.bitnami.com
@@ -26,7 +25,6 @@ It changes no definition that exists, and keeps a certificate that fits and has 
     "copy-from": { kind: "string", value: "SECRET", help: "Copy ca.crt of this Secret for the CSI provider." },
     "copy-to": { kind: "string", value: "NAMESPACE", help: "The namespace of the CSI provider." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal, environment } = context;
     const { name, host: hosts, days = 3650, "copy-from": from, "copy-to": to } = flags;

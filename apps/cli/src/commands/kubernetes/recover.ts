@@ -13,7 +13,6 @@ import { surveyReport, surveySurvivors, surveyText } from "../operator/raft/surv
 import { LOGIN_FLAGS, PLAN_FLAGS, POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
 
 export const kubernetesRecover: Command = defineCommand({
-  usage: "[options]",
   description: `Recovers a release of the Helm chart that has lost the majority of its voters for good. It stops all servers, saves the state of each survivor on this machine, and shows what may be lost. It then makes a new cluster of the best one, asks for the key shares, and lets the other pods join. Each volume keeps its old data directory.
 
   strongroom kubernetes recover -n secrets -username=admin
@@ -44,7 +43,6 @@ With -snapshot it restores that backup instead, on hold, and all later writes ar
     },
     abort: { kind: "switch", help: "End an interrupted recovery that has changed no volume, and start the old pods." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
     const { snapshot: file, lost } = flags;

@@ -5,14 +5,12 @@ import { handOverKeys } from "../../pods/own-files.ts";
 import { openRelease, RELEASE_FLAGS } from "./release-flags.ts";
 
 export const kubernetesRecoveryKey: Command = defineCommand({
-  usage: "[options]",
   description: `Hands over the only recovery key of a release that has set itself up by an initialize block. It prints the key, and deletes its file in the pod once you confirm that you have it.
 
   strongroom kubernetes recovery-key -n secrets
 
 It needs no token of Strongroom. The exit code is 3 if the file stays, or if a pod could not be looked into.`,
   flags: { ...RELEASE_FLAGS, yes: { kind: "switch", help: "Count the key as handed over once it is printed." } },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     return (await handOverKeys(context.terminal, await openRelease(context, flags), flags)) ? EXIT.ok : EXIT_INCOMPLETE;
   },

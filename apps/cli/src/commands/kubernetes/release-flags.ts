@@ -6,7 +6,7 @@ import { storedToken } from "../../http/token-file.ts";
 import type { Context } from "../../input/context.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { fromEnvironment } from "../../input/environment.ts";
-import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 import { readPem } from "../../input/text-input.ts";
 import { PodCluster } from "../../pods/pod-cluster.ts";
 import { Unsealer } from "../../pods/unseal.ts";
@@ -14,9 +14,7 @@ import { giveShare } from "../common/read-share.ts";
 import { readSecret } from "../common/setup-flags.ts";
 import { ACCESS_FLAGS } from "./common-flags.ts";
 
-type Flags<Name extends string, Kind> = Readonly<Record<Name, FlagDeclaration & { readonly kind: Kind }>>;
-
-export const RELEASE_FLAGS: Flags<"namespace" | "release" | "timeout" | "kubeconfig" | "context", "string"> = {
+export const RELEASE_FLAGS: FlagsOf<"namespace" | "release" | "timeout" | "kubeconfig" | "context", "string"> = {
   namespace: {
     kind: "string",
     alias: "n",
@@ -29,12 +27,12 @@ export const RELEASE_FLAGS: Flags<"namespace" | "release" | "timeout" | "kubecon
   ...ACCESS_FLAGS,
 };
 
-export const POD_FLAGS: typeof RELEASE_FLAGS & Flags<"ca-cert", "string"> = {
+export const POD_FLAGS: typeof RELEASE_FLAGS & FlagsOf<"ca-cert", "string"> = {
   ...RELEASE_FLAGS,
   "ca-cert": { kind: "string", value: "FILE", help: "PEM file with the pods' CA.", default: "that of the release" },
 };
 
-export const LOGIN_FLAGS: Flags<"username" | "password-file", "string"> = {
+export const LOGIN_FLAGS: FlagsOf<"username" | "password-file", "string"> = {
   username: {
     kind: "string",
     value: "NAME",
@@ -49,7 +47,7 @@ export const LOGIN_FLAGS: Flags<"username" | "password-file", "string"> = {
   },
 };
 
-export const PLAN_FLAGS: Flags<"plan" | "yes", "switch"> = {
+export const PLAN_FLAGS: FlagsOf<"plan" | "yes", "switch"> = {
   plan: { kind: "switch", help: "Print the steps, and do nothing." },
   yes: { kind: "switch", help: "Do not ask on a terminal." },
 };

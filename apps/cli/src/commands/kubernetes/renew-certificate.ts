@@ -6,7 +6,6 @@ import { carryOut } from "../../pods/plan.ts";
 import { checkDays, openRelease, PLAN_FLAGS, RELEASE_FLAGS } from "./release-flags.ts";
 
 export const kubernetesRenewCertificate: Command = defineCommand({
-  usage: "[options]",
   description: `Gives the servers of a release of the Helm chart a new certificate under the same CA. No pod restarts, and no client notices.
 
   strongroom kubernetes renew-certificate -n secrets
@@ -30,7 +29,6 @@ It needs no token of Strongroom, prints its plan first, and can be repeated.`,
     },
     skip: { kind: "list", value: "NAMESPACE/POD", help: "Do not wait for this pod. May be given more than once." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { days, pause: pauses, "new-ca": newCa } = flags;
     if (days !== undefined) checkDays(days);

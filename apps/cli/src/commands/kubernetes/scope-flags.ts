@@ -1,13 +1,12 @@
 /** The flags that decide which objects the controller serves. */
 import { LocalError } from "../../errors.ts";
-import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 
-type Of<Kind, Name extends string> = Readonly<Record<Name, FlagDeclaration & { readonly kind: Kind }>>;
-type ScopeFlags = Of<"string", "watch-namespace" | "controller-class"> &
-  Of<"list", "only-namespace" | "allowed-address"> &
-  Of<
-    "switch",
-    "external-secrets" | "cluster-external-secrets" | "push-secrets" | "password-generator" | "openbao-provider"
+type ScopeFlags = FlagsOf<"watch-namespace" | "controller-class", "string"> &
+  FlagsOf<"only-namespace" | "allowed-address", "list"> &
+  FlagsOf<
+    "external-secrets" | "cluster-external-secrets" | "push-secrets" | "password-generator" | "openbao-provider",
+    "switch"
   >;
 
 interface ScopeOptions {

@@ -6,14 +6,12 @@ import { noteCluster } from "../../pods/release-host.ts";
 import { POD_FLAGS, unsealerOf, withPods } from "./release-flags.ts";
 
 export const kubernetesUnseal: Command = defineCommand({
-  usage: "[options]",
   description: `Unseals the pods of a release of the Helm chart, from your own machine. It prompts for key shares, or reads them as lines of standard input. During a rolling update it keeps them in memory and unseals each new pod, so the custodians are needed once.
 
   strongroom kubernetes unseal -n secrets
 
 Custodians on different machines each give their share, and end the command with an empty line. The exit code is 3 if a pod does not serve at the end.`,
   flags: POD_FLAGS,
-  positional: { min: 0, max: 0 },
   run: (context, { flags }) =>
     withPods(context, flags, async (cluster) => {
       const { release } = cluster;

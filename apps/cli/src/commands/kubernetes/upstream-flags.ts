@@ -5,15 +5,13 @@ import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, isTrue } from "../../http/connection.ts";
 import type { Context } from "../../input/context.ts";
 import { fromEnvironment } from "../../input/environment.ts";
-import type { FlagDeclaration, FlagValues } from "../../input/flags.ts";
+import type { FlagsOf, FlagValues } from "../../input/flags.ts";
 
-type Flags<Name extends string, Kind> = Readonly<Record<Name, FlagDeclaration & { readonly kind: Kind }>>;
+type ServerFlags = FlagsOf<"address", "list"> &
+  FlagsOf<"tls-skip-verify", "switch"> &
+  FlagsOf<"vault-namespace" | "ca-cert" | "client-cert" | "client-key" | "tls-server-name", "string">;
 
-type ServerFlags = Flags<"address", "list"> &
-  Flags<"tls-skip-verify", "switch"> &
-  Flags<"vault-namespace" | "ca-cert" | "client-cert" | "client-key" | "tls-server-name", "string">;
-
-type LoginFlags = Flags<
+type LoginFlags = FlagsOf<
   "method" | "auth-mount" | "role" | "jwt-file" | "role-id-file" | "secret-id-file" | "token-file",
   "string"
 >;

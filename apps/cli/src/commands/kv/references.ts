@@ -1,23 +1,17 @@
 /** `kv references`, and `kv reference set` and `delete`. */
+import type { ReferenceStatus } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError, RemoteError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, kvPath, MOUNT_FLAG } from "../../http/kv-path.ts";
 import { type ApiBody, ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { print, printDone, table } from "../../output/output.ts";
+import { escapedTable, print, printDone } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
 const FLAGS = { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...MOUNT_FLAG } as const;
 
-interface Status {
-  readonly keys: readonly Readonly<Record<"key" | "follows" | "state" | "problem", string>>[];
-  readonly followers: readonly { readonly path: string; readonly keys: readonly string[] }[];
-  readonly hidden_followers: number;
-  readonly owner?: string;
-}
-
-const NONE: Status = { keys: [], followers: [], hidden_followers: 0 };
+const NONE: ReferenceStatus = { keys: [], followers: [], hidden_followers: 0 };
 
 export const kvReferences: Command = defineCommand({
   usage: "[options] PATH",
@@ -91,8 +85,7 @@ async function send(api: ServerApi, request: Parameters<ServerApi["call"]>[0]): 
 }
 
 function statusText({ data }: ApiBody): string {
-  const { keys, followers, hidden_followers: hidden, owner }: Status = { ...NONE, ...data };
-  const clean = (rows: readonly string[][]): string[][] => rows.map((row) => row.map((cell) => withoutControls(cell)));
+  const { keys, followers, hidden_followers: hidden, owner }: ReferenceStatus = { ...NONE, ...data };
   const own = keys.map(({ key, follows, state, problem }) => [
     key,
     follows,
@@ -100,9 +93,9 @@ function statusText({ data }: ApiBody): string {
   ]);
   const others = followers.map((each) => [each.path, each.keys.join(", ")]);
   return [
-    own.length === 0 ? "No key follows another secret.\n" : table(["Key", "Follows", "State"], clean(own)),
+    own.length === 0 ? "No key follows another secret.\n" : escapedTable(["Key", "Follows", "State"], own),
     ...(owner === undefined ? [] : [`The owner is ${withoutControls(owner)}.\n`]),
-    ...(others.length === 0 ? [] : [table(["Follower", "Keys"], clean(others))]),
+    ...(others.length === 0 ? [] : [escapedTable(["Follower", "Keys"], others)]),
     ...(hidden === 0 ? [] : [`Followers that this token may not see: ${hidden}.\n`]),
     ...(others.length + hidden === 0 ? ["No secret follows this one.\n"] : []),
   ].join("\n");

@@ -5,7 +5,7 @@ import { endpoint, holdsSecrets, type KvPath, nameOf } from "../../http/kv-path.
 import type { ServerApi } from "../../http/server-api.ts";
 import type { Context } from "../../input/context.ts";
 import type { Format } from "../../output/format.ts";
-import { printDone } from "../../output/output.ts";
+import { printDone, printWarnings } from "../../output/output.ts";
 
 interface Removal {
   readonly target: KvPath;
@@ -38,7 +38,7 @@ export async function remove(context: Context, api: ServerApi, removal: Removal)
   const { json } = await api.call(
     versions.length === 0 ? { method: "DELETE", path } : { method: "PUT", path, body: JSON.stringify({ versions }) },
   );
-  for (const warning of json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+  printWarnings(context, json);
   if (left !== "") context.terminal.error(`${done === "" ? "Nothing was changed" : "Left unchanged"}: ${left}\n`);
   return done === "" ? EXIT.ok : printDone(context, format, `Success! ${VERBS[section]} ${done}`);
 }

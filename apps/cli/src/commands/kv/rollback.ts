@@ -4,7 +4,7 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { endpoint, type KvPath, kvPath, MOUNT_FLAG, nameOf } from "../../http/kv-path.ts";
 import { type ApiResponse, ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { keyValueTable, print } from "../../output/output.ts";
+import { print } from "../../output/output.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
 export const kvRollback: Command = defineCommand({
@@ -28,7 +28,7 @@ export const kvRollback: Command = defineCommand({
     const target = await kvPath(api, positional[0] ?? "", flags.mount, "versions");
     const body = await (await prepareRollback(api, target, flags.version))();
     if (body.wrap_info != null) return printSecret(context, format, body, flags.field);
-    return print(context, format, { body, table: () => keyValueTable(body.data ?? {}) }, flags.field);
+    return print(context, format, { body }, flags.field);
   },
 });
 

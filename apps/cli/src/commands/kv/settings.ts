@@ -1,4 +1,5 @@
 /** Settings of a secret that `kv metadata put` and `kv metadata patch` send. */
+import type { FlagValues } from "../../input/flags.ts";
 import { customMetadata, type MetadataFlags } from "../common/custom-metadata.ts";
 
 export const KV_SETTINGS = {
@@ -15,14 +16,8 @@ export const KV_SETTINGS = {
   },
 } as const;
 
-interface KvSettings extends MetadataFlags {
-  readonly "max-versions": number | undefined;
-  readonly "cas-required": string | undefined;
-  readonly "delete-version-after": string | undefined;
-}
-
 /** The given settings under the names of the server's API. */
-export function settingsBody(flags: KvSettings): Record<string, unknown> {
+export function settingsBody(flags: FlagValues<typeof KV_SETTINGS> & MetadataFlags): Record<string, unknown> {
   return {
     ...(flags["max-versions"] === undefined ? {} : { max_versions: flags["max-versions"] }),
     ...(flags["cas-required"] === undefined ? {} : { cas_required: flags["cas-required"] }),

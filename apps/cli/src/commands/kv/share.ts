@@ -16,8 +16,7 @@ import { addressesOf, CONNECTION_FLAGS, connectionFrom } from "../../http/connec
 import { MOUNT_FLAG } from "../../http/kv-path.ts";
 import { durationFlagMs } from "../../input/duration-flag.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
-import { displayMember, print, table } from "../../output/output.ts";
-import { withoutControls } from "../../output/stream-output.ts";
+import { displayMember, escapedTable, print } from "../../output/output.ts";
 import { exitCodeOf } from "../../output/verdict.ts";
 import { explained, linesOf, openFolder, outcomeText, PLAN_FLAG, warn } from "../common/shared-folder.ts";
 
@@ -135,10 +134,7 @@ function accessText(access: Access): string {
       sourceText(other),
     ]),
   ];
-  const list = table(
-    ["Name", "Kind", "Access", "Through", "Until"],
-    rows.map((row) => row.map(withoutControls)),
-  );
+  const list = escapedTable(["Name", "Kind", "Access", "Through", "Until"], rows);
   const { verdict } = access;
   const doubts =
     verdict.answer === "yes" ? [] : [`Unknown: the list may be incomplete, because ${verdict.reasons.join("; ")}.`];

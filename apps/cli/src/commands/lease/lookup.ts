@@ -11,9 +11,8 @@ export const leaseLookup: Command = defineCommand({
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
-    const body = JSON.stringify({ lease_id: positional[0] });
     const api = new ServerApi(connectionFrom(context, flags));
-    const answer = (await api.call({ method: "PUT", path: "sys/leases/lookup", body })).json ?? {};
-    return print(context, formatFrom(context, flags.format), { body: answer }, flags.field);
+    const body = await api.put("sys/leases/lookup", { lease_id: positional[0] });
+    return print(context, formatFrom(context, flags.format), { body }, flags.field);
   },
 });

@@ -3,28 +3,17 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { INCREMENT_FLAG } from "../common/increment-flag.ts";
 
 export const leaseRenew: Command = defineCommand({
   usage: "[options] LEASE-ID",
   description:
     "Renews a lease, up to the maximum that its engine allows.\n\n  strongroom lease renew -increment=1h database/creds/app/2f6a…",
-  flags: {
-    ...CONNECTION_FLAGS,
-    ...FORMAT_FLAG,
-    ...FIELD_FLAG,
-    increment: {
-      kind: "string",
-      alias: "i",
-      value: "DURATION",
-      help: "Requested lifetime from now. The server may grant less.",
-    },
-  },
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG, ...INCREMENT_FLAG },
   positional: { min: 1, max: 1 },
   async run(context, { flags, positional }) {
-    const increment = flags.increment === undefined ? {} : { increment: flags.increment };
-    const body = JSON.stringify({ lease_id: positional[0], ...increment });
     const api = new ServerApi(connectionFrom(context, flags));
-    const answer = (await api.call({ method: "PUT", path: "sys/leases/renew", body })).json ?? {};
+    const answer = await api.put("sys/leases/renew", { lease_id: positional[0], increment: flags.increment });
     return printSecret(context, formatFrom(context, flags.format), answer, flags.field);
   },
 });

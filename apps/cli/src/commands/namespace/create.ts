@@ -1,9 +1,8 @@
-import { readFileSync } from "node:fs";
-import { asError } from "@strongroom/runtime";
 import { type Command, defineCommand } from "../../command.ts";
 import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom, refuseUnverified } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { readBytes } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 import { CUSTOM_METADATA_FLAG, customMetadata } from "../common/custom-metadata.ts";
@@ -42,8 +41,7 @@ export const namespaceCreate: Command = defineCommand({
       if ((flags.field ?? "key_shares") !== "key_shares")
         throw new LocalError("This -field would hide the key shares, which are shown only once.");
     }
-    const body = JSON.stringify({ ...customMetadata(flags), seal, pgp_keys: pgpKeys });
-    const json = (await new ServerApi(connection).call({ method: "PUT", path, body })).json ?? {};
+    const json = await new ServerApi(connection).put(path, { ...customMetadata(flags), seal, pgp_keys: pgpKeys });
     const { key_shares: shares, key_threshold: threshold, ...data } = json.data ?? {};
     if (!Array.isArray(shares) || format !== "table" || flags.field !== undefined)
       return printSecret(context, format, json, flags.field);
@@ -66,12 +64,7 @@ function sealStanza(
     return JSON.stringify({ seal: { shamir: { shares, threshold } } });
   }
   if (flags.seal === undefined) return undefined;
-  let stanza: string;
-  try {
-    stanza = readFileSync(flags.seal, "utf8");
-  } catch (cause) {
-    throw new LocalError(`Cannot read the seal from ${flags.seal}: ${asError(cause).message}`, { cause });
-  }
+  const stanza = readBytes(flags.seal, "the seal").toString();
   // The server would create a namespace without a seal.
   if (stanza === "") throw new LocalError(`${flags.seal} is empty.`);
   return stanza;

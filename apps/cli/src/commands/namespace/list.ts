@@ -11,10 +11,8 @@ export const namespaceScan: Command = listCommand("scan", "Lists all descendants
 
 function listCommand(operation: "list" | "scan", description: string): Command {
   return defineCommand({
-    usage: "[options]",
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, detailed: { kind: "switch", help: "Show IDs, metadata and locks." } },
-    positional: { min: 0, max: 0 },
     async run(context, { flags }) {
       const format = formatFrom(context, flags.format);
       const api = new ServerApi(connectionFrom(context, flags));

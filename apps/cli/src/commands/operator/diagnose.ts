@@ -29,7 +29,6 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
       help: "The server's configuration file, or a directory of such files. May be given more than once.",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const given = connectionFrom(context, flags);
@@ -44,7 +43,7 @@ Exit codes: 0 without problems, 1 if something failed, 2 if there are only warni
     const cluster = server.serving ? await clusterFindings(connection, server.serving) : [];
     const findings = [...machine.findings, ...server.findings, ...cluster];
     const status = worst(findings);
-    await print(context, format, { body: { status, findings }, fields: { status }, table: () => text(findings) });
+    await print(context, format, { body: { status, findings }, table: () => text(findings) });
     return status === "failure" ? EXIT.local : status === "warning" ? EXIT.remote : EXIT.ok;
   },
 });

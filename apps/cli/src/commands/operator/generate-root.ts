@@ -47,7 +47,7 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     const { terminal } = context;
     const format = formatFrom(context, flags.format);
     const show = (body: Answer, text: () => string): Promise<number> | number =>
-      print(context, format, { body, fields: body, table: text });
+      print(context, format, { body, table: text });
     if (flags.decode !== undefined) {
       const encoded = flags.decode === "-" ? await readInputWord(context, "the encoded token") : flags.decode;
       const token = decodeRootToken(encoded, flags.otp ?? "");
@@ -62,26 +62,22 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
       return EXIT.ok;
     }
     if (flags["generate-otp"]) {
-      const { otp_length: length } = (await api.call({ method: "GET", path: ATTEMPT })).json ?? {};
+      const { otp_length: length } = await api.get(ATTEMPT);
       const otp = oneTimePassword(Number(length));
       return show({ otp, otp_length: otp.length }, () => `${otp}\n`);
     }
     if (flags.init) {
       const key = flags["pgp-key"];
-      const body = JSON.stringify({
-        ...(flags.otp === undefined ? {} : { otp: flags.otp }),
-        ...(key === undefined ? {} : { pgp_key: readPgpKey(key) }),
-      });
-      const status = (await api.call({ method: "PUT", path: ATTEMPT, body })).json ?? {};
+      const pgpKey = key === undefined ? undefined : readPgpKey(key);
+      const status = await api.put(ATTEMPT, { otp: flags.otp, pgp_key: pgpKey });
       return show(status, () => `${statusTable(status)}\n${startedText(status)}`);
     }
-    const status = (await api.call({ method: "GET", path: ATTEMPT })).json ?? {};
+    const status = await api.get(ATTEMPT);
     if (flags.status) return show(status, () => statusTable(status));
     if (status["started"] !== true) throw new LocalError("No root token is being generated; start with -init.");
     const nonce = flags.nonce ?? String(status["nonce"]);
     const key = await readShare(context, positional[0], "Key share");
-    const body = JSON.stringify({ key, nonce });
-    const answer = (await api.call({ method: "PUT", path: "sys/generate-root/update", body })).json ?? {};
+    const answer = await api.put("sys/generate-root/update", { key, nonce });
     return show(answer, () => statusTable(answer));
   },
 });

@@ -17,7 +17,6 @@ import {
 const START_TIMEOUT_MS = 120_000;
 
 export const operatorInit: Command = defineCommand({
-  usage: "[options]",
   description: `Initializes a new cluster on the node at -address: creates its keys, splits the unseal key into shares, and prints the shares and the initial root token. They are shown once and stored nowhere. A cluster that unseals itself gets recovery keys instead. Other nodes join with a token from \`operator raft join-token\`.
 
   strongroom operator init
@@ -52,7 +51,6 @@ export const operatorInit: Command = defineCommand({
       help: "Only show whether the cluster is initialized. Exit codes: 0 if it is, 2 if it is not, 1 for an error.",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const connection = connectionFrom(context, flags);
     refuseUnverified(connection);
@@ -105,7 +103,6 @@ export const operatorInit: Command = defineCommand({
     const rootToken = String(answer["root_token"]);
     return print(context, formatFrom(context, flags.format), {
       body,
-      fields: body,
       table: () => (isAuto ? recoveryText : unsealText)(lines, rootToken, threshold),
     });
   },

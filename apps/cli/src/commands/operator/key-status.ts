@@ -5,26 +5,20 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 
 export const operatorKeyStatus: Command = defineCommand({
-  usage: "[options]",
   description: `Shows the term of the current encryption key, and when it was installed.
 
   strongroom operator key-status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const answer = await new ServerApi(connectionFrom(context, flags)).call({ method: "GET", path: "sys/key-status" });
     const data = answer.json?.data ?? {};
+    const rows = [
+      ["Key Term", String(data["term"])],
+      ["Install Time", String(data["install_time"])],
+    ];
     return print(context, formatFrom(context, flags.format), {
       body: data,
-      fields: data,
-      table: () =>
-        table(
-          ["Key", "Value"],
-          [
-            ["Key Term", String(data["term"])],
-            ["Install Time", String(data["install_time"])],
-          ],
-        ),
+      table: () => table(["Key", "Value"], rows),
     });
   },
 });

@@ -8,7 +8,6 @@ import { display, print, table } from "../../output/output.ts";
 const PATH = "sys/member-unseal";
 
 export const operatorMemberUnseal: Command = defineCommand({
-  usage: "[options]",
   description: `Shows or changes whether unsealed members unseal a member that restarts. Key shares are then needed only when all members are sealed.
 
   strongroom operator member-unseal -enable
@@ -33,7 +32,6 @@ A member is unsealed if it proves its identity, was unsealed shortly before, and
       help: "Whether to unseal members whose address has changed, such as pods in Kubernetes.",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     if (flags.enable && flags.disable) throw new LocalError("Give either -enable or -disable.");
     const format = formatFrom(context, flags.format);
@@ -43,25 +41,13 @@ A member is unsealed if it proves its identity, was unsealed shortly before, and
       ...(flags["any-address"] === undefined ? {} : { any_address: flags["any-address"] }),
     };
     const api = new ServerApi(connectionFrom(context, flags));
-    const request =
-      Object.keys(changes).length === 0
-        ? ({ method: "GET", path: PATH } as const)
-        : ({ method: "POST", path: PATH, body: JSON.stringify(changes) } as const);
-    const body = (await api.call(request)).json ?? {};
+    const body = await (Object.keys(changes).length === 0 ? api.get(PATH) : api.post(PATH, changes));
     const data = body.data ?? {};
-    const shown = {
-      body,
-      fields: data,
-      table: () =>
-        table(
-          ["Key", "Value"],
-          [
-            ["Enabled", display(data["enabled"])],
-            ["Maximum Downtime", `${display(data["max_downtime"])}s`],
-            ["Any Address", display(data["any_address"])],
-          ],
-        ),
-    };
-    return print(context, format, shown, flags.field);
+    const rows = [
+      ["Enabled", display(data["enabled"])],
+      ["Maximum Downtime", `${display(data["max_downtime"])}s`],
+      ["Any Address", display(data["any_address"])],
+    ];
+    return print(context, format, { body, table: () => table(["Key", "Value"], rows) }, flags.field);
   },
 });

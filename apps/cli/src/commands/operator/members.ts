@@ -9,12 +9,10 @@ import { display, print, table } from "../../output/output.ts";
 type HaNode = Readonly<Record<string, unknown>>;
 
 export const operatorMembers: Command = defineCommand({
-  usage: "[options]",
   description: `Shows the nodes of the cluster with their addresses, which one is the leader, when it last heard from the others, which ones are sealed, and how many log entries each still has to receive.
 
   strongroom operator members`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const request = { method: "GET", path: "sys/ha-status" } as const;
     const connection = connectionFrom(context, flags);

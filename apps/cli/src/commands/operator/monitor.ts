@@ -8,7 +8,6 @@ import type { ApiRequest } from "../../http/server-api.ts";
 import { StreamOutput } from "../../output/stream-output.ts";
 
 export const operatorMonitor: Command = defineCommand({
-  usage: "[options]",
   description: `Prints the log of one node as it is written, at any level, without changing the node's own log. It reconnects when the node restarts; the lines in between are only in the node's own log.
 
   strongroom operator monitor -log-level=debug`,
@@ -29,7 +28,6 @@ export const operatorMonitor: Command = defineCommand({
       default: "standard",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const output = new StreamOutput(context.terminal);
     const query = { log_level: flags["log-level"] ?? "info", log_format: flags["log-format"] ?? "standard" };

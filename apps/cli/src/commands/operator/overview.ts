@@ -15,15 +15,12 @@ type OverviewNode = {
 const HEADER = ["Node", "Role", "Version", "Free Disk", "Responses", "Failures"];
 
 export const operatorOverview: Command = defineCommand({
-  usage: "[options]",
   description: `Shows each node's role, version, free disk space, seal and lag, and how many responses and server failures it has had since its start. The token needs read on sys/overview.
 
   strongroom operator overview`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const request = { method: "GET", path: "sys/overview" } as const;
-    const body = (await new ServerApi(connectionFrom(context, flags)).call(request)).json ?? {};
+    const body = await new ServerApi(connectionFrom(context, flags)).get("sys/overview");
     const { nodes = [] } = (body.data ?? {}) as { readonly nodes?: readonly OverviewNode[] };
     return print(context, formatFrom(context, flags.format), {
       body,

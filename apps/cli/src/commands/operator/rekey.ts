@@ -55,12 +55,11 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     refuseUnverified(connection);
     const api = new ServerApi(connection);
     const format = formatFrom(context, flags.format);
-    const show = (body: Answer, text: () => string): Promise<number> =>
-      print(context, format, { body, fields: body, table: text });
+    const show = (body: Answer, text: () => string): Promise<number> => print(context, format, { body, table: text });
     const prefix = prefixOf(flags.target);
     const command = commandOf(prefix) + (connection.namespace ? ` -namespace=${connection.namespace}` : "");
     if (flags["backup-retrieve"]) {
-      const data = (await api.call({ method: "GET", path: backupPath(prefix) })).json?.data ?? {};
+      const data = (await api.get(backupPath(prefix))).data ?? {};
       return show(data, () => backupText(data));
     }
     if (flags["backup-delete"]) {
@@ -79,23 +78,22 @@ Without an option that says otherwise, the command prompts for a share; \`-\` as
     }
     const phase = flags.verify && !flags.init ? "verify" : "init";
     if (flags.status) {
-      const status = (await api.call({ method: "GET", path: `${prefix}/${phase}` })).json ?? {};
+      const status = await api.get(`${prefix}/${phase}`);
       return show(status, () => (phase === "verify" ? verifiedText(status) : statusTable(status)));
     }
     if (flags.init) {
-      const body = JSON.stringify({
+      const status = await api.put(`${prefix}/init`, {
         ...shareNumbers(flags),
         ...custodianFields(flags),
         ...(flags.backup ? { backup: true } : {}),
         require_verification: !flags["no-verify"],
       });
-      const status = (await api.call({ method: "PUT", path: `${prefix}/init`, body })).json ?? {};
       return show(status, () => `${statusTable(status)}\n${startedText(status, command)}`);
     }
     const nonce = flags.nonce ?? (await nonceOf(api, `${prefix}/${phase}`));
     const key = await readShare(context, positional[0], flags.verify ? "New key share" : "Key share");
     const path = flags.verify ? `${prefix}/verify` : `${prefix}/update`;
-    const answer = (await api.call({ method: "PUT", path, body: JSON.stringify({ key, nonce }) })).json ?? {};
+    const answer = await api.put(path, { key, nonce });
     return show(answer, () => (flags.verify ? verifiedText(answer) : approvedText(answer, command)));
   },
 });
@@ -123,7 +121,7 @@ function backupPath(prefix: string): string {
 
 /** The nonce of what is in progress. Throws `LocalError` if nothing is. */
 async function nonceOf(api: ServerApi, path: string): Promise<string> {
-  const status = (await api.call({ method: "GET", path })).json ?? {};
+  const status = await api.get(path);
   if (status["started"] !== true) throw new LocalError("No rekey is in progress; start one with -init.");
   return String(status["nonce"]);
 }

@@ -5,13 +5,11 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const operatorRotate: Command = defineCommand({
-  usage: "[options]",
   description: `Adds a new encryption key to the cluster's keyring. It encrypts all data that is written from now on; existing data stays encrypted with the older keys. The key shares and the root key do not change; \`operator rekey\` replaces them.
 
   strongroom operator rotate
   strongroom operator key-status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));

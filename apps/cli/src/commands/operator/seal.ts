@@ -11,13 +11,11 @@ interface Server {
 }
 
 export const operatorSeal: Command = defineCommand({
-  usage: "[options]",
   description: `Seals the node at -address: it discards its keys and serves no secrets until it is unsealed with key shares. It still replicates and votes.
 
   strongroom operator seal
   strongroom operator seal -cluster       all members, this node last`,
   flags: { ...CONNECTION_FLAGS, cluster: { kind: "switch", help: "Seal every member of the cluster." } },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const given = connectionFrom(context, flags);
     if (!flags.cluster) {

@@ -4,12 +4,10 @@ import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 
 export const operatorStepDown: Command = defineCommand({
-  usage: "[options]",
   description: `Makes the node at -address transfer leadership to another voter. Has no effect if it is not the leader.
 
   strongroom operator step-down`,
   flags: CONNECTION_FLAGS,
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const connection = connectionFrom(context, flags);
     const { address = connection.address } = await new ServerApi(connection).call({

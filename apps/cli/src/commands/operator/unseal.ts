@@ -51,7 +51,6 @@ export const operatorUnseal: Command = defineCommand({
     if (typeof problem === "string") context.terminal.error(`The seal was not changed: ${problem}.\n`);
     return print(context, formatFrom(context, flags.format), {
       body: answer,
-      fields: answer,
       table: () => table(["Key", "Value"], rows),
     });
   },

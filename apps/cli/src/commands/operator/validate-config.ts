@@ -19,13 +19,12 @@ Exit codes: 0 if it is valid, 1 if the server would not start, 2 if it is valid 
     },
     ...FORMAT_FLAG,
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const { checkConfig } = await import("@strongroom/server");
     const warnings = checkConfig(flags.config, configOverrides(context.environment));
     const body = { status: warnings.length === 0 ? "ok" : "warn", warnings };
-    const code = await print(context, format, { body, fields: body, table: () => "The configuration is valid.\n" });
+    const code = await print(context, format, { body, table: () => "The configuration is valid.\n" });
     return code === EXIT.ok && warnings.length > 0 ? EXIT.remote : code;
   },
 });

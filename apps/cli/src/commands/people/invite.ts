@@ -49,12 +49,10 @@ If no auth method stores passwords, the command enables userpass. \`invite list\
 });
 
 export const inviteList: Command = defineCommand({
-  usage: "[options]",
   description: `Lists the invited people who have not set a password, also those whose link has expired or ended.
 
   strongroom invite list`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));

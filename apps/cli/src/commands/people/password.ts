@@ -7,7 +7,6 @@ import { promptNewPassword } from "../../people/new-password.ts";
 const PATH = "identity/password";
 
 export const passwordChange: Command = defineCommand({
-  usage: "[options]",
   description: `Changes the password with which you have logged in, and offers to end your other logins. It prompts for the old and the new password. From a pipe it reads them as two lines. A wrong old password counts towards the lockout.
 
   strongroom password change`,
@@ -18,7 +17,6 @@ export const passwordChange: Command = defineCommand({
       help: "Revoke your other logins, with their child tokens and leases, and do not ask.",
     },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
     const api = new ServerApi({ ...connectionFrom(context, flags), wrapTtl: undefined });
@@ -30,8 +28,7 @@ export const passwordChange: Command = defineCommand({
     const question = `End your ${others}, with the child tokens and leases? [y/N] `;
     const ends =
       flags["end-other-logins"] || (count > 0 && /^y(?:es)?$/i.test((await terminal.ask?.(question))?.trim() ?? ""));
-    const body = JSON.stringify({ old_password: old, new_password: chosen, end_other_logins: ends });
-    await api.call({ method: "POST", path: PATH, body });
+    await api.post(PATH, { old_password: old, new_password: chosen, end_other_logins: ends });
     const kept = count > 0 ? ` You still have ${others}, which -end-other-logins would end.` : "";
     terminal.out(`Success! Your password is changed.${ends ? " Your other logins have ended." : kept}\n`);
     return EXIT.ok;

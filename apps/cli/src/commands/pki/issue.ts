@@ -89,5 +89,5 @@ async function createIntermediate(
   });
   const path = `${mount}/issuer/${(imported_issuers as string[])[0]}`;
   if (issuer_name !== undefined) await write(path, { issuer_name });
-  return printSecret(context, format, (await api.call({ method: "GET", path })).json ?? {}, flags.field);
+  return printSecret(context, format, await api.get(path), flags.field);
 }

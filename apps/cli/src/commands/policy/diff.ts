@@ -1,11 +1,12 @@
+import type { ChangedHolder } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
-import { EXIT, LocalError } from "../../errors.ts";
+import { LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { readInputText, readText } from "../../input/text-input.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
-import { type ChangedHolder, CLIENT_FLAG, changesText } from "./holders.ts";
+import { CLIENT_FLAG, changesText } from "./holders.ts";
 
 export const policyDiff: Command = defineCommand({
   usage: "[options] NAME [FILE | -]",
@@ -40,14 +41,8 @@ With -from in place of FILE, it shows the lines that differ between two versions
       throw new LocalError("Give either a FILE, or a version with -from.");
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
-    const request = {
-      method: "POST",
-      path: "sys/policies/diff",
-      body: JSON.stringify({ name, policy, client: flags.client }),
-    } as const;
-    const body = (await api.call(request)).json ?? {};
+    const body = await api.post("sys/policies/diff", { name, policy, client: flags.client });
     const holders = (body.data?.["holders"] ?? []) as readonly ChangedHolder[];
-    await print(context, format, { body, table: () => changesText(holders) });
-    return EXIT.ok;
+    return print(context, format, { body, table: () => changesText(holders) });
   },
 });

@@ -38,13 +38,12 @@ Exit codes: 0 if it is allowed, 2 if it is denied.
       path,
       operation,
       ...(flags.sudo ? { sudo: true } : {}),
-      ...(flags.accessor === undefined ? {} : { accessor: flags.accessor }),
-      ...(token === undefined ? {} : { token }),
+      accessor: flags.accessor,
+      token,
       ...(flags.parameters === undefined ? {} : { parameters: parametersOf(flags.parameters) }),
     };
     const api = new ServerApi(connectionFrom(context, flags));
-    const answer =
-      (await api.call({ method: "POST", path: "sys/policies/explain", body: JSON.stringify(body) })).json ?? {};
+    const answer = await api.post("sys/policies/explain", body);
     const data = answer.data ?? {};
     await print(context, formatFrom(context, flags.format), { body: answer, table: () => text(data) });
     return data["allowed"] === true ? EXIT.ok : EXIT.remote;

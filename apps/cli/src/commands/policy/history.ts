@@ -1,10 +1,11 @@
+import type { History } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
-import { type History, readHistory } from "./versions.ts";
+import { readHistory } from "./versions.ts";
 
 export const policyHistory: Command = defineCommand({
   usage: "[options] NAME",

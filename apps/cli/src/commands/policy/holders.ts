@@ -1,38 +1,9 @@
 /** The entities, groups, tokens, login roles, links and webhooks in the output of `who-can` and `diff`. */
+import type { ChangedHolder, NamedHolder } from "@strongroom/sharing/responses";
 import { table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 
-export interface Holder {
-  readonly kind: string;
-  readonly namespace?: string;
-  readonly id: string;
-  readonly name: string;
-  readonly logins?: readonly string[];
-  readonly token?: string;
-  readonly role?: string;
-  readonly created_by?: string;
-  readonly login_path?: string;
-  readonly expire_time?: string;
-  readonly destination?: string;
-  /** The followers through which it reads the asked secret. */
-  readonly via?: readonly string[];
-  readonly owner?: {
-    readonly name: string;
-    readonly entity_id: string;
-    readonly login: string;
-    readonly role: string;
-  } | null;
-}
-
-export interface ChangedHolder extends Holder {
-  readonly changes: readonly {
-    readonly path: string;
-    readonly gained: readonly string[];
-    readonly lost: readonly string[];
-    readonly conditions_changed: boolean;
-    readonly weakened?: readonly string[];
-  }[];
-}
+type Holder = Omit<NamedHolder, "namespace"> & { readonly namespace?: string };
 
 export const CLIENT_FLAG = {
   client: {
@@ -46,7 +17,7 @@ export const HOLDER_HEADER: readonly string[] = ["Kind", "Name", "ID or accessor
 
 const KINDS = ["entity", "group", "token", "batch", "role", "link", "webhook", "reference"];
 
-export function inOrder<T extends Holder>(holders: readonly T[]): readonly T[] {
+export function inOrder<T extends NamedHolder>(holders: readonly T[]): readonly T[] {
   return holders.toSorted(
     (a, b) => KINDS.indexOf(a.kind) - KINDS.indexOf(b.kind) || (a.name < b.name ? -1 : Number(a.name > b.name)),
   );

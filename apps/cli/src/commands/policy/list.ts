@@ -6,10 +6,8 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print } from "../../output/output.ts";
 
 export const policyList: Command = defineCommand({
-  usage: "[options]",
   description: "Lists the names of policies.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const api = new ServerApi(connectionFrom(context, flags));
     const body = (await api.call({ method: "LIST", path: "sys/policies/acl" })).json ?? {};

@@ -2,6 +2,7 @@ import { type Command, defineCommand } from "../../command.ts";
 import { EXIT, LocalError } from "../../errors.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { ServerApi } from "../../http/server-api.ts";
+import { printWarnings } from "../../output/output.ts";
 import { EXPIRY_FLAGS, readHistory, readVersion } from "./versions.ts";
 
 export const policyRollback: Command = defineCommand({
@@ -30,7 +31,7 @@ export const policyRollback: Command = defineCommand({
       ...(keepsExpiry ? { expiration: history.expiration } : { ttl, expiration }),
     });
     const response = await api.call({ method: "PUT", path: `sys/policies/acl/${name}`, body });
-    for (const warning of response.json?.warnings ?? []) context.terminal.error(`WARNING! ${warning}\n`);
+    printWarnings(context, response.json);
     context.terminal.out(`Success! Restored version ${version} of policy: ${name}\n`);
     return EXIT.ok;
   },

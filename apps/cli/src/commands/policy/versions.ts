@@ -1,19 +1,7 @@
 /** What the commands about the versions of a policy have in common. */
+import type { History } from "@strongroom/sharing/responses";
 import { RemoteError } from "../../errors.ts";
 import type { ApiBody, ServerApi } from "../../http/server-api.ts";
-
-export interface History {
-  readonly version: number;
-  readonly cas_required: boolean;
-  readonly expiration?: string;
-  readonly deletion_time?: string;
-  readonly versions: readonly {
-    readonly version: number;
-    readonly created_time?: string;
-    readonly created_by?: { readonly actor: string; readonly entity_id?: string };
-    readonly restored_from?: number;
-  }[];
-}
 
 export const EXPIRY_FLAGS = {
   ttl: { kind: "string", value: "DURATION", help: "Time after which the policy is deleted, such as 8h; 0 for never." },

@@ -1,4 +1,5 @@
 import type { Verdict } from "@strongroom/runtime";
+import type { Holder } from "@strongroom/sharing/responses";
 import { type Command, defineCommand } from "../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../http/connection.ts";
 import { SecretNames } from "../../http/secret-names.ts";
@@ -7,21 +8,7 @@ import { FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { print, table } from "../../output/output.ts";
 import { withoutControls } from "../../output/stream-output.ts";
 import { exitCodeOf, verdictIn } from "../../output/verdict.ts";
-import { CLIENT_FLAG, HOLDER_HEADER, type Holder, holderCells, inOrder } from "./holders.ts";
-
-interface Granted extends Holder {
-  readonly rules: readonly {
-    readonly policy: string;
-    readonly path: string;
-    readonly line: number;
-    readonly from: string;
-    readonly expiration?: string;
-  }[];
-  readonly conditions: readonly string[];
-  /** Only in the answer for a pattern. */
-  readonly reaches?: readonly string[];
-  readonly except?: readonly string[];
-}
+import { CLIENT_FLAG, HOLDER_HEADER, holderCells, inOrder } from "./holders.ts";
 
 const CONDITIONS: Readonly<Record<string, string>> = {
   parameters: "only with some parameters",
@@ -55,13 +42,8 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
     const format = formatFrom(context, flags.format);
     const connection = connectionFrom(context, flags);
     const api = new ServerApi(connection);
-    const request = {
-      method: "POST",
-      path: "sys/policies/who-can",
-      body: JSON.stringify({ operation, path, client: flags.client }),
-    } as const;
-    const body = (await api.call(request)).json ?? {};
-    const holders = (body.data?.["holders"] ?? []) as readonly Granted[];
+    const body = await api.post("sys/policies/who-can", { operation, path, client: flags.client });
+    const holders = (body.data?.["holders"] ?? []) as readonly Holder[];
     const verdict = verdictIn(body.data, {});
     const named = format === "table" ? await withNames(holders, new SecretNames(connection)) : [];
     await print(context, format, { body, table: () => text(named, verdict) });
@@ -70,7 +52,7 @@ Exit codes: 0 if the list is complete, 3 if it is not or may not be, 1 and 2 for
 });
 
 /** The path of a rule stays as its policy has it. */
-function withNames(holders: readonly Granted[], names: SecretNames): Promise<Granted[]> {
+function withNames(holders: readonly Holder[], names: SecretNames): Promise<Holder[]> {
   const all = (paths: readonly string[]) => Promise.all(paths.map((path) => names.of(path)));
   return Promise.all(
     holders.map(async ({ reaches, except = [], via, ...holder }) => ({
@@ -82,13 +64,13 @@ function withNames(holders: readonly Granted[], names: SecretNames): Promise<Gra
 }
 
 /** The reasons of a verdict are among the warnings. */
-function text(holders: readonly Granted[], { answer }: Verdict): string {
+function text(holders: readonly Holder[], { answer }: Verdict): string {
   if (answer === "yes" && holders.length === 0)
     return "No entity, group, token, login role, link or webhook has this access.\n";
   return (holders.length === 0 ? "No holder was found.\n" : holderTable(holders)) + LAST_LINE[answer];
 }
 
-function holderTable(holders: readonly Granted[]): string {
+function holderTable(holders: readonly Holder[]): string {
   const rows = inOrder(holders).map((holder) => {
     const rules = holder.rules.map(({ policy, path, line, from, expiration }) => {
       const rule = line === 0 ? policy : `${policy}:${line} "${path}"`;

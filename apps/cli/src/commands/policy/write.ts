@@ -24,12 +24,8 @@ export const policyWrite: Command = defineCommand({
     const policy = file === "-" ? await readInputText(context, "the policy") : readText(file, "the policy");
     const api = new ServerApi(connectionFrom(context, flags));
     const { cas, ttl, expiration } = flags;
-    const response = await api.call({
-      method: "PUT",
-      path: `sys/policies/acl/${name}`,
-      body: JSON.stringify({ policy, cas, ttl, expiration, ...(flags["cas-required"] && { cas_required: true }) }),
-    });
-    printWarnings(context, response.json);
+    const body = { policy, cas, ttl, expiration, cas_required: flags["cas-required"] || undefined };
+    printWarnings(context, await api.put(`sys/policies/acl/${name}`, body));
     context.terminal.out(`Success! Uploaded policy: ${name}\n`);
     return EXIT.ok;
   },

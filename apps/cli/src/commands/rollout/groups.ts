@@ -1,6 +1,6 @@
 /** Reads `sys/rollouts` for the commands of `rollout`. */
 import { LocalError, RemoteError } from "../../errors.ts";
-import type { ServerApi } from "../../http/server-api.ts";
+import type { ApiBody, ServerApi } from "../../http/server-api.ts";
 
 export interface Group {
   readonly group: string;
@@ -18,10 +18,8 @@ export const IDENTITY_FLAG = {
   identity: { kind: "string", value: "ID", help: "ID of the group's identity, if several have a group of this name." },
 } as const;
 
-type Body = NonNullable<Awaited<ReturnType<ServerApi["call"]>>["json"]>;
-
 /** Throws `LocalError` if `name` is given and no identity has such a group. */
-export async function readGroups(api: ServerApi, name?: string): Promise<{ body: Body; groups: readonly Group[] }> {
+export async function readGroups(api: ServerApi, name?: string): Promise<{ body: ApiBody; groups: readonly Group[] }> {
   const query = name === undefined ? {} : { group: name };
   const request = { method: "GET", path: "sys/rollouts", query } as const;
   const response = await api.call(request, [404]);
@@ -52,13 +50,8 @@ export async function resume(
   api: ServerApi,
   group: string,
   id: string,
-): Promise<{ body: Body; cleared: readonly string[] }> {
-  const request = {
-    method: "POST",
-    path: "sys/rollouts/resume",
-    body: JSON.stringify({ group, identity_id: id }),
-  } as const;
-  const body = (await api.call(request)).json ?? {};
+): Promise<{ body: ApiBody; cleared: readonly string[] }> {
+  const body = await api.post("sys/rollouts/resume", { group, identity_id: id });
   const { cleared = [] } = (body.data ?? {}) as { readonly cleared?: readonly string[] };
   return { body, cleared };
 }

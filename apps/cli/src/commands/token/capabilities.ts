@@ -22,15 +22,10 @@ export const tokenCapabilities: Command = defineCommand({
     const given = positional.length === 2 ? positional[0] : undefined;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.accessor && named === undefined) throw new LocalError("Give an accessor and a path.");
-    const [endpoint, body] =
-      named === undefined
-        ? ["sys/capabilities-self", {}]
-        : flags.accessor
-          ? ["sys/capabilities-accessor", { accessor: named }]
-          : ["sys/capabilities", { token: named }];
+    const suffix = named === undefined ? "-self" : flags.accessor ? "-accessor" : "";
+    const body = { [flags.accessor ? "accessor" : "token"]: named, paths: [path] };
     const api = new ServerApi(connectionFrom(context, flags));
-    const request = { method: "POST", path: endpoint, body: JSON.stringify({ ...body, paths: [path] }) } as const;
-    const answer = (await api.call(request)).json ?? {};
+    const answer = await api.post(`sys/capabilities${suffix}`, body);
     const capabilities = Array.isArray(answer.data?.[path]) ? answer.data[path] : [];
     const format = formatFrom(context, flags.format);
     if (format !== "table") return print(context, format, { body: capabilities as never });

@@ -6,7 +6,6 @@ import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
 
 export const tokenCreate: Command = defineCommand({
-  usage: "[options]",
   description: `Creates a token as a child of the token in use. It is revoked together with its parent, and has the policies of the parent's entity and groups besides those of -policy. A token for an application needs -orphan: it has only the named policies, and outlives your login.
 
   strongroom token create -ttl=1h
@@ -38,25 +37,24 @@ export const tokenCreate: Command = defineCommand({
     "no-default-policy": { kind: "switch", help: 'Do not attach the policy "default".' },
     renewable: { kind: "string", value: "BOOL", help: "Whether the token can be renewed.", default: "true" },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const body = {
       ...(flags.policy.length === 0 ? {} : { policies: flags.policy.flatMap((list) => list.split(",")) }),
-      ...(flags.ttl === undefined ? {} : { ttl: flags.ttl }),
-      ...(flags["explicit-max-ttl"] === undefined ? {} : { explicit_max_ttl: flags["explicit-max-ttl"] }),
-      ...(flags.period === undefined ? {} : { period: flags.period }),
-      ...(flags["use-limit"] === undefined ? {} : { num_uses: flags["use-limit"] }),
-      ...(flags.type === undefined ? {} : { type: flags.type }),
-      ...(flags.id === undefined ? {} : { id: flags.id }),
-      ...(flags["display-name"] === undefined ? {} : { display_name: flags["display-name"] }),
+      ttl: flags.ttl,
+      explicit_max_ttl: flags["explicit-max-ttl"],
+      period: flags.period,
+      num_uses: flags["use-limit"],
+      type: flags.type,
+      id: flags.id,
+      display_name: flags["display-name"],
       ...(flags.metadata.length === 0 ? {} : { meta: pairs(flags.metadata) }),
       ...(flags.orphan ? { no_parent: true } : {}),
       ...(flags["no-default-policy"] ? { no_default_policy: true } : {}),
-      ...(flags.renewable === undefined ? {} : { renewable: flags.renewable }),
+      renewable: flags.renewable,
     };
     const path = flags.role === undefined ? "auth/token/create" : `auth/token/create/${flags.role}`;
     const api = new ServerApi(connectionFrom(context, flags));
-    const answer = (await api.call({ method: "POST", path, body: JSON.stringify(body) })).json ?? {};
+    const answer = await api.post(path, body);
     return printSecret(context, formatFrom(context, flags.format), answer, flags.field);
   },
 });

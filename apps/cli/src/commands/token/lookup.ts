@@ -24,12 +24,11 @@ export const tokenLookup: Command = defineCommand({
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.accessor && named === undefined) throw new LocalError("Give an accessor.");
-    const call = (path: string, body: object) => api.call({ method: "POST", path, body: JSON.stringify(body) });
-    const response = await (named === undefined
-      ? api.call({ method: "GET", path: "auth/token/lookup-self" })
+    const body = await (named === undefined
+      ? api.get("auth/token/lookup-self")
       : flags.accessor
-        ? call("auth/token/lookup-accessor", { accessor: named })
-        : call("auth/token/lookup", { token: named }));
-    return print(context, formatFrom(context, flags.format), { body: response.json ?? {} }, flags.field);
+        ? api.post("auth/token/lookup-accessor", { accessor: named })
+        : api.post("auth/token/lookup", { token: named }));
+    return print(context, formatFrom(context, flags.format), { body }, flags.field);
   },
 });

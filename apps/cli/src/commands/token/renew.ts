@@ -5,6 +5,7 @@ import { ServerApi } from "../../http/server-api.ts";
 import { readInputWord } from "../../input/text-input.ts";
 import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../output/format.ts";
 import { printSecret } from "../../output/secret-output.ts";
+import { INCREMENT_FLAG } from "../common/increment-flag.ts";
 
 export const tokenRenew: Command = defineCommand({
   usage: "[options] [TOKEN | -]",
@@ -15,12 +16,7 @@ export const tokenRenew: Command = defineCommand({
     ...CONNECTION_FLAGS,
     ...FORMAT_FLAG,
     ...FIELD_FLAG,
-    increment: {
-      kind: "string",
-      alias: "i",
-      value: "DURATION",
-      help: "Requested lifetime from now. The server may grant less.",
-    },
+    ...INCREMENT_FLAG,
     accessor: { kind: "switch", help: "The argument is an accessor, not a token." },
   },
   positional: { min: 0, max: 1 },
@@ -28,15 +24,10 @@ export const tokenRenew: Command = defineCommand({
     const [given] = positional;
     const named = given === "-" ? await readInputWord(context, "the token") : given;
     if (flags.accessor && named === undefined) throw new LocalError("Give an accessor.");
-    const increment = flags.increment === undefined ? {} : { increment: flags.increment };
-    const [path, body] =
-      named === undefined
-        ? ["auth/token/renew-self", increment]
-        : flags.accessor
-          ? ["auth/token/renew-accessor", { accessor: named, ...increment }]
-          : ["auth/token/renew", { token: named, ...increment }];
+    const suffix = named === undefined ? "-self" : flags.accessor ? "-accessor" : "";
+    const body = { [flags.accessor ? "accessor" : "token"]: named, increment: flags.increment };
     const api = new ServerApi(connectionFrom(context, flags));
-    const answer = (await api.call({ method: "POST", path, body: JSON.stringify(body) })).json ?? {};
+    const answer = await api.post(`auth/token/renew${suffix}`, body);
     return printSecret(context, formatFrom(context, flags.format), answer, flags.field);
   },
 });

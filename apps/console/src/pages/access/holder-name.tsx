@@ -1,24 +1,10 @@
+import type { NamedHolder } from "@strongroom/sharing/responses";
 import type { ReactNode } from "react";
 import { encodePath } from "../../api/paths.ts";
 import { shownName } from "../../api/people.ts";
 import { MayLink } from "../../components/may-link.tsx";
 import { GroupLink, PersonLink } from "../../components/references.tsx";
 import { Moment } from "../../components/time.tsx";
-
-/** A holder of access, as `sys/policies/who-can` and `sys/policies/diff` name it. */
-export interface NamedHolder {
-  readonly kind: string;
-  /** The holder's namespace below the page's. */
-  readonly namespace: string;
-  readonly id: string;
-  readonly name: string;
-  readonly logins?: readonly string[];
-  readonly token?: string;
-  readonly role?: string;
-  readonly expire_time?: string;
-  readonly destination?: string;
-  readonly owner?: { readonly name: string; readonly entity_id: string } | null;
-}
 
 export function holderName({ kind, namespace, id, name, logins = [] }: NamedHolder): string {
   return namespace + ((kind === "entity" ? shownName(name, logins[0]) : name) || id);

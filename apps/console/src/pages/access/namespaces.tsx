@@ -4,10 +4,10 @@ import { Link } from "wouter";
 import { useNamespace } from "../../api/location.ts";
 import { queryString } from "../../api/paths.ts";
 import { useList } from "../../api/queries.ts";
-import { remove, write } from "../../api/request.ts";
+import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { ActionButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -39,20 +39,18 @@ export function Namespaces(): ReactNode {
     </ActionButton>
   );
   const deletion = (child: string): ReactNode => (
-    <ActionButton
-      dangerous
+    <DeleteButton
+      path={PATH + child}
       look="quiet"
-      verb="Delete"
       title={`Delete the namespace ${child}?`}
       typed={child}
       command={["namespace", "delete", child]}
-      run={() => remove(PATH + child)}
     >
       <p>
         All its secrets, keys and policies are erased, and all its tokens and leases are revoked. This cannot be undone.
       </p>
       <p>What the roles of its Google Cloud and Azure engines own stays in the cloud. Delete those roles first.</p>
-    </ActionButton>
+    </DeleteButton>
   );
   return (
     <>

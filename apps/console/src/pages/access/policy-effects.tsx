@@ -1,4 +1,5 @@
 /** What a policy's new text changes: its lines, and the access of its holders. */
+import type { ChangedHolder } from "@strongroom/sharing/responses";
 import { diffLines } from "diff";
 import type { ReactNode } from "react";
 import { useLoad } from "../../api/queries.ts";
@@ -7,18 +8,8 @@ import { useRules } from "../../api/rules.ts";
 import { Badge } from "../../components/layout.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
-import { HolderName, type NamedHolder } from "./holder-name.tsx";
+import { HolderName } from "./holder-name.tsx";
 import "./policy-effects.css";
-
-export interface ChangedHolder extends NamedHolder {
-  readonly changes: readonly {
-    readonly path: string;
-    readonly gained: readonly string[];
-    readonly lost: readonly string[];
-    readonly conditions_changed: boolean;
-    readonly weakened?: readonly string[];
-  }[];
-}
 
 /** The unchanged lines that are shown on each side of a change. */
 const CONTEXT_LINES = 4;
@@ -81,7 +72,6 @@ export function HolderChanges({ holders }: { readonly holders: readonly ChangedH
             label="Changes of access"
             rowsAtOnce={20}
             rows={holders.flatMap((holder) => holder.changes.map((change) => ({ ...holder, ...change })))}
-            keyOf={(_row, index) => String(index)}
             columns={{
               Holder: (row) => (
                 <>

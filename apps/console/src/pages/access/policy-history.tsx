@@ -1,5 +1,6 @@
 /** The kept versions of a policy: what each has changed, and the way back to it. */
 
+import type { History } from "@strongroom/sharing/responses";
 import type { UseQueryResult } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
@@ -7,7 +8,7 @@ import { Link } from "wouter";
 import { goTo, useParameter } from "../../api/location.ts";
 import { policyHref } from "../../api/paths.ts";
 import { useLoad, useRead } from "../../api/queries.ts";
-import { hasStatus, orMissing, read, write } from "../../api/request.ts";
+import { orElse, read, write } from "../../api/request.ts";
 import { Command } from "../../components/copy.tsx";
 import { ActionButton } from "../../components/dialog.tsx";
 import { SelectField } from "../../components/form.tsx";
@@ -17,30 +18,10 @@ import { Empty, Failure, Loaded, Loading, Notice } from "../../components/states
 import { Moment } from "../../components/time.tsx";
 import { Effects, TextChanges } from "./policy-effects.tsx";
 
-interface History {
-  /** The number of the last write. */
-  readonly version: number;
-  readonly cas_required: boolean;
-  readonly expiration?: string;
-  readonly deletion_time?: string;
-  /** Oldest first. */
-  readonly versions: readonly {
-    readonly version: number;
-    readonly created_time?: string;
-    readonly created_by?: { readonly actor: string };
-    readonly restored_from?: number;
-  }[];
-}
-
 /** The result is null if the name has no kept versions, or if the cluster keeps none yet. */
 export function usePolicyHistory(name: string, enabled = true): UseQueryResult<History | null> {
   const load = (signal: AbortSignal): Promise<History | null> =>
-    orMissing(read<History>(`sys/policies/acl/${name}`, { query: { history: true }, signal })).catch(
-      (error: unknown) => {
-        if (hasStatus(error, 400)) return null;
-        throw error;
-      },
-    );
+    orElse(read<History>(`sys/policies/acl/${name}`, { query: { history: true }, signal }), [400, 404], null);
   return useLoad(["policy-history", name], load, { enabled });
 }
 

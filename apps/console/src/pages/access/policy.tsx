@@ -5,12 +5,12 @@ import { type ReactNode, useEffect, useState } from "react";
 import { goTo, useParameter } from "../../api/location.ts";
 import { policyHref } from "../../api/paths.ts";
 import { useLoad } from "../../api/queries.ts";
-import { GatedError, hasStatus, orMissing, read, remove, write } from "../../api/request.ts";
+import { GatedError, hasStatus, orMissing, read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import type { Problem } from "../../components/code-editor.tsx";
 import { Command, CopyButton } from "../../components/copy.tsx";
-import { ActionButton, ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, DeleteButton } from "../../components/dialog.tsx";
 import { Page, Tabs } from "../../components/layout.tsx";
 import { lazy } from "../../components/lazy.tsx";
 import { Loaded, Loading, Notice } from "../../components/states.tsx";
@@ -60,19 +60,17 @@ export function PolicyPage({ name }: { readonly name: string }): ReactNode {
   const hasHistory = Boolean(stored.data?.version) || (stored.data === null && Boolean(ended));
   const [text, history] = [policyHref(name), `${policyHref(name)}?view=history`];
   const deletion = stored.data && may(path, "delete") && name !== "default" && !IMMUTABLE.includes(name) && (
-    <ActionButton
-      dangerous
-      verb="Delete"
+    <DeleteButton
+      path={path}
       icon={Trash2}
       title={`Delete the policy ${name}?`}
       typed={name}
       command={["policy", "delete", name]}
-      run={() => remove(path)}
       onDone={() => goTo("/access/policies")}
     >
       {hasHistory && <p>Its history can restore it for 30 days.</p>}
       <Effects name={name} text="# deleted" />
-    </ActionButton>
+    </DeleteButton>
   );
   const tabs = [
     { text: "Text", href: text },

@@ -1,4 +1,5 @@
 /** The button that ends a holder's access, in the way that its kind has. */
+import type { Holder } from "@strongroom/sharing/responses";
 import type { ReactNode } from "react";
 import { fieldWords } from "../../api/command-line.ts";
 import { useRead } from "../../api/queries.ts";
@@ -8,7 +9,6 @@ import { ActionButton } from "../../components/dialog.tsx";
 import { Notice } from "../../components/states.tsx";
 import { OffboardLink } from "../incident/links.tsx";
 import { holderName } from "./holder-name.tsx";
-import type { Holder } from "./holders.ts";
 
 /** No token records that its policies come from the mapping of a directory's group, so that cannot be offboarded. */
 const GROUP_MAPPING = /\/(?:groups|map\/teams)\/[^/]+$/;

@@ -1,3 +1,4 @@
+import type { Holder } from "@strongroom/sharing/responses";
 import { Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useNamespace } from "../../api/location.ts";
@@ -8,7 +9,7 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { HolderName, holderName } from "./holder-name.tsx";
-import { type Holder, useHolders } from "./holders.ts";
+import { useHolders } from "./holders.ts";
 import { type Question, QuestionForm } from "./question.tsx";
 import { Revocation } from "./revocation.tsx";
 

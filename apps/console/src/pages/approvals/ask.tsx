@@ -7,7 +7,7 @@ import { goTo } from "../../api/location.ts";
 import { useAction } from "../../api/queries.ts";
 import { type Call, request } from "../../api/request.ts";
 import { Button } from "../../components/button.tsx";
-import { Dialog } from "../../components/dialog.tsx";
+import { Dialog, Opener } from "../../components/dialog.tsx";
 import { Form, TextField } from "../../components/form.tsx";
 import { OneTimeResult } from "../../components/one-time-result.tsx";
 import { Notice } from "../../components/states.tsx";
@@ -16,13 +16,11 @@ import { discardShownDrafts } from "../../session/drafts.ts";
 type Response = { readonly wrap_info?: { readonly accessor: string } | null } | null;
 
 export default function AskForApproval({ call }: { readonly call: Call }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
   return (
     <div>
-      <Button look="primary" icon={Stamp} onClick={() => setOpen(true)}>
-        Ask for approval
-      </Button>
-      {isOpen && <AskDialog call={call} onClose={() => setOpen(false)} />}
+      <Opener look="primary" icon={Stamp} text="Ask for approval">
+        {(onClose) => <AskDialog call={call} onClose={onClose} />}
+      </Opener>
     </div>
   );
 }

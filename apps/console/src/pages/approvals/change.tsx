@@ -1,7 +1,8 @@
 /** What a held write would change, as the server has compared it with the stored object. */
+import type { Change, ChangeEntry } from "@strongroom/sharing/responses";
 import { Eye } from "lucide-react";
 import type { ReactNode } from "react";
-import type { Change, ChangeEntry, HeldRequest } from "../../api/approvals.ts";
+import type { HeldRequest } from "../../api/approvals.ts";
 import { type Json, textOf } from "../../api/json.ts";
 import { useAction, useLoad } from "../../api/queries.ts";
 import { write } from "../../api/request.ts";
@@ -11,20 +12,14 @@ import { Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
-import { type ChangedHolder, HolderChanges, TextChanges } from "../access/policy-effects.tsx";
+import { HolderChanges, TextChanges } from "../access/policy-effects.tsx";
 
 const SHOW = "sys/control-group/request";
 const TONES = { added: "good", changed: "warn", written: "warn", removed: "bad" } as const;
 
 interface ChangeProps {
   readonly request: HeldRequest;
-  readonly change: Change;
-}
-
-interface Holders {
-  readonly holders: readonly ChangedHolder[] | null;
-  readonly holder_count: number | null;
-  readonly warnings: readonly string[];
+  readonly change: Change<Json>;
 }
 
 /** Give it the change's ID as its key, so that values do not outlast the state that they belong to. */
@@ -67,7 +62,7 @@ function Entries({
   entries,
   masked,
 }: {
-  readonly entries: readonly ChangeEntry[];
+  readonly entries: readonly ChangeEntry<Json>[];
   readonly masked: boolean;
 }): ReactNode {
   const side = (name: string, value: Json | undefined): ReactNode =>
@@ -81,8 +76,8 @@ function Entries({
         Name: ({ name }) => <Visible text={name} />,
         Change: ({ kind }) => <Badge tone={TONES[kind]}>{kind}</Badge>,
         ...(entries.some((entry) => "before" in entry || "after" in entry) && {
-          Before: ({ name, before }: ChangeEntry) => side(`the old ${name}`, before),
-          After: ({ name, after }: ChangeEntry) => side(`the new ${name}`, after),
+          Before: ({ name, before }: ChangeEntry<Json>) => side(`the old ${name}`, before),
+          After: ({ name, after }: ChangeEntry<Json>) => side(`the new ${name}`, after),
         }),
       }}
     />
@@ -92,7 +87,7 @@ function Entries({
 /** The list is costly, so the page asks for it once for each state of the policy. Only approvers get it. */
 function PolicyHolders({ request: { id }, change }: ChangeProps): ReactNode {
   const query = useLoad(["held-holders", id, change.id], (signal) =>
-    write<{ change: { policy?: Holders } | null }>(SHOW, { accessor: id }, { signal }),
+    write<HeldRequest>(SHOW, { accessor: id }, { signal }),
   );
   return (
     <Loaded query={query}>

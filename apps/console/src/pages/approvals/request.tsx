@@ -1,8 +1,9 @@
 /** One request: what it does, who has decided, and the steps that the user can take. */
+import type { Decision } from "@strongroom/sharing/responses";
 import { Check, Play, X } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
-import { type Decision, type HeldRequest, isOpen, REASON_LENGTH, requesterOf, subjectOf } from "../../api/approvals.ts";
+import { type HeldRequest, isOpen, REASON_LENGTH, requesterOf, subjectOf } from "../../api/approvals.ts";
 import { isObject, type Json, textOf } from "../../api/json.ts";
 import { encodePath, queryString } from "../../api/paths.ts";
 import { shownName } from "../../api/people.ts";

@@ -3,10 +3,10 @@ import { Plus, ScrollText } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { fieldWords } from "../../api/command-line.ts";
 import { useRead } from "../../api/queries.ts";
-import { remove, write } from "../../api/request.ts";
+import { write } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { ActionButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { SelectField, TextField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -145,16 +145,15 @@ function Disable({ name }: { readonly name: string }): ReactNode {
   const path = `sys/audit/${name}`;
   if (!may(path, "delete") || !may(path, "sudo")) return null;
   return (
-    <ActionButton
-      dangerous
+    <DeleteButton
+      path={path}
       look="quiet"
       verb="Disable"
       title={`Disable the device ${name}?`}
       typed={name}
       command={["audit", "disable", name]}
-      run={() => remove(path)}
     >
       <p>It receives no more records, also none that still wait for it. The nodes go on keeping their own.</p>
-    </ActionButton>
+    </DeleteButton>
   );
 }

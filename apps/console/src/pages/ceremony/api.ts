@@ -1,34 +1,12 @@
 /** The endpoints of ceremonies. They belong to the root namespace, and custodians call them without a login. */
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { useState } from "react";
 import { useSealStatus } from "../../api/node.ts";
 import { useLoad } from "../../api/queries.ts";
 import { orMissing, request } from "../../api/request.ts";
 import { useStream } from "../../api/stream.ts";
 
-export type Kind = "unseal" | "rekey" | "generate-root";
-
-export interface Ceremony {
-  readonly id: string;
-  readonly kind: Kind;
-  readonly state: "collecting" | "verifying" | "complete" | "cancelled" | "expired" | "failed" | "interrupted";
-  readonly revision: number;
-  readonly nonce: string;
-  readonly cluster_name?: string;
-  readonly started_at: string;
-  readonly required: number;
-  readonly progress: number;
-  readonly custodians: readonly { readonly share: number; readonly label: string; readonly given_at: string }[];
-  readonly wrong_shares: number;
-  readonly wrong_share_at: string;
-  readonly settings: {
-    readonly secret_shares?: number;
-    readonly secret_threshold?: number;
-    readonly require_verification?: boolean;
-    readonly backup?: boolean;
-    readonly pgp_fingerprints?: readonly string[];
-  };
-  readonly result: { readonly encoded_token?: string };
-}
+export type Kind = Ceremony["kind"];
 
 export interface Member {
   readonly name: string;
@@ -48,7 +26,7 @@ const ANONYMOUS = { token: "", namespace: "" } as const;
 
 /** Reads a path without a token. */
 export function look<T>(path: string, signal?: AbortSignal): Promise<T> {
-  return request<T>({ operation: "read", path, ...ANONYMOUS, ...(signal && { signal }) });
+  return request<T>({ operation: "read", path, ...ANONYMOUS, signal });
 }
 
 /** Writes to a path without a token. */

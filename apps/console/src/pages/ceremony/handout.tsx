@@ -1,3 +1,4 @@
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { Download } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useSealStatus } from "../../api/node.ts";
@@ -8,7 +9,7 @@ import { download } from "../../components/download.tsx";
 import { Checkbox, Form } from "../../components/form.tsx";
 import { Card, Page } from "../../components/layout.tsx";
 import { Notice } from "../../components/states.tsx";
-import { type Ceremony, look, nameOf, useClusterName } from "./api.ts";
+import { look, nameOf, useClusterName } from "./api.ts";
 import { keep, type NewShares } from "./kept.ts";
 
 const VALIDITY: Readonly<Record<NewShares["validity"], string>> = {

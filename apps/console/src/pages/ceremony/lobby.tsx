@@ -1,3 +1,4 @@
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { BadgeCheck, Crown, KeyRound, LockOpen } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
@@ -10,7 +11,7 @@ import { Notice } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useSession } from "../../session/store.ts";
-import { type Ceremony, TITLES } from "./api.ts";
+import { TITLES } from "./api.ts";
 import { useKept } from "./kept.ts";
 
 const CHOICES = [

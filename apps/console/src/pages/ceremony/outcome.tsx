@@ -1,8 +1,9 @@
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { CircleCheck, CircleSlash, Lock } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Empty } from "../../components/states.tsx";
-import type { Ceremony, Kind, Member } from "./api.ts";
+import type { Kind, Member } from "./api.ts";
 
 const COMPLETE: Readonly<Record<Kind, readonly [string, string]>> = {
   unseal: ["The cluster is unsealed", "Thank you. Keep your share for the next time."],

@@ -1,6 +1,7 @@
+import type { Ceremony } from "@strongroom/sharing/responses";
 import type { ReactNode } from "react";
 import { Facts } from "../../components/layout.tsx";
-import type { Ceremony, Kind } from "./api.ts";
+import type { Kind } from "./api.ts";
 
 const CONSEQUENCES: Readonly<Record<Kind, string>> = {
   unseal: "The cluster opens and serves its secrets again. Your share stays valid.",

@@ -1,5 +1,6 @@
 /** One ceremony, live: what it approves, who has given a share, and its end. */
 
+import type { Ceremony } from "@strongroom/sharing/responses";
 import { SearchX } from "lucide-react";
 import { type ReactNode, useEffect, useState } from "react";
 import { Link } from "wouter";
@@ -13,17 +14,7 @@ import { Card, Page } from "../../components/layout.tsx";
 import { Empty, Failure, Loading, Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
 import { useSession } from "../../session/store.ts";
-import {
-  type Ceremony,
-  isRunning,
-  type Member,
-  nameOf,
-  submit,
-  TITLES,
-  useCeremony,
-  useMembers,
-  useRekeyPath,
-} from "./api.ts";
+import { isRunning, type Member, nameOf, submit, TITLES, useCeremony, useMembers, useRekeyPath } from "./api.ts";
 import { RootToken } from "./handout.tsx";
 import { keep, useKept } from "./kept.ts";
 import { Outcome } from "./outcome.tsx";

@@ -1,5 +1,6 @@
 /** What an operator should look after: backups, and what expires. */
 
+import type { ExpiringItem } from "@strongroom/sharing/responses";
 import { CalendarCheck, DatabaseBackup } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useRead } from "../../api/queries.ts";
@@ -22,13 +23,6 @@ interface BackupStatus {
   readonly last_success_start: string;
   readonly last_success_bytes: number;
   readonly next_snapshot_start: string;
-}
-
-interface ExpiringItem {
-  readonly kind: string;
-  readonly name: string;
-  readonly detail: string;
-  readonly time: string | null;
 }
 
 export function Backups(): ReactNode {
@@ -95,7 +89,6 @@ export function Expiring(): ReactNode {
               label="Expiring items"
               rowsAtOnce={5}
               rows={items}
-              keyOf={(_item, index) => String(index)}
               columns={{
                 Item: (item) => <ItemName item={item} />,
                 Kind: ({ kind }) => (

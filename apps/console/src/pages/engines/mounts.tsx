@@ -18,9 +18,9 @@ import { Link } from "wouter";
 import { goTo } from "../../api/location.ts";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { remove, write } from "../../api/request.ts";
+import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { SelectField, TextField } from "../../components/form.tsx";
 import { Card, Page, Tile } from "../../components/layout.tsx";
 import { Empty } from "../../components/states.tsx";
@@ -158,20 +158,19 @@ export function DisableMount({ kind, mount }: { readonly kind: MountKind; readon
   const { may } = useRules();
   if (!may(path, "delete") || (kind === LOGINS && !may(path, "sudo")) || mount.path === "auth/token/") return null;
   return (
-    <ActionButton
-      dangerous
+    <DeleteButton
+      path={path}
       verb="Disable"
       icon={Trash2}
       title={`Disable ${mount.path}?`}
       typed={name}
       command={[kind.command, "disable", name]}
-      run={() => remove(path)}
       onDone={() => goTo(kind.page)}
     >
       <p>{kind.loss} This cannot be undone.</p>
       {kind.prefix === "" && ["azure", "gcp"].includes(mount.type) && (
         <p>The accounts, keys and applications that its roles own stay in the cloud. Delete those roles first.</p>
       )}
-    </ActionButton>
+    </DeleteButton>
   );
 }

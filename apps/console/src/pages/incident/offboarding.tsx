@@ -1,4 +1,5 @@
 /** The page that offboards a client: its plan, the run and the result, as `strongroom offboard` has them. */
+import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
 import { useQuery } from "@tanstack/react-query";
 import { UserX } from "lucide-react";
 import { type ReactNode, useState } from "react";
@@ -14,7 +15,7 @@ import { Page, type Place } from "../../components/layout.tsx";
 import { Empty, Loaded, Notice } from "../../components/states.tsx";
 import { Warnings } from "../access/who-can.tsx";
 import { PeriodSelect } from "../audit/coverage.tsx";
-import { type Report, ReportTables } from "./report.tsx";
+import { ReportTables } from "./report.tsx";
 
 interface OffboardingProps {
   /** A name that `strongroom offboard` takes. */

@@ -1,5 +1,5 @@
 /** The plan or the result of an offboarding. */
-import type { Verdict } from "@strongroom/runtime";
+import type { OffboardingReport as Report } from "@strongroom/sharing/responses";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { Badge, Card, type Tone } from "../../components/layout.tsx";
@@ -7,39 +7,6 @@ import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Moment } from "../../components/time.tsx";
 import { incidentHref } from "./links.tsx";
-
-type Items<T> = readonly Readonly<T & { state: string }>[];
-
-/** The response of `sys/offboard`. */
-export interface Report {
-  readonly client: { readonly name: string };
-  /** Missing in a plan. */
-  readonly clean?: boolean;
-  readonly logins: Items<{ kind: string; name: string }>;
-  readonly tokens: Items<{
-    display_name: string;
-    origin: string;
-    path: string;
-    type: string;
-    expire_time: string | null;
-  }>;
-  readonly leases: Items<{ id: string; error: string }>;
-  readonly standing: Items<{ kind: string; path: string; destination: string; has_owner: boolean }>;
-  readonly grants?: Items<{ kind: string; name: string; detail: string }>;
-  readonly secrets: Items<{
-    path: string;
-    name?: string;
-    keys: string[];
-    certain: boolean;
-    can_rotate: boolean;
-    detail: string;
-    via?: string[];
-  }>;
-  readonly needs_self?: boolean;
-  readonly problems: readonly string[];
-  /** Missing in the response of release 0.4.0. */
-  readonly verdict?: Verdict;
-}
 
 interface Held {
   readonly kind: string;
@@ -68,7 +35,6 @@ export function ReportTables({ report }: { readonly report: Report }): ReactNode
           <SearchTable
             label="Access"
             rows={held}
-            keyOf={(_row, index) => String(index)}
             textOf={(row) => Object.values(row).join(" ")}
             columns={{
               Name: ({ name, detail, until }) => (

@@ -3,14 +3,14 @@ import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { fieldWords } from "../../api/command-line.ts";
 import { shownName } from "../../api/people.ts";
-import { orMissing, remove, write } from "../../api/request.ts";
+import { orMissing, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, DeleteButton, Opener } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { LoginMountLink, ReferencePicker } from "../../components/references.tsx";
 import { Table } from "../../components/table.tsx";
-import { type Closable, Opener } from "./dialogs.tsx";
+import type { Closable } from "./dialogs.tsx";
 import { type Alias, loginName, roleFor } from "./records.ts";
 
 interface AliasesProps {
@@ -60,20 +60,15 @@ export function Aliases(props: AliasesProps): ReactNode {
     const path = `identity/${kind}-alias/id/${alias.id}`;
     if (!may(path, "delete")) return null;
     return (
-      <Opener text="Remove" label={`Remove ${nameOf(alias)}`} look="quiet">
-        {(onClose) => (
-          <ActionDialog
-            dangerous
-            verb="Remove"
-            title={`Remove ${nameOf(alias)}?`}
-            command={["delete", path]}
-            run={() => remove(path)}
-            onClose={onClose}
-          >
-            <p>{words.removed}</p>
-          </ActionDialog>
-        )}
-      </Opener>
+      <DeleteButton
+        path={path}
+        verb="Remove"
+        label={`Remove ${nameOf(alias)}`}
+        look="quiet"
+        title={`Remove ${nameOf(alias)}?`}
+      >
+        <p>{words.removed}</p>
+      </DeleteButton>
     );
   };
   return (

@@ -1,4 +1,5 @@
 /** What an entity can do, through its own policies, its groups, its logins and its live tokens. */
+import type { Holder } from "@strongroom/sharing/responses";
 import { ShieldOff } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Command } from "../../components/copy.tsx";
@@ -6,7 +7,7 @@ import { Card } from "../../components/layout.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { useSecretName } from "../../components/secret-name.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
-import { type Holder, useHolders } from "../access/holders.ts";
+import { useHolders } from "../access/holders.ts";
 import { GrantingRules, Warnings } from "../access/who-can.tsx";
 
 const OPERATIONS = ["read", "list", "create", "update", "patch", "delete"];
@@ -47,7 +48,6 @@ export function EffectiveAccess({ id }: { readonly id: string }): ReactNode {
               <SearchTable
                 label="Paths"
                 rows={reachesOf(holders)}
-                keyOf={(_reach, index) => String(index)}
                 textOf={({ path, rules }) =>
                   [path, secretName(path), ...rules.flatMap(({ policy, from }) => [policy, from])].join(" ")
                 }

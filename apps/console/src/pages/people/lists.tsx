@@ -19,13 +19,13 @@ import {
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Form, Segments, TextField, VERBATIM } from "../../components/form.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { matcher, NameList } from "../../components/name-list.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import { Empty, Loaded, Loading } from "../../components/states.tsx";
-import { type Closable, Opener } from "./dialogs.tsx";
+import type { Closable } from "./dialogs.tsx";
 import { INVITATIONS, InviteDialog } from "./invite.tsx";
 import { Newcomers } from "./newcomers.tsx";
 import { create, createCommand, entityPath, groupPath, NAME_TAKEN } from "./records.ts";

@@ -4,11 +4,11 @@ import { useGroups } from "../../api/people.ts";
 import { useRead } from "../../api/queries.ts";
 import { remove, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, Opener } from "../../components/dialog.tsx";
 import { Segments, TextField } from "../../components/form.tsx";
 import { LastAdministrator } from "../../components/last-administrator.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
-import { ChangeDialog, type Closable, Opener } from "./dialogs.tsx";
+import { ChangeDialog, type Closable } from "./dialogs.tsx";
 import { change, changeCommand, type Group, groupPath, merged } from "./records.ts";
 
 const DURATIONS = { lasting: "Until removed", limited: "For a limited time" };

@@ -3,9 +3,9 @@ import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { useList } from "../../api/queries.ts";
-import { remove, write } from "../../api/request.ts";
+import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, DeleteButton, Opener } from "../../components/dialog.tsx";
 import { Segments } from "../../components/form.tsx";
 import { Card } from "../../components/layout.tsx";
 import { Loaded } from "../../components/states.tsx";
@@ -14,7 +14,7 @@ import { useDescription } from "../../forms/description.ts";
 import { Inputs } from "../../forms/inputs.tsx";
 import { bodyOf, type Edits } from "../../forms/values.ts";
 import { writeCommand } from "../../forms/write.ts";
-import { type Closable, Opener } from "./dialogs.tsx";
+import type { Closable } from "./dialogs.tsx";
 
 export const METHOD_LIST = "identity/mfa/method/";
 const TYPES = { totp: "Authenticator app", duo: "Duo", okta: "Okta", pingid: "PingID" };
@@ -50,21 +50,9 @@ export function Methods({ enforced }: { readonly enforced: readonly string[] }):
           </Opener>
         )}
         {may(path, "delete") && !enforced.includes(method.id) && (
-          <Opener text="Delete" label={`Delete ${name}`} look="quiet">
-            {(onClose) => (
-              <ActionDialog
-                dangerous
-                verb="Delete"
-                title={`Delete ${name}?`}
-                typed={name}
-                command={["delete", path]}
-                run={() => remove(path)}
-                onClose={onClose}
-              >
-                <p>All enrolments for this method end. This cannot be undone.</p>
-              </ActionDialog>
-            )}
-          </Opener>
+          <DeleteButton path={path} label={`Delete ${name}`} look="quiet" title={`Delete ${name}?`} typed={name}>
+            <p>All enrolments for this method end. This cannot be undone.</p>
+          </DeleteButton>
         )}
       </>
     );

@@ -3,17 +3,17 @@ import { Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useMounts } from "../../api/node.ts";
 import { useList } from "../../api/queries.ts";
-import { orMissing, read, remove } from "../../api/request.ts";
+import { orMissing, read } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { ChoicePicker } from "../../components/choice-picker.tsx";
 import { Command } from "../../components/copy.tsx";
-import { ActionDialog } from "../../components/dialog.tsx";
+import { ActionDialog, DeleteButton, Opener } from "../../components/dialog.tsx";
 import { Checkbox, TextField } from "../../components/form.tsx";
 import { Card, Facts } from "../../components/layout.tsx";
 import { ReferencePicker, References } from "../../components/references.tsx";
 import { SearchTable } from "../../components/search-table.tsx";
 import { Loaded, Notice } from "../../components/states.tsx";
-import { type Closable, Opener } from "./dialogs.tsx";
+import type { Closable } from "./dialogs.tsx";
 import { METHOD_LIST, Methods, methodName, useMethods } from "./mfa-methods.tsx";
 import { change, changeCommand, create, createCommand, merged, NAME_TAKEN } from "./records.ts";
 
@@ -104,20 +104,9 @@ function Actions({ enforcement }: { readonly enforcement: Enforcement }): ReactN
         </Opener>
       )}
       {may(path, "delete") && (
-        <Opener text="Delete" label={`Delete ${name}`} look="quiet">
-          {(onClose) => (
-            <ActionDialog
-              dangerous
-              verb="Delete"
-              title={`Delete ${name}?`}
-              command={["delete", path]}
-              run={() => remove(path)}
-              onClose={onClose}
-            >
-              <p>Its logins no longer need a second factor, unless another enforcement applies to them.</p>
-            </ActionDialog>
-          )}
-        </Opener>
+        <DeleteButton path={path} label={`Delete ${name}`} look="quiet" title={`Delete ${name}?`}>
+          <p>Its logins no longer need a second factor, unless another enforcement applies to them.</p>
+        </DeleteButton>
       )}
     </>
   );

@@ -1,28 +1,19 @@
 /** The people who have not logged in yet: those with an invitation, and users that have no entity. */
+import type { Invitation } from "@strongroom/sharing/invitation";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { useMounts } from "../../api/node.ts";
 import { personHref } from "../../api/people.ts";
-import { type Listing, useList, useLoad } from "../../api/queries.ts";
-import { type Envelope, orMissing, remove, request } from "../../api/request.ts";
+import { type Listing, listingOf, useList, useLoad } from "../../api/queries.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { ActionButton } from "../../components/dialog.tsx";
+import { DeleteButton } from "../../components/dialog.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { Failure } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import { Ago } from "../../components/time.tsx";
 import { INVITATIONS, InviteDialog } from "./invite.tsx";
 import { entityPath } from "./records.ts";
-
-interface Invitation {
-  readonly entity_id: string;
-  readonly mount: string;
-  readonly invited_by: string;
-  readonly expire_time: string;
-  readonly state: "ended" | "expired" | "open";
-  readonly reason: string;
-}
 
 interface Newcomer {
   readonly name: string;
@@ -63,15 +54,14 @@ export function Newcomers(): ReactNode {
           </Button>
         )}
         {may(INVITATIONS + row.name, "delete") && (
-          <ActionButton
-            dangerous
+          <DeleteButton
+            path={INVITATIONS + row.name}
             verb="Withdraw"
             title={`Withdraw the invitation of ${row.name}?`}
             command={["invite", "withdraw", row.name]}
-            run={() => remove(INVITATIONS + row.name)}
           >
             <p>The link stops working. The person is deleted, and so leaves all groups and shared folders.</p>
-          </ActionButton>
+          </DeleteButton>
         )}
       </>
     );
@@ -122,10 +112,7 @@ function stateOf({ mount, invitation }: Newcomer): ReactNode {
 
 /** A login creates the alias of its user. */
 async function usersWithoutAlias(paths: readonly string[], signal: AbortSignal): Promise<readonly Newcomer[]> {
-  const list = async <Info,>(path: string, query = {}): Promise<Listing<Info>> =>
-    (await orMissing(request<Envelope<Listing<Info>>>({ operation: "list", path, query, signal })))?.data ?? {
-      keys: [],
-    };
+  const list = <Info,>(path: string, query = {}) => listingOf<Info>(path, { query, signal });
   const users = await Promise.all(paths.map(async (path) => ({ path, names: (await list(`${path}users/`)).keys })));
   const known = new Set<string>();
   for (let after: string | undefined = ""; after !== undefined && users.some(({ names }) => names.length > 0); ) {

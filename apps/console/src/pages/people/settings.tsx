@@ -2,15 +2,14 @@
 import { Plus, Trash2, X } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { goTo } from "../../api/location.ts";
-import { remove } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
-import { ActionButton } from "../../components/dialog.tsx";
+import { DeleteButton, Opener } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Card, Facts } from "../../components/layout.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import { Moment } from "../../components/time.tsx";
-import { ChangeDialog, type Closable, Opener } from "./dialogs.tsx";
+import { ChangeDialog, type Closable } from "./dialogs.tsx";
 import { type Identity, merged } from "./records.ts";
 
 interface IdentityProps {
@@ -134,17 +133,8 @@ interface DeleteProps extends Pick<IdentityProps, "path" | "name"> {
 export function DeleteIdentity({ path, name, list, children }: DeleteProps): ReactNode {
   if (!useRules().may(path, "delete")) return null;
   return (
-    <ActionButton
-      dangerous
-      verb="Delete"
-      icon={Trash2}
-      title={`Delete ${name}?`}
-      typed={name}
-      command={["delete", path]}
-      run={() => remove(path)}
-      onDone={() => goTo(list)}
-    >
+    <DeleteButton path={path} icon={Trash2} title={`Delete ${name}?`} typed={name} onDone={() => goTo(list)}>
       <p>{children} This cannot be undone.</p>
-    </ActionButton>
+    </DeleteButton>
   );
 }

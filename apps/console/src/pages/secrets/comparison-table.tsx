@@ -1,5 +1,6 @@
 import { FileKey } from "lucide-react";
 import { type ReactNode, useDeferredValue, useState } from "react";
+import { FilterInput } from "../../components/filter-input.tsx";
 import { Segments } from "../../components/form.tsx";
 import { Visible } from "../../components/invisible.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
@@ -8,7 +9,6 @@ import { matcher } from "../../components/name-list.tsx";
 import { Empty } from "../../components/states.tsx";
 import { Table } from "../../components/table.tsx";
 import type { Cell, Row } from "./comparison.ts";
-import { FilterInput } from "./filter-input.tsx";
 import { apiPath, type Entry, entryAt, folderOf, hrefOf } from "./store.ts";
 
 const FILTERS = { all: "All", missing: "Missing", differs: "Different", equal: "Equal" };

@@ -1,7 +1,7 @@
 /** The names in a folder. Where the token may not list, they come from its own rules. */
 import type { UseQueryResult } from "@tanstack/react-query";
-import { type Listing, useLoad } from "../../api/queries.ts";
-import { type Envelope, hasStatus, orMissing, request } from "../../api/request.ts";
+import { listingOf, useLoad } from "../../api/queries.ts";
+import { type Call, orElse } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { apiPath, type Entry, entryAt } from "./store.ts";
 
@@ -21,7 +21,7 @@ export function useNames(folder: Entry, { enabled = true, isDeep = false } = {})
 
 /** Returns the secrets of a folder and of all its subfolders. */
 export async function secretsBelow(folder: Entry, rules: Rules, signal?: AbortSignal): Promise<Names> {
-  const scanned = await listed(folder, rules, { operation: "scan", ...(signal && { signal }) });
+  const scanned = await listed(folder, rules, { operation: "scan", signal });
   if (scanned !== undefined) return { names: scanned, isListed: true };
   const own = await namesIn(folder, rules, signal);
   const parts = await Promise.all(
@@ -43,7 +43,7 @@ export async function isFolder(entry: Entry, rules: Rules): Promise<boolean> {
 
 async function namesIn(folder: Entry, rules: Rules, signal?: AbortSignal): Promise<Names> {
   const named = new Set(["data", "metadata", "subkeys"].flatMap((aspect) => rules.namesBelow(apiPath(folder, aspect))));
-  const keys = await listed(folder, rules, { operation: "list", ...(signal && { signal }) });
+  const keys = await listed(folder, rules, { operation: "list", signal });
   if (keys === undefined) return { names: [...named].sort(), isListed: false };
   // A folder exists only while it holds a secret, but its first secret is created from its page.
   const empty = [...named].filter((name) => name.endsWith("/") && !keys.includes(name));
@@ -54,14 +54,9 @@ async function namesIn(folder: Entry, rules: Rules, signal?: AbortSignal): Promi
 async function listed(
   folder: Entry,
   { may }: Rules,
-  call: { readonly operation: "list" | "scan"; readonly signal?: AbortSignal },
+  call: Pick<Call, "operation" | "signal">,
 ): Promise<readonly string[] | undefined> {
   const path = apiPath(folder, "metadata");
   if (!may(path, call.operation)) return undefined;
-  try {
-    return (await orMissing(request<Envelope<Listing<unknown>>>({ ...call, path })))?.data.keys ?? [];
-  } catch (error) {
-    if (hasStatus(error, 403)) return undefined;
-    throw error;
-  }
+  return (await orElse(listingOf(path, call), [403], undefined))?.keys;
 }

@@ -1,4 +1,5 @@
 /** The keys of a secret that follow other secrets, and the secrets that follow it. */
+import type { ReferenceStatus as Status } from "@strongroom/sharing/responses";
 import { Link2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { mountOf, useMounts } from "../../api/node.ts";
@@ -17,13 +18,6 @@ import { report } from "./report.tsx";
 import { counted } from "./retention.ts";
 import { apiPath, type Entry, entryAt, hrefOf, useMayOn } from "./store.ts";
 import { ifAllowed, WriteEffects } from "./write-effects.tsx";
-
-interface Status {
-  readonly keys: readonly Readonly<Record<"key" | "follows" | "state" | "problem", string>>[];
-  readonly followers: readonly { readonly path: string; readonly keys: readonly string[] }[];
-  readonly hidden_followers: number;
-  readonly owner?: string;
-}
 
 const NONE: Status = { keys: [], followers: [], hidden_followers: 0 };
 

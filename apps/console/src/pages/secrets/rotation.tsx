@@ -1,9 +1,9 @@
 import { CalendarClock, RefreshCw } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { useLoad } from "../../api/queries.ts";
-import { orMissing, read, remove, write } from "../../api/request.ts";
+import { orMissing, read, write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { TextField } from "../../components/form.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -32,15 +32,14 @@ export function Rotation({ entry }: { readonly entry: Entry }): ReactNode {
   const actionsFor = (schedule: Schedule | null): ReactNode => (
     <>
       {schedule && mayWrite && may(settings, "delete") && (
-        <ActionButton
-          dangerous
+        <DeleteButton
+          path={settings}
           verb="Stop"
           title="Stop the rotation?"
           command={["kv", "rotation", "delete", entry.path]}
-          run={() => remove(settings)}
         >
           <p>The secret keeps its values. It no longer rotates or becomes due.</p>
-        </ActionButton>
+        </DeleteButton>
       )}
       {mayWrite && may(settings, "update") && (
         <ScheduleButton key={schedule?.period} entry={entry} schedule={schedule} />

@@ -3,25 +3,21 @@
 import { envLines, loadsCodeInShell, variablesOf } from "@strongroom/runtime/env-file";
 import { useMutation } from "@tanstack/react-query";
 import { Terminal } from "lucide-react";
-import { type ReactNode, useState } from "react";
+import type { ReactNode } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
-import { Dialog } from "../../components/dialog.tsx";
+import { Dialog, Opener } from "../../components/dialog.tsx";
 import { download } from "../../components/download.tsx";
 import { Failure } from "../../components/states.tsx";
 import type { Entry } from "./store.ts";
 
 export function UsageButton({ entry, data }: { readonly entry: Entry; readonly data: JsonObject }): ReactNode {
-  const [isOpen, setOpen] = useState(false);
   const save = useMutation({ mutationFn: async () => download(`${entry.name.split("/").at(-1)}.env`, fileOf(data)) });
   return (
-    <>
-      <Button icon={Terminal} onClick={() => setOpen(true)}>
-        Use in a program
-      </Button>
-      {isOpen && (
-        <Dialog title={`Use ${entry.path} in a program`} onClose={() => setOpen(false)}>
+    <Opener icon={Terminal} text="Use in a program">
+      {(onClose) => (
+        <Dialog title={`Use ${entry.path} in a program`} onClose={onClose}>
           <p>This starts a program with each key as an environment variable:</p>
           <Command words={["run", entry.path, "--", "PROGRAM"]} />
           <p>Or download the values. The file is not encrypted, and gets no later change.</p>
@@ -31,7 +27,7 @@ export function UsageButton({ entry, data }: { readonly entry: Entry; readonly d
           </div>
         </Dialog>
       )}
-    </>
+    </Opener>
   );
 }
 

@@ -3,11 +3,11 @@ import { type ReactNode, useState } from "react";
 import type { JsonObject } from "../../api/json.ts";
 import { goTo } from "../../api/location.ts";
 import { useLoad } from "../../api/queries.ts";
-import { remove, write } from "../../api/request.ts";
+import { write } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Button } from "../../components/button.tsx";
 import { Command } from "../../components/copy.tsx";
-import { ActionButton, Dialog } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton, Dialog } from "../../components/dialog.tsx";
 import { Badge, Card } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty, Loaded } from "../../components/states.tsx";
@@ -68,18 +68,17 @@ export function Versions({ entry }: { readonly entry: Entry }): ReactNode {
     </>
   );
   const erase = may(at("metadata"), "delete") && (
-    <ActionButton
-      dangerous
+    <DeleteButton
+      path={at("metadata")}
       verb="Destroy all"
       icon={Trash2}
       title={`Destroy ${entry.path}?`}
       typed={entry.name}
       command={["kv", "metadata", "delete", entry.path]}
-      run={() => remove(at("metadata"))}
       onDone={() => goTo(hrefOf(folderOf(entry).path))}
     >
       <p>All versions and the metadata are erased. Only a backup can bring them back.</p>
-    </ActionButton>
+    </DeleteButton>
   );
 
   const table = (metadata: NonNullable<Stored["metadata"]>, config: Stored["config"]): ReactNode => {

@@ -2,7 +2,7 @@
 import type { UseQueryResult } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { useLoad } from "../../api/queries.ts";
-import { hasStatus, orMissing, read } from "../../api/request.ts";
+import { orElse, orMissing, read } from "../../api/request.ts";
 import { type Rules, useRules } from "../../api/rules.ts";
 import { Loaded, Notice } from "../../components/states.tsx";
 import { counted, durationText, erasedByWrite, lifetimeSeconds, versionsKept, versionsText } from "./retention.ts";
@@ -72,10 +72,5 @@ function Erasure({ metadata, config }: Stored): ReactNode {
 
 /** Returns null if nothing is at the path, and undefined if the token may not read it. */
 export async function ifAllowed<T>(path: string, { may }: Rules): Promise<T | null | undefined> {
-  try {
-    return may(path, "read") ? await orMissing(read<T>(path)) : undefined;
-  } catch (error) {
-    if (hasStatus(error, 403)) return undefined;
-    throw error;
-  }
+  return may(path, "read") ? orElse(orMissing(read<T>(path)), [403], undefined) : undefined;
 }

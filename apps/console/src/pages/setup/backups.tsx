@@ -2,10 +2,9 @@
 import { Archive, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import { useList, useRead } from "../../api/queries.ts";
-import { remove } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
 import { Command } from "../../components/copy.tsx";
-import { ActionButton } from "../../components/dialog.tsx";
+import { DeleteButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { Empty, Failure, Loaded, Notice } from "../../components/states.tsx";
 import { Ago } from "../../components/time.tsx";
@@ -54,17 +53,9 @@ function Schedule({ name }: { readonly name: string }): ReactNode {
   const settings = useRead<{ interval: number; retain: number }>(path, { enabled: allows(path, "read") }).data;
   const status = useRead<ScheduleStatus>(statusPath, { enabled: allows(statusPath, "read"), everyMs: REFRESH_MS });
   const actions = allows(path, "delete") && (
-    <ActionButton
-      dangerous
-      verb="Delete"
-      icon={Trash2}
-      title={`Delete the schedule ${name}?`}
-      typed={name}
-      command={["delete", path]}
-      run={() => remove(path)}
-    >
+    <DeleteButton path={path} icon={Trash2} title={`Delete the schedule ${name}?`} typed={name}>
       <p>It takes no more backups. Its files stay.</p>
-    </ActionButton>
+    </DeleteButton>
   );
   const problem = status.data?.last_snapshot_error || status.data?.last_removal_error;
   return (

@@ -3,10 +3,10 @@ import { Cloud, RefreshCw, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Mount } from "../../api/node.ts";
 import { encodePath } from "../../api/paths.ts";
-import { type Listing, useLoad, useRead } from "../../api/queries.ts";
-import { type Envelope, orMissing, remove, request, write } from "../../api/request.ts";
+import { listingOf, useLoad, useRead } from "../../api/queries.ts";
+import { write } from "../../api/request.ts";
 import { useRules } from "../../api/rules.ts";
-import { ActionButton } from "../../components/dialog.tsx";
+import { ActionButton, DeleteButton } from "../../components/dialog.tsx";
 import { Badge, Card, Facts } from "../../components/layout.tsx";
 import { MayLink } from "../../components/may-link.tsx";
 import { Empty, Failure, Loaded, Notice } from "../../components/states.tsx";
@@ -34,10 +34,8 @@ const REFRESH_MS = 10_000;
 export function Links({ mounts }: { readonly mounts: readonly Mount[] }): ReactNode {
   const paths = mounts.map(({ path }) => path);
   const query = useLoad(["links", paths], async (signal) => {
-    const linksOf = async (mount: string) => {
-      const listing = request<Envelope<Listing<unknown>>>({ operation: "list", path: `${mount}links`, signal });
-      return (await orMissing(listing))?.data.keys.map((name) => ({ mount, name })) ?? [];
-    };
+    const linksOf = async (mount: string) =>
+      (await listingOf(`${mount}links`, { signal })).keys.map((name) => ({ mount, name }));
     return (await Promise.all(paths.map(linksOf))).flat();
   });
   return (
@@ -75,17 +73,15 @@ function LinkCard({ mount, name }: { readonly mount: string; readonly name: stri
         </ActionButton>
       )}
       {may(path, "delete") && may(path, "sudo") && (
-        <ActionButton
-          dangerous
-          verb="Delete"
+        <DeleteButton
+          path={path}
           icon={Trash2}
           title={`Delete the link ${title}?`}
           typed={name}
           command={["kv", "link", "delete", title]}
-          run={() => remove(path)}
         >
           <p>The secrets stay at both ends, but changes are no longer copied.</p>
-        </ActionButton>
+        </DeleteButton>
       )}
     </>
   );

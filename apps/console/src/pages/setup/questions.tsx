@@ -1,6 +1,6 @@
 /** The inputs of a recipe. */
 import type { ReactNode } from "react";
-import { Field, TextField } from "../../components/form.tsx";
+import { SelectField, TextField } from "../../components/form.tsx";
 import { ReferencePicker } from "../../components/references.tsx";
 import type { Answers, Question } from "./recipe.ts";
 
@@ -47,22 +47,8 @@ function Input(props: { question: Question; value: string; onChange: (value: str
     );
   }
   const common = { value, placeholder, required: !isOptional };
-  const change = ({ target }: { target: { value: string } }): void => onChange(target.value);
-  if (options !== undefined) {
-    return (
-      <Field label={label} hint={hint}>
-        {(tied) => (
-          <select {...tied} value={value} onChange={change}>
-            {Object.entries(options).map(([option, text]) => (
-              <option key={option} value={option}>
-                {text}
-              </option>
-            ))}
-          </select>
-        )}
-      </Field>
-    );
-  }
+  if (options !== undefined)
+    return <SelectField label={label} hint={hint} value={value} options={options} onChange={onChange} />;
   return (
     <TextField
       {...common}

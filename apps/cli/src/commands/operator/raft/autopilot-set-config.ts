@@ -5,58 +5,46 @@ import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { printDone } from "../../../output/output.ts";
 
-const SETTINGS = [
-  "cleanup-dead-servers",
-  "last-contact-threshold",
-  "dead-server-last-contact-threshold",
-  "max-trailing-logs",
-  "min-quorum",
-  "server-stabilization-time",
-] as const;
+const SETTINGS = {
+  "cleanup-dead-servers": { kind: "string", help: "true or false: whether to remove dead members." },
+  "last-contact-threshold": {
+    kind: "string",
+    value: "DURATION",
+    help: "A member without contact to the leader for longer is unhealthy.",
+  },
+  "dead-server-last-contact-threshold": {
+    kind: "string",
+    value: "DURATION",
+    help: "A member without contact to the leader for longer is dead. At least 1m.",
+  },
+  "max-trailing-logs": { kind: "string", value: "N", help: "Log entries that a healthy member may lag behind." },
+  "min-quorum": {
+    kind: "string",
+    value: "N",
+    help: "Minimum number of voters to keep when removing dead members.",
+  },
+  "server-stabilization-time": {
+    kind: "string",
+    value: "DURATION",
+    help: "Time that a new member must be healthy before it becomes a voter.",
+  },
+} as const;
 
 export const operatorRaftAutopilotSetConfig: Command = defineCommand({
-  usage: "[options]",
   description: `Changes the autopilot configuration. Settings that are not given keep their values.
 
   strongroom operator raft autopilot set-config -min-quorum=3 \\
       -cleanup-dead-servers=true -dead-server-last-contact-threshold=1h`,
-  flags: {
-    ...CONNECTION_FLAGS,
-    ...FORMAT_FLAG,
-    "cleanup-dead-servers": { kind: "string", help: "true or false: whether to remove dead members." },
-    "last-contact-threshold": {
-      kind: "string",
-      value: "DURATION",
-      help: "A member without contact to the leader for longer is unhealthy.",
-    },
-    "dead-server-last-contact-threshold": {
-      kind: "string",
-      value: "DURATION",
-      help: "A member without contact to the leader for longer is dead. At least 1m.",
-    },
-    "max-trailing-logs": { kind: "string", value: "N", help: "Log entries that a healthy member may lag behind." },
-    "min-quorum": {
-      kind: "string",
-      value: "N",
-      help: "Minimum number of voters to keep when removing dead members.",
-    },
-    "server-stabilization-time": {
-      kind: "string",
-      value: "DURATION",
-      help: "Time that a new member must be healthy before it becomes a voter.",
-    },
-  },
-  positional: { min: 0, max: 0 },
+  flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...SETTINGS },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
-    const given = SETTINGS.flatMap((name) => {
+    const given = (Object.keys(SETTINGS) as (keyof typeof SETTINGS)[]).flatMap((name) => {
       const value = flags[name];
       return value === undefined ? [] : [[name.replaceAll("-", "_"), value] as const];
     });
     if (given.length === 0) throw new LocalError("Give at least one setting to change; see -help.");
-    const body = JSON.stringify(Object.fromEntries(given));
     const api = new ServerApi(connectionFrom(context, flags));
-    await api.call({ method: "POST", path: "sys/storage/raft/autopilot/configuration", body });
+    await api.post("sys/storage/raft/autopilot/configuration", Object.fromEntries(given));
     return printDone(context, format, "Success! Updated the autopilot configuration.");
   },
 });

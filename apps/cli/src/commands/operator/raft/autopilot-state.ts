@@ -7,33 +7,26 @@ import { display, print, table } from "../../../output/output.ts";
 type Server = Readonly<Record<string, unknown>>;
 
 export const operatorRaftAutopilotState: Command = defineCommand({
-  usage: "[options]",
   description: `Shows the members' health as the leader sees it, and how many voters can fail before the cluster loses its quorum.
 
   strongroom operator raft autopilot state`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const api = new ServerApi(connectionFrom(context, flags));
-    const data = (await api.call({ method: "GET", path: "sys/storage/raft/autopilot/state" })).json?.data ?? {};
+    const data = (await api.get("sys/storage/raft/autopilot/state")).data ?? {};
     const servers = Object.values((data["servers"] ?? {}) as Readonly<Record<string, Server>>);
     const rows = servers.map((server) =>
       ["name", "address", "status", "node_status", "healthy", "last_contact", "last_index"].map((key) =>
         display(server[key]),
       ),
     );
-    return print(context, formatFrom(context, flags.format), {
-      body: data,
-      fields: data,
-      table: () =>
-        `${table(
-          ["Key", "Value"],
-          [
-            ["Healthy", display(data["healthy"])],
-            ["Failure Tolerance", display(data["failure_tolerance"])],
-            ["Leader", display(data["leader"])],
-          ],
-        )}\n${table(["Node", "Address", "Status", "Seen", "Healthy", "Last Contact", "Index"], rows)}`,
-    });
+    const summary = [
+      ["Healthy", display(data["healthy"])],
+      ["Failure Tolerance", display(data["failure_tolerance"])],
+      ["Leader", display(data["leader"])],
+    ];
+    const header = ["Node", "Address", "Status", "Seen", "Healthy", "Last Contact", "Index"];
+    const text = (): string => `${table(["Key", "Value"], summary)}\n${table(header, rows)}`;
+    return print(context, formatFrom(context, flags.format), { body: data, table: text });
   },
 });

@@ -15,14 +15,14 @@ export const operatorRaftHoldDone: Command = defineCommand({
   positional: { min: 1, max: Number.POSITIVE_INFINITY },
   async run(context, { flags, positional: paths }) {
     const api = new ServerApi(connectionFrom(context, flags));
-    const status = async () => (await api.call({ method: "GET", path: HOLD })).json?.data ?? {};
+    const status = async () => (await api.get(HOLD)).data ?? {};
     const tasks = ((await status())["tasks"] ?? []) as readonly Task[];
     const unknown = paths.find(
       (given) => !tasks.some(({ path }) => (given.endsWith("/") ? path.startsWith(given) : path === given)),
     );
     if (unknown !== undefined)
       throw new LocalError(`No task has the path ${unknown}. "operator raft hold status" lists them.`);
-    await api.call({ method: "PUT", path: `${HOLD}/done`, body: JSON.stringify({ paths }) });
+    await api.put(`${HOLD}/done`, { paths });
     context.terminal.out(`Success! Tasks left: ${String((await status())["task_count"])}.\n`);
     return EXIT.ok;
   },

@@ -11,14 +11,12 @@ const UNRECONCILED =
 const UNKNOWN = "Warning: this token may not read the hold, so it is unknown whether access is reconciled.\n";
 
 export const operatorRaftHoldRelease: Command = defineCommand({
-  usage: "[options]",
   description: `Releases the hold of a restored cluster. The leader at once revokes the credentials and runs the jobs that "operator raft hold status" lists. A release cannot be undone. Never release a test copy: it would act on the original's databases.
 
 Run "operator raft hold reconcile" first. While access is unreconciled, the command asks at a terminal, and only warns in a script. The open tasks stay after the release.
 
   strongroom operator raft hold release`,
   flags: { ...CONNECTION_FLAGS, yes: { kind: "switch", help: "Do not ask at a terminal." } },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const { terminal } = context;
     const [api, path] = [new ServerApi(connectionFrom(context, flags)), "sys/storage/raft/hold"];

@@ -9,7 +9,6 @@ import { tasksText } from "./hold-tasks-text.ts";
 type Json = Readonly<Record<string, unknown>>;
 
 export const operatorRaftHoldStatus: Command = defineCommand({
-  usage: "[options]",
   description: `Shows whether this restored cluster holds its work in other systems, and what a release would start: the scheduled jobs that are due, such as rotations and backups, and the leases whose credentials would be revoked.
 
 It also lists what is still to be done, even after the release: what "operator raft hold reconcile" has left, and the static roles that may hand out a dead password. "operator raft hold done" takes a task off that list.
@@ -18,10 +17,9 @@ To keep the credential of a listed lease, delete the lease with "lease revoke -f
 
   strongroom operator raft hold status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG, ...FIELD_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const api = new ServerApi(connectionFrom(context, flags));
-    const data = (await api.call({ method: "GET", path: "sys/storage/raft/hold" })).json?.data ?? {};
+    const data = (await api.get("sys/storage/raft/hold")).data ?? {};
     const { jobs, leases, repeated: _, snapshot_members: _ids, tasks = [], ...summary } = data;
     const sections = () => [
       keyValueTable(summary),

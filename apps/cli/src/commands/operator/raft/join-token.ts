@@ -5,7 +5,6 @@ import { FIELD_FLAG, FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
 import { print } from "../../../output/output.ts";
 
 export const operatorRaftJoinToken: Command = defineCommand({
-  usage: "[options]",
   description: `Creates a single-use token with which one node can join the cluster.
 
   TOKEN=$(strongroom operator raft join-token -field=token)
@@ -19,18 +18,10 @@ export const operatorRaftJoinToken: Command = defineCommand({
     cidr: { kind: "string", value: "CIDR", help: "Only a node with an address in this range may use the token." },
     open: { kind: "switch", help: "Unseal the new node when it joins, without key shares." },
   },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const request = {
-      ...(flags.ttl === undefined ? {} : { ttl: flags.ttl }),
-      ...(flags.name === undefined ? {} : { name: flags.name }),
-      ...(flags.cidr === undefined ? {} : { cidr: flags.cidr }),
-      ...(flags.open ? { open: true } : {}),
-    };
+    const { ttl, name, cidr, open } = flags;
     const api = new ServerApi(connectionFrom(context, flags));
-    const body =
-      (await api.call({ method: "POST", path: "sys/storage/raft/join-token", body: JSON.stringify(request) })).json ??
-      {};
+    const body = await api.post("sys/storage/raft/join-token", { ttl, name, cidr, open: open || undefined });
     return print(context, formatFrom(context, flags.format), { body }, flags.field);
   },
 });

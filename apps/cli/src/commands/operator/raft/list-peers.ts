@@ -10,19 +10,11 @@ interface Server {
 }
 
 export const operatorRaftListPeers: Command = defineCommand({
-  usage: "[options]",
   description:
     "Shows the members of the cluster: their addresses, which one is the leader, which ones vote, which are sealed, and how many log entries each still has to receive.",
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
-    const body =
-      (
-        await new ServerApi(connectionFrom(context, flags)).call({
-          method: "GET",
-          path: "sys/storage/raft/configuration",
-        })
-      ).json ?? {};
+    const body = await new ServerApi(connectionFrom(context, flags)).get("sys/storage/raft/configuration");
     const config = body.data?.["config"] as { readonly servers?: readonly Server[] } | undefined;
     const servers = config?.servers ?? [];
     const rows = servers.map((server) => [

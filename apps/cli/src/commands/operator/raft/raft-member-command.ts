@@ -23,12 +23,8 @@ export function raftMemberCommand(parts: {
     async run(context, { flags, positional }) {
       const format = formatFrom(context, flags.format);
       const [node = ""] = positional;
-      const body = JSON.stringify(node === "" ? {} : { server_id: node });
-      await new ServerApi(connectionFrom(context, flags)).call({
-        method: "PUT",
-        path: `sys/storage/raft/${endpoint}`,
-        body,
-      });
+      const api = new ServerApi(connectionFrom(context, flags));
+      await api.put(`sys/storage/raft/${endpoint}`, { server_id: node || undefined });
       return printDone(context, format, done(node));
     },
   });

@@ -2,7 +2,7 @@ import { type Command, defineCommand } from "../../../command.ts";
 import { CONNECTION_FLAGS, connectionFrom } from "../../../http/connection.ts";
 import { ServerApi } from "../../../http/server-api.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
-import { keyValueTable, print, printDone } from "../../../output/output.ts";
+import { print, printDone } from "../../../output/output.ts";
 
 const PATH = "sys/storage/raft/read-leases";
 
@@ -23,30 +23,26 @@ export const operatorRaftReadLeasesDisable: Command = setter(
 );
 
 export const operatorRaftReadLeasesStatus: Command = defineCommand({
-  usage: "[options]",
   description: `Shows whether read leases are on, and which nodes hold one. A voter holds a lease only while it has reads.
 
   strongroom operator raft read-leases status`,
   flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-  positional: { min: 0, max: 0 },
   async run(context, { flags }) {
     const format = formatFrom(context, flags.format);
     const api = new ServerApi(connectionFrom(context, flags));
-    const data = (await api.call({ method: "GET", path: PATH })).json?.data ?? {};
-    return print(context, format, { body: data, fields: data, table: () => keyValueTable(data) });
+    const data = (await api.get(PATH)).data ?? {};
+    return print(context, format, { body: data, fields: data });
   },
 });
 
 function setter(enabled: boolean, description: string): Command {
   return defineCommand({
-    usage: "[options]",
     description,
     flags: { ...CONNECTION_FLAGS, ...FORMAT_FLAG },
-    positional: { min: 0, max: 0 },
     async run(context, { flags }) {
       const format = formatFrom(context, flags.format);
       const api = new ServerApi(connectionFrom(context, flags));
-      await api.call({ method: "POST", path: PATH, body: JSON.stringify({ enabled }) });
+      await api.post(PATH, { enabled });
       return printDone(context, format, `Success! Read leases are ${enabled ? "on" : "off"}.`);
     },
   });

@@ -15,11 +15,7 @@ export const operatorRaftRemovePeer: Command = defineCommand({
     const format = formatFrom(context, flags.format);
     const [node = ""] = positional;
     const api = new ServerApi(connectionFrom(context, flags));
-    await api.call({
-      method: "POST",
-      path: "sys/storage/raft/remove-peer",
-      body: JSON.stringify({ server_id: node }),
-    });
+    await api.post("sys/storage/raft/remove-peer", { server_id: node });
     return printDone(context, format, `Success! Removed ${node} from the cluster.`);
   },
 });

@@ -64,7 +64,7 @@ ${SOURCE_HELP}
       ].join("\n");
     };
     const body = { ...facts, namespaces, unopened_namespaces: unopenedNamespaces, mounts };
-    await print(context, format, { body, fields: facts, table: text });
+    await print(context, format, { body, table: text });
     if (rows.failed > 0) throw new LocalError(`The drill failed: ${rows.failed} rows do not decrypt.`);
     return EXIT.ok;
   },

@@ -4,7 +4,7 @@ import { constants, createReadStream } from "node:fs";
 import { open, rename, rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import { inspectSnapshot, readStoppedNode } from "@strongroom/cluster";
-import { asError, StrongroomError, toHex } from "@strongroom/runtime";
+import { asError, StrongroomError, toHex, toUuid } from "@strongroom/runtime";
 import { type WriteTarget, writeTarget } from "@strongroom/runtime/files";
 import { decodeSealRecord, SealRecordError } from "@strongroom/seal";
 import { LocalError } from "../../../errors.ts";
@@ -125,7 +125,7 @@ export function snapshotFacts({
 }: Inspected): Readonly<Record<string, string | number | boolean>> {
   const { metadata, logTimeMs, clusterId, nodeId, digest } = header;
   return {
-    cluster_id: uuidText(clusterId),
+    cluster_id: toUuid(clusterId),
     node_id: String(nodeId),
     index: metadata.index,
     term: metadata.term,
@@ -154,11 +154,6 @@ export function sealFacts(sealRecord: Uint8Array): Readonly<Record<string, strin
     if (error instanceof SealRecordError) return { seal_type: "unknown" };
     throw error;
   }
-}
-
-/** Formats the cluster id as a UUID; empty before the cluster has one. */
-function uuidText(bytes: Uint8Array): string {
-  return toHex(bytes).replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");
 }
 
 function unwritable(file: string, cause: unknown): LocalError {

@@ -1,6 +1,6 @@
 import { type Command, defineCommand } from "../../../command.ts";
 import { FORMAT_FLAG, formatFrom } from "../../../output/format.ts";
-import { keyValueTable, print } from "../../../output/output.ts";
+import { print } from "../../../output/output.ts";
 import { readSnapshot, snapshotFacts } from "./snapshot-file.ts";
 import { BUCKET_FLAGS, SOURCE_HELP, snapshotSource } from "./snapshot-source.ts";
 
@@ -17,10 +17,6 @@ ${SOURCE_HELP}
   async run(context, { flags, positional }) {
     const source = await snapshotSource(context, positional[0] ?? "", flags, { opensOnce: true });
     const facts = snapshotFacts(await readSnapshot(source));
-    return print(context, formatFrom(context, flags.format), {
-      body: facts,
-      fields: facts,
-      table: () => keyValueTable(facts),
-    });
+    return print(context, formatFrom(context, flags.format), { body: facts, fields: facts });
   },
 });

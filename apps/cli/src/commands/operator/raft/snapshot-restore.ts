@@ -72,7 +72,6 @@ Then start the server with DIR, unseal it with the key shares or the key service
         : "Start the server with this directory and the seal above. It unseals itself if that key is still available.";
     return print(context, formatFrom(context, flags.format), {
       body: facts,
-      fields: facts,
       table: () =>
         `Restored: ${dataDirectory}\n\n${keyValueTable(facts)}\n${next}\n\n${TEMPORARY_CA}\n\n${RECONCILE_NEXT}\n`,
     });

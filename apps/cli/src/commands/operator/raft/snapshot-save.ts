@@ -37,16 +37,16 @@ With -data-dir the snapshot comes from the data of a stopped node on this machin
     const take = (stream: AsyncIterable<Uint8Array>) =>
       saveSnapshot(progress.of(stream), target, (bytes) => terminal.outBytes(bytes));
     const { "data-dir": directory } = flags;
+    const request = { method: "GET", path: "sys/storage/raft/snapshot" } as const;
     const saved =
       directory === undefined
-        ? await take(await download(new ServerApi(connectionFrom(context, flags))))
+        ? await take(await new ServerApi(connectionFrom(context, flags)).download(request))
         : await saveStoppedNode(directory, target, take);
     progress.end();
     if (target.kind === "stdout") return EXIT.ok;
     const facts = snapshotFacts(saved);
     return print(context, formatFrom(context, flags.format), {
       body: facts,
-      fields: facts,
       table: () => `Saved: ${file}\n\n${keyValueTable(facts)}`,
     });
   },
@@ -75,8 +75,4 @@ class Progress {
   end(): void {
     if (this.#shown > 0) this.#terminal.error("\r");
   }
-}
-
-function download(api: ServerApi): Promise<AsyncIterable<Uint8Array>> {
-  return api.download({ method: "GET", path: "sys/storage/raft/snapshot" });
 }

@@ -1,5 +1,5 @@
 import type { ReactNode } from "react";
-import { VERBATIM } from "../../components/form.tsx";
+import { VERBATIM } from "./form.tsx";
 
 interface FilterInputProps {
   readonly label: string;

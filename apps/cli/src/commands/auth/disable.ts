@@ -1,4 +1,0 @@
-import type { Command } from "../../command.ts";
-import { AUTH, mountDisableCommand } from "../common/mount-commands.ts";
-
-export const authDisable: Command = mountDisableCommand(AUTH);

@@ -1,4 +1,0 @@
-import type { Command } from "../../command.ts";
-import { mountTuneCommand, SECRETS } from "../common/mount-commands.ts";
-
-export const secretsTune: Command = mountTuneCommand(SECRETS);
