@@ -88,8 +88,18 @@ function creationTimes(keys: unknown): Body {
   return Object.fromEntries(Object.entries(keys ?? {}).map(([number, key]) => [number, seconds(key)]));
 }
 
-/** An export does not say which form of convergent encryption a version has, nor whether an imported key may rotate. */
-function isRebuildable({ type, kdf = "hkdf_sha256", convergent_encryption, imported_key }: Body): boolean {
+/**
+ * An export does not say which form of convergent encryption a version has, nor whether an imported key may rotate.
+ * A soft-deleted key has no export.
+ */
+function isRebuildable({
+  type,
+  kdf = "hkdf_sha256",
+  convergent_encryption,
+  imported_key,
+  soft_deleted,
+}: Body): boolean {
+  if (soft_deleted) return false;
   return Object.hasOwn(TYPE_CODES, String(type)) && kdf === "hkdf_sha256" && !convergent_encryption && !imported_key;
 }
 

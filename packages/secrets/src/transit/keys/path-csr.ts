@@ -8,6 +8,7 @@ import { NAME, nameOf } from "../fields.ts";
 import { readVersion, requireSettings } from "./key-rows.ts";
 import { firstVersion } from "./key-settings.ts";
 import { isSeeded, type KeyType, supportsSigning } from "./key-types.ts";
+import { refuseSoftDeleted } from "./rotation.ts";
 import { algorithmIdentifier } from "./seeded-key.ts";
 
 /** What a request says besides its key: the subject's name and the attributes, each as an element. */
@@ -37,6 +38,7 @@ export const pathCsr: PathDefinition = definePath({
       handler: ({ storage }, _request, fields) => {
         const name = nameOf(fields);
         const settings = requireSettings(storage, name, `key with provided name '${name}' not found`);
+        refuseSoftDeleted(settings);
         const { type } = settings;
         if (!supportsSigning(type)) throw refused(`key type '${type.name}' does not support signing`);
         const template = templateOf(fields.get("csr"));

@@ -210,4 +210,15 @@ describe("a soft-deleted key", () => {
     await mount.ask("POST keys/k/soft-delete-restore");
     expect(await mount.ask("POST sign/k", { input: SECRET })).toMatchObject({ status: 200 });
   });
+
+  it("signs no certificate request and takes part in no export, but can be backed up", async () => {
+    const mount = new TransitMount();
+    for (const name of ["k", "other"])
+      await mount.create(name, { type: "rsa-2048", exportable: true, allow_plaintext_backup: true });
+    await mount.ask("DELETE keys/k/soft-delete");
+    const uses = ["POST keys/k/csr", "GET export/signing-key/k", "GET byok-export/other/k", "GET byok-export/k/other"];
+    for (const use of uses)
+      expect(await mount.ask(use), use).toMatchObject({ error: "refusing to use soft-deleted key" });
+    expect(await mount.ask("GET backup/k")).toMatchObject({ status: 200 });
+  });
 });

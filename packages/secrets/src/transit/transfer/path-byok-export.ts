@@ -10,6 +10,7 @@ import {
 } from "@strongroom/logical";
 import { checkName } from "../fields.ts";
 import { readPublicVersions, readVersion, requireSettings } from "../keys/key-rows.ts";
+import { refuseSoftDeleted } from "../keys/rotation.ts";
 import type { VersionKey } from "../keys/version-key.ts";
 import { segmentOf, withSegment } from "../optional-segment.ts";
 import { selectedVersions } from "./path-export.ts";
@@ -50,6 +51,7 @@ function exportWrapped({ storage, entropy }: RequestContext, fields: Fields<type
   const oaepHash = oaepHashOf(fields.get("hash"));
   const recipient = requireSettings(storage, destination, "no such destination key to export to");
   const settings = requireSettings(storage, source, "no such source key for export");
+  for (const key of [recipient, settings]) refuseSoftDeleted(key);
   if (!settings.exportable) throw refused("key is not exportable");
   if (recipient.type.family !== "rsa") {
     throw refused(`keys cannot be wrapped for a key of type ${recipient.type.name}: it must be an RSA key`);

@@ -13,6 +13,7 @@ import {
 import { NAME, nameOf } from "../fields.ts";
 import { readPublicVersions, readSettings, readVersion } from "../keys/key-rows.ts";
 import type { KeySettings } from "../keys/key-settings.ts";
+import { refuseSoftDeleted } from "../keys/rotation.ts";
 import { segmentOf, withSegment } from "../optional-segment.ts";
 import { EXPORT_TYPES, exportedText, exportFormatOf, exportTypeOf } from "./exported-key.ts";
 
@@ -56,6 +57,7 @@ function exportKeys({ storage }: RequestContext, fields: Fields<typeof FIELDS>):
   const format = exportFormatOf(fields.get("format"));
   const settings = readSettings(storage, name);
   if (settings === undefined) return { kind: "not-found" };
+  refuseSoftDeleted(settings);
   const wanted = exportTypeOf(fields.get("type") ?? "", settings.type);
   if (!settings.exportable && wanted !== "public-key" && wanted !== "certificate-chain") {
     throw refused("private key material is not exportable");
