@@ -118,3 +118,14 @@ describe("a code", () => {
     await write("assignment/staff", { entity_ids: entityId });
   });
 });
+
+describe("a key that gets another algorithm", () => {
+  it("still verifies the tokens that it has signed before", async () => {
+    const { id_token } = (await exchange(await newCode())) ?? {};
+    const { kid } = JSON.parse(Buffer.from(String(id_token).split(".")[0] ?? "", "base64url").toString());
+    await write("key/k", { algorithm: "EdDSA" });
+    expect(await world.read("identity/oidc/provider/open/.well-known/keys")).toMatchObject({
+      keys: [{ kid, alg: "ES256" }, { alg: "EdDSA" }, { alg: "EdDSA" }],
+    });
+  });
+});

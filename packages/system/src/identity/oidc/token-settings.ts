@@ -146,7 +146,10 @@ function keyPaths(services: Services): readonly SystemPath[] {
             const key: SigningKey =
               known !== undefined && known.algorithm === settings.algorithm
                 ? { ...known, ...settings, nextRotationMs: Math.floor(nowMs) + settings.rotationSeconds * 1000 }
-                : { ...(await newKey(context, settings)), retired: known?.retired ?? [] };
+                : {
+                    ...(await newKey(context, settings)),
+                    retired: known === undefined ? [] : rotated(known, { ...known, ...settings, nowMs }).retired,
+                  };
             oidc.keys.put(transaction, name, key);
             return { kind: "empty" };
           },
